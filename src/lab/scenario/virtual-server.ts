@@ -2,7 +2,7 @@
 import { asMillis } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { createPublicRpcHandlers } from '../../store/net/api/client-api.ts';
-import type { RpcCallerNotificationChannel, RpcHandler } from '../../store/net/rpc/rpc-handler.ts';
+import type { NotificationChannel, RpcHandler } from '../../store/net/rpc/rpc-handler.ts';
 import { NodeEventPublisher } from '../../store/node/publisher.ts';
 import { ReplicaRequestService, replicaStatus } from '../../store/node/service.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
@@ -43,7 +43,7 @@ export class VirtualServer {
   }
 }
 
-export class VirtualConnection implements RpcCallerNotificationChannel {
+export class VirtualConnection implements NotificationChannel {
   readonly bufferedBytes = 0;
   readonly callerName = null;
   readonly notifications: unknown[] = [];

@@ -69,7 +69,7 @@ export function describeDialFailure(url: string, error: unknown): string {
  * Returns a certificate check for a client that knows which node must answer. The cluster's certificate authority
  * vouches for the names of its nodes, so a certificate with the node's name need not contain the address.
  */
-export function createNodeCertificateVerifier(node: NodeId): (host: string, certificate: PeerCertificate) => Error | undefined {
+export function createCertificateVerifier(node: NodeId): (host: string, certificate: PeerCertificate) => Error | undefined {
   return (host, certificate) => {
     const names = (certificate.subjectaltname ?? '').split(', ');
     return names.includes(`DNS:${node}`)

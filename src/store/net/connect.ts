@@ -4,7 +4,7 @@ import { WebSocket } from 'ws';
 import type { NodeId } from '../../base/brand.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { createNodeCertificateVerifier, describeConnectError } from './connect-problem.ts';
+import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
 import { CLIENT_FEATURE_HEADERS, rememberConnectionFeatures } from './rpc/connection-features.ts';
 import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
 import { RpcSocket } from './rpc/rpc-socket.ts';
@@ -54,7 +54,7 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
         ...webSocketLimitOptions(LIMITS.replyFrameBytes),
         ...webSocketMaskOptions(url),
         ...(tls ?? {}),
-        ...(node === undefined ? {} : { checkServerIdentity: createNodeCertificateVerifier(node) }),
+        ...(node === undefined ? {} : { checkServerIdentity: createCertificateVerifier(node) }),
         headers: { ...CLIENT_FEATURE_HEADERS, ...headers, Authorization: `Bearer ${token.trim()}` },
         followRedirects: false,
         minVersion: 'TLSv1.3',

@@ -17,7 +17,7 @@ import { ReadPacer } from '../net/api/read-pacer.ts';
 import { KeyWatchRegistry } from '../net/api/watches.ts';
 import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
-import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
+import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../net/server.ts';
@@ -270,7 +270,7 @@ class NodeParts implements RunningNode {
     const { accessTokens, config, tls } = this.#loaded;
     this.readFaultPlan();
     await this.#guard.start();
-    const admission = new CallAdmissionController(DEFAULT_CALL_ADMISSION_LIMITS, systemClock);
+    const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, systemClock);
     this.#server = await startWebSocketServer({
       ...config.listen,
       tls,

@@ -1,17 +1,17 @@
 import type { TraceRecord } from '../../replica/trace.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
-import type { RpcCallerNotificationChannel } from '../rpc/rpc-handler.ts';
+import type { NotificationChannel } from '../rpc/rpc-handler.ts';
 
 export interface TraceService {
   /** Subscribes a connection until it closes, or changes its detail. A new one gets the kept records later than `after`. */
-  subscribe(connection: RpcCallerNotificationChannel, isDetailed: boolean, after: number): readonly TraceRecord[];
+  subscribe(connection: NotificationChannel, isDetailed: boolean, after: number): readonly TraceRecord[];
 }
 
 export function createTraceHandlers(trace: TraceService | undefined) {
   return {
     'trace.subscribe': (
       { detail, after = 0 }: RpcMethodParams<'trace.subscribe'>,
-      connection: RpcCallerNotificationChannel,
+      connection: NotificationChannel,
     ): RpcMethodResult<'trace.subscribe'> => ({ records: [...(trace?.subscribe(connection, detail === 'all', after) ?? [])] }),
   };
 }

@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
 import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
-import type { ConnectionAdmissionQueue } from '../rpc/connection-queue.ts';
+import type { ConnectionQueue } from '../rpc/connection-queue.ts';
 import { CODES, EtcdError, etcdError, ownError } from './errors.ts';
 
 export interface Caller {
@@ -25,7 +25,7 @@ export class EtcdConnection {
   readonly socket: Socket;
   readonly #rules: LoginRules;
   readonly #onLogin: () => void;
-  readonly #queue: ConnectionAdmissionQueue;
+  readonly #queue: ConnectionQueue;
   /** The calls that wait for admission, in the order of the queue's frames. */
   readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
   /** The tokens that were accepted on this connection. */

@@ -7,7 +7,7 @@
 import { asMillis } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { ReplicaClock } from '../../replica/ports.ts';
-import { ConnectionAdmissionQueue, type ConnectionAdmissionQueueCallbacks } from './connection-queue.ts';
+import { ConnectionQueue, type ConnectionQueueCallbacks } from './connection-queue.ts';
 import { flushQueuedWebSocketFrames } from './frame-writer.ts';
 
 export interface CallAdmissionLimits {
@@ -36,7 +36,7 @@ export interface CallAdmissionLimits {
   readonly refusalShare: number;
 }
 
-export const DEFAULT_CALL_ADMISSION_LIMITS: CallAdmissionLimits = {
+export const DEFAULT_ADMISSION_LIMITS: CallAdmissionLimits = {
   calls: [LIMITS.inflightCallsLeast, LIMITS.inflightCallsMost],
   targetMs: LIMITS.admissionTargetMs,
   reservedCalls: LIMITS.reservedCalls,
@@ -54,7 +54,7 @@ export class CallAdmissionController {
   readonly #bounds: CallAdmissionLimits;
   readonly #clock: Pick<ReplicaClock, 'now' | 'soon' | 'after'>;
   /** Client connections with frames that wait for admission, in the order in which they are served. */
-  #waiting: ConnectionAdmissionQueue[] = [];
+  #waiting: ConnectionQueue[] = [];
   #calls = 0;
   #maxCalls: number;
   /** Number of client calls that have ended since `#endedSince`, from which the limit for calls in flight is computed. */
@@ -95,8 +95,8 @@ export class CallAdmissionController {
     return this.#waiting.reduce((sum, queue) => sum + queue.waitingFrames, 0);
   }
 
-  join(handlers: ConnectionAdmissionQueueCallbacks): ConnectionAdmissionQueue {
-    return new ConnectionAdmissionQueue(this, handlers);
+  join(handlers: ConnectionQueueCallbacks): ConnectionQueue {
+    return new ConnectionQueue(this, handlers);
   }
 
   now(): number {
@@ -109,7 +109,7 @@ export class CallAdmissionController {
   }
 
   /** Whether a connection may start a call now. If so, the call is counted as started in this turn of the event loop. */
-  admits(queue: ConnectionAdmissionQueue): boolean {
+  admits(queue: ConnectionQueue): boolean {
     if (this.#framesLeft <= 0 || !this.#hasRoom(queue)) return false;
     this.#framesLeft -= 1;
     this.#scheduleTurn();
@@ -117,14 +117,14 @@ export class CallAdmissionController {
   }
 
   /** Registers the queue of a connection whose first frame waits for admission. */
-  enqueue(queue: ConnectionAdmissionQueue): void {
+  enqueue(queue: ConnectionQueue): void {
     this.#waiting.push(queue);
     this.#scheduleTurn();
     this.#armRefusals();
   }
 
   /** Removes the queue of a closed connection from admission control, so that its frames are no longer served. */
-  forget(queue: ConnectionAdmissionQueue): void {
+  forget(queue: ConnectionQueue): void {
     this.#waiting = this.#waiting.filter((each) => each !== queue);
   }
 
@@ -146,7 +146,7 @@ export class CallAdmissionController {
     if (this.#waiting.length > 0) this.#scheduleTurn();
   }
 
-  #hasRoom(queue: ConnectionAdmissionQueue): boolean {
+  #hasRoom(queue: ConnectionQueue): boolean {
     return queue.hasRoom() && (this.#calls < this.#maxCalls || queue.calls < this.#bounds.reservedCalls);
   }
 
@@ -251,8 +251,8 @@ export class CallAdmissionController {
    * Selects the connections whose waiting frames will be served in the next turn, so they are not refused. It stops when the turn
    * is full, since reading from these connections is paused meanwhile.
    */
-  #nextTurn(): ReadonlySet<ConnectionAdmissionQueue> {
-    const queues = new Set<ConnectionAdmissionQueue>();
+  #nextTurn(): ReadonlySet<ConnectionQueue> {
+    const queues = new Set<ConnectionQueue>();
     let room = Math.min(this.#turnFrames, this.#maxCalls - this.#calls);
     for (const queue of this.#waiting) {
       if (room <= 0) break;

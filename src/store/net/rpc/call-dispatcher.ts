@@ -15,7 +15,7 @@ const SMALL_RESPONSE_UNITS = 1_024;
 
 export type RpcCallFrame = Extract<ParsedRpcFrame, { readonly type: 'calls' }>;
 
-export interface IncomingCallDispatcherOptions extends Pick<RpcSocketOptions, 'handlers' | 'log' | 'onBug'> {
+export interface CallDispatcherOptions extends Pick<RpcSocketOptions, 'handlers' | 'log' | 'onBug'> {
   readonly context: RpcCallContext;
   /**
    * Whether the caller accepts the responses to a batch of calls one by one. Otherwise a batch is answered by one array (JSON-RPC
@@ -28,11 +28,11 @@ export interface IncomingCallDispatcherOptions extends Pick<RpcSocketOptions, 'h
   readonly onUnwritable: () => void;
 }
 
-export class IncomingCallDispatcher {
-  readonly #options: IncomingCallDispatcherOptions;
+export class CallDispatcher {
+  readonly #options: CallDispatcherOptions;
   readonly #server: JSONRPCServer<RpcCallContext>;
 
-  constructor(options: IncomingCallDispatcherOptions) {
+  constructor(options: CallDispatcherOptions) {
     this.#options = options;
     // Replaces the default error listener of the library json-rpc-2.0, which would print received text with console.warn over the
     // terminal's content.

@@ -1,7 +1,7 @@
 /** Queue of one connection's frames that wait for admission. */
 
 /** What admission control needs from a connection: to serve or refuse its frames, and to pause and resume reading. */
-export interface ConnectionAdmissionQueueCallbacks {
+export interface ConnectionQueueCallbacks {
   /** Whether this connection's own limits allow another call. */
   readonly hasRoom: () => boolean;
   readonly serve: (frame: Buffer) => void;
@@ -17,11 +17,11 @@ interface AdmissionController {
   /** Calls `run` after `delayMs`, once this node has read everything that its sockets held by then. */
   readonly afterReading: (delayMs: number, run: () => void) => void;
   /** Whether the connection of this queue may start a call now. */
-  readonly admits: (queue: ConnectionAdmissionQueue) => boolean;
+  readonly admits: (queue: ConnectionQueue) => boolean;
   /** Registers the queue of a connection whose first frame waits for admission. */
-  readonly enqueue: (queue: ConnectionAdmissionQueue) => void;
+  readonly enqueue: (queue: ConnectionQueue) => void;
   /** Removes the queue of a closed connection from admission control, so that its frames are no longer served. */
-  readonly forget: (queue: ConnectionAdmissionQueue) => void;
+  readonly forget: (queue: ConnectionQueue) => void;
   readonly began: (calls: number, bytes: number) => void;
   readonly ended: (calls: number) => void;
 }
@@ -33,9 +33,9 @@ interface AdmissionController {
 const REFILL_MS = 10;
 
 /** Frames of one connection that wait for admission, served in the order of their arrival. */
-export class ConnectionAdmissionQueue {
+export class ConnectionQueue {
   readonly #controller: AdmissionController;
-  readonly #handlers: ConnectionAdmissionQueueCallbacks;
+  readonly #handlers: ConnectionQueueCallbacks;
   #frames: { readonly frame: Buffer; readonly arrivedAt: number }[] = [];
   #next = 0;
   #calls = 0;
@@ -47,7 +47,7 @@ export class ConnectionAdmissionQueue {
   #unreadSince: number | null = null;
   #pauses = 0;
 
-  constructor(controller: AdmissionController, handlers: ConnectionAdmissionQueueCallbacks) {
+  constructor(controller: AdmissionController, handlers: ConnectionQueueCallbacks) {
     this.#controller = controller;
     this.#handlers = handlers;
   }

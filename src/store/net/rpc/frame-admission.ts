@@ -2,7 +2,7 @@
 import type { WebSocket } from 'ws';
 import { LIMITS } from '../../../base/limits.ts';
 import type { CallAdmissionController } from './call-admission.ts';
-import type { ConnectionAdmissionQueue } from './connection-queue.ts';
+import type { ConnectionQueue } from './connection-queue.ts';
 
 /**
  * Maximum calls and bytes in flight for one connection. Above it, the connection is not read, so that the sender's TCP window
@@ -24,7 +24,7 @@ export class ConnectionFrameAdmission {
   readonly #handlers: FrameAdmissionCallbacks;
   readonly #limits: ConnectionInflightLimits;
   /** This connection's queue in the node-wide admission control; null if only the connection's own limits apply. */
-  readonly #queue: ConnectionAdmissionQueue | null;
+  readonly #queue: ConnectionQueue | null;
   #calls = 0;
   #bytes = 0;
 

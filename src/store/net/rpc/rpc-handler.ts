@@ -4,7 +4,7 @@ import type { CallAdmissionController } from './call-admission.ts';
 import type { RemoteEndpointRole, RpcConnectionLimits } from './rpc-limits.ts';
 
 /** The connection over which a call came. Handlers use it to send messages after the response, such as the events of a watch. */
-export interface RpcCallerNotificationChannel {
+export interface NotificationChannel {
   readonly bufferedBytes: number;
   notify(method: string, params: unknown): boolean;
   whenClosed(run: () => void): void;
@@ -17,7 +17,7 @@ export interface RpcCallContext {
   readonly role: RemoteEndpointRole;
   /** Id of the calling node; null if the caller is a client or an admin. */
   readonly peer: NodeId | null;
-  readonly connection: RpcCallerNotificationChannel;
+  readonly connection: NotificationChannel;
 }
 
 /**

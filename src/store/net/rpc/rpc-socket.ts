@@ -6,7 +6,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { type JsonRpcId, parseRpcFrame } from '../../wire/guard.ts';
-import { IncomingCallDispatcher, type RpcCallFrame } from './call-dispatcher.ts';
+import { CallDispatcher, type RpcCallFrame } from './call-dispatcher.ts';
 import { connectionFeatures, findFrameSizeProblem } from './connection-features.ts';
 import { ConnectionFrameAdmission } from './frame-admission.ts';
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from './frame-writer.ts';
@@ -30,7 +30,7 @@ export class RpcSocket {
   readonly #options: RpcSocketOptions;
   readonly #limits: RpcConnectionLimits;
   readonly #admission: ConnectionFrameAdmission;
-  readonly #dispatcher: IncomingCallDispatcher;
+  readonly #dispatcher: CallDispatcher;
   readonly #calls: OutgoingRpcCalls;
   readonly #writer: WebSocketFrameWriter;
   readonly #liveness: ConnectionLivenessMonitor;
@@ -47,7 +47,7 @@ export class RpcSocket {
     this.#limits = { ...rpcLimitsForRole(role), ...options.limits };
     this.#writer = new WebSocketFrameWriter(socket);
     this.#calls = new OutgoingRpcCalls((call) => this.#sendCall(call));
-    this.#dispatcher = new IncomingCallDispatcher({
+    this.#dispatcher = new CallDispatcher({
       handlers,
       log,
       ...(onBug === undefined ? {} : { onBug }),

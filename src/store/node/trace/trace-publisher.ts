@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { TraceService } from '../../net/api/trace-api.ts';
-import type { RpcCallerNotificationChannel } from '../../net/rpc/rpc-handler.ts';
+import type { NotificationChannel } from '../../net/rpc/rpc-handler.ts';
 import type { CancelFunction } from '../../replica/ports.ts';
 import type { TraceRecord } from '../../replica/trace.ts';
 import { MessageTracer, type TraceSink } from './tracer.ts';
@@ -30,7 +30,7 @@ export class TracePublisher implements TraceSink, TraceService {
   readonly #node: NodeId;
   readonly #clock: TraceClock;
   /** Whether each subscriber wants all messages. */
-  readonly #subscribers = new Map<RpcCallerNotificationChannel, boolean>();
+  readonly #subscribers = new Map<NotificationChannel, boolean>();
   #isDetailed = false;
   #elections: TraceRecord[] = [];
   #preVotes: TraceRecord[] = [];
@@ -71,7 +71,7 @@ export class TracePublisher implements TraceSink, TraceService {
     else this.#flushSoon();
   }
 
-  subscribe(connection: RpcCallerNotificationChannel, isDetailed: boolean, after: number): readonly TraceRecord[] {
+  subscribe(connection: NotificationChannel, isDetailed: boolean, after: number): readonly TraceRecord[] {
     this.#flush();
     const isNew = !this.#subscribers.has(connection);
     this.#setSubscriber(connection, isDetailed);
@@ -86,7 +86,7 @@ export class TracePublisher implements TraceSink, TraceService {
     for (const connection of this.#subscribers.keys()) this.#setSubscriber(connection, null);
   }
 
-  #setSubscriber(connection: RpcCallerNotificationChannel, isDetailed: boolean | null): void {
+  #setSubscriber(connection: NotificationChannel, isDetailed: boolean | null): void {
     if (isDetailed === null) this.#subscribers.delete(connection);
     else this.#subscribers.set(connection, isDetailed);
     this.#isDetailed = [...this.#subscribers.values()].includes(true);

@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
-import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
 
 it('lets calls wait for a busy node: a single one for a while, a message of a stream until it has room', async () => {
   vi.useFakeTimers();
@@ -12,7 +12,7 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
     return () => clearTimeout(timer);
   };
   const clock = { now: () => asMillis(performance.now()), soon: (run: () => void) => void after(1, run), after };
-  const admission = new CallAdmissionController({ ...DEFAULT_CALL_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
+  const admission = new CallAdmissionController({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
   const rules = { tokens: { roleOf: () => null }, needsLogin: false, needsTls: false };
   const connection = new EtcdConnection(new Socket(), rules, admission, () => {});
   const slow = Promise.withResolvers<void>();
@@ -31,7 +31,7 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
 });
 
 it('refuses a login without TLS where other machines can reach the port', () => {
-  const admission = new CallAdmissionController(DEFAULT_CALL_ADMISSION_LIMITS, {
+  const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, {
     now: () => asMillis(0),
     soon: () => {},
     after: () => () => {},

@@ -3,7 +3,7 @@ import type { WebSocket } from 'ws';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { CallAdmissionController, type CallAdmissionLimits } from '../../../../src/store/net/rpc/call-admission.ts';
-import type { ConnectionAdmissionQueue } from '../../../../src/store/net/rpc/connection-queue.ts';
+import type { ConnectionQueue } from '../../../../src/store/net/rpc/connection-queue.ts';
 import { ConnectionFrameAdmission } from '../../../../src/store/net/rpc/frame-admission.ts';
 
 const BOUNDS: CallAdmissionLimits = {
@@ -50,7 +50,7 @@ class World {
 
 /** A connection: what was begun and not yet answered, and what was refused. */
 class Connection {
-  readonly queue: ConnectionAdmissionQueue;
+  readonly queue: ConnectionQueue;
   readonly served: string[] = [];
   readonly refused: string[] = [];
   paused = false;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { IncomingCallDispatcher } from '../../../../src/store/net/rpc/call-dispatcher.ts';
+import { CallDispatcher } from '../../../../src/store/net/rpc/call-dispatcher.ts';
 import type { RpcCallContext } from '../../../../src/store/net/rpc/rpc-handler.ts';
 
 it('the response to a batch fits into one frame, with an error for each large result that is left out', async () => {
@@ -9,7 +9,7 @@ it('the response to a batch fits into one frame, with an error for each large re
     ['large', () => '\0'.repeat(LIMITS.valueBytes)],
     ['small', () => 'ok'],
   ]);
-  const dispatcher = new IncomingCallDispatcher({
+  const dispatcher = new CallDispatcher({
     handlers,
     context: {} as RpcCallContext,
     answersSingly: false,

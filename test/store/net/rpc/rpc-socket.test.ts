@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { CallAdmissionController, DEFAULT_CALL_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
 import { buildRpcErrorResponse } from '../../../../src/store/net/rpc/wire-errors.ts';
 import { systemClock } from '../../../../src/store/node/real-clock.ts';
@@ -260,7 +260,7 @@ describe('overload', () => {
   it('refuses with a hint what the node as a whole has no room for, and serves who asks for little', async () => {
     const { handler, release, called } = held();
     const admission = new CallAdmissionController(
-      { ...DEFAULT_CALL_ADMISSION_LIMITS, calls: [4, 4], reservedCalls: 1, maxWaitMs: 5 },
+      { ...DEFAULT_ADMISSION_LIMITS, calls: [4, 4], reservedCalls: 1, maxWaitMs: 5 },
       systemClock,
     );
     const node = await serve({ slow: handler, echo: (params) => params }, {}, { admission });
@@ -281,7 +281,7 @@ describe('overload', () => {
   });
 
   it('refuses a call in the same words, however it is spelled, and no notification', async () => {
-    const limits = { ...DEFAULT_CALL_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
+    const limits = { ...DEFAULT_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
     const node = await serve({}, {}, { admission: new CallAdmissionController(limits, systemClock) });
     const raw = await RawClient.upgraded(node.server.port);
     const ids = [0, 999_999_999_999_999, Number.MAX_SAFE_INTEGER, -1];
@@ -296,7 +296,7 @@ describe('overload', () => {
   it('closes a connection when a frame that had to wait turns out not to be text', async () => {
     const { handler, release, called } = held();
     const admission = new CallAdmissionController(
-      { ...DEFAULT_CALL_ADMISSION_LIMITS, calls: [2, 2], reservedCalls: 1, maxWaitMs: 5 },
+      { ...DEFAULT_ADMISSION_LIMITS, calls: [2, 2], reservedCalls: 1, maxWaitMs: 5 },
       systemClock,
     );
     const node = await serve({ slow: handler }, {}, { admission });
