@@ -1,7 +1,7 @@
 /** Hand-driven cores with links that can be held, disks that can hang and processes that can stand still. */
 import { assert } from '../../src/base/assert.ts';
 import type { NodeId } from '../../src/base/brand.ts';
-import { initialMembershipConfiguration } from '../../src/store/node/config.ts';
+import { initialMembership } from '../../src/store/node/config.ts';
 import { MembershipHistory, parseMembershipConfiguration } from '../../src/store/raft/log/membership.ts';
 import type { RaftMessage } from '../../src/store/raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../src/store/raft/quorum.ts';
@@ -113,7 +113,7 @@ export class World {
     for (const node of this.running) {
       if (!node.core?.areMembersCommitted || node.core.memberList.since === 0) continue;
       const members = listMemberIds(node.core.configuration).map((id) => ({ id, url: `ws://${id}` }));
-      node.configuration = initialMembershipConfiguration({ id: node.id, joins: !first.voters.includes(node.id), members });
+      node.configuration = initialMembership({ id: node.id, joins: !first.voters.includes(node.id), members });
     }
   }
 

@@ -4,7 +4,7 @@ import { RpcError } from '../../base/errors.ts';
 import { createPublicRpcHandlers } from '../../store/net/api/client-api.ts';
 import type { NotificationChannel, RpcHandler } from '../../store/net/rpc/rpc-handler.ts';
 import { NodeEventPublisher } from '../../store/node/publisher.ts';
-import { ReplicaRequestService, replicaStatus } from '../../store/node/service.ts';
+import { ReplicaService, replicaStatus } from '../../store/node/service.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { parseNotificationParams } from '../../store/wire/check.ts';
@@ -26,7 +26,7 @@ export class VirtualServer {
     };
     this.#publisher = new NodeEventPublisher(id, status);
     const parts = { id, clock, replica, status, dataDir: '/data', logStore: { isFull: false }, growth: { shortage: () => null } };
-    const service = new ReplicaRequestService(parts, this.#publisher, { set: forbid, stall: forbid });
+    const service = new ReplicaService(parts, this.#publisher, { set: forbid, stall: forbid });
     this.#handlers = createPublicRpcHandlers({ self: id, clusterId: VIRTUAL_CLUSTER, service, admin: service, forwarder: null });
   }
 

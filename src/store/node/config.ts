@@ -144,7 +144,7 @@ export const clusterSettingsOf = (config: NodeConfig): ClusterSettings =>
   clusterSettingsSchema().parse(config, { jitless: true });
 
 /** Returns the cluster membership with which a new node starts. It applies until the node's log contains another one. */
-export function initialMembershipConfiguration({
+export function initialMembership({
   id,
   joins = false,
   members,

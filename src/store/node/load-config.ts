@@ -8,7 +8,7 @@ import type { AccessToken } from '../net/handshake.ts';
 import { parseAccessTokens } from './access-tokens.ts';
 import { NodeConfig } from './config.ts';
 import { describeNodeConfigMistakes } from './config-mistakes.ts';
-import { chooseInitialMembers, describeManualMemberListEdit, readMembersFile } from './members-file.ts';
+import { chooseInitialMembers, describeManualEdit, readMembersFile } from './members-file.ts';
 import { readSecretFile } from './secret-file.ts';
 
 /** An error for an invalid configuration of a node. The message says how to correct it. */
@@ -62,7 +62,7 @@ export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
   // members change.
   const isLocal = checked.success && checked.data.faults?.enabled === true;
   const known = isLocal ? null : readMembersFile(folder);
-  const edited = checked.success ? describeManualMemberListEdit(checked.data.members, known) : null;
+  const edited = checked.success ? describeManualEdit(checked.data.members, known) : null;
   const mistakes = [...describeNodeConfigMistakes(value, checked), ...(edited === null ? [] : [edited]), ...files.mistakes()];
   if (!checked.success || mistakes.length > 0) throw new NodeConfigError(`${file}: ${mistakes.join('; ')}`);
   const config = { ...checked.data, members: chooseInitialMembers(checked.data.members, known) };

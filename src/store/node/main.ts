@@ -2,7 +2,7 @@ import { InvariantViolation } from '../../base/assert.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { loadNodeConfig, NodeConfigError } from './load-config.ts';
 import { createNodeLogger, ignoreStreamErrors } from './node-log.ts';
-import { createSupervisorReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './ready-descriptor.ts';
+import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './ready-descriptor.ts';
 import { type NodeStartConfirmations, type RunningNode, startNodeInThisProcess } from './start-node.ts';
 import { notifySystemd } from './systemd.ts';
 
@@ -45,7 +45,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     running.promise.then(async (started) => started.replaceCredentials(await loadNodeConfig(configFile))).catch(keep);
   });
   try {
-    const onServing = createSupervisorReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
+    const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
     const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }).then((started) => {
       node = started;

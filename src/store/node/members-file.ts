@@ -46,7 +46,7 @@ export function chooseInitialMembers(configured: Members, known: MembersFileCont
 }
 
 /** If names in `members` of node.json were edited by hand, returns a message with the commands to use instead; null otherwise. */
-export function describeManualMemberListEdit(configured: Members, known: MembersFileContents | null): string | null {
+export function describeManualEdit(configured: Members, known: MembersFileContents | null): string | null {
   if (known === null || hasSameNames(configured, known.configured) || hasSameNames(configured, known.members)) return null;
   const [ids, present] = [configured, known.members].map((list) => list.map(({ id }) => id));
   const added = configured.filter(({ id }) => present?.includes(id) === false);

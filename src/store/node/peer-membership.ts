@@ -12,7 +12,7 @@ import type { NodeLogger } from './node-log.ts';
 /** The URL of each cluster member, including this node, by member id. */
 type Members = ReadonlyMap<NodeId, string>;
 
-export class PeerConnectionMembershipUpdater {
+export class PeerMembership {
   readonly #config: LoadedNodeConfig['config'];
   readonly #peers: PeerTransport;
   readonly #file: MembersFileWriter | null;

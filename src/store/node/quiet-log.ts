@@ -20,7 +20,7 @@ interface RepeatedLine {
  * Creates a logger that writes the first four lines of each kind, then only the 8th, 16th, 32nd and so on, with the count in
  * `repeated`. Lines are of the same kind if their level, message and `kindOf(detail)` are equal.
  */
-export function createRepeatSuppressingLogger(
+export function createQuietLogger(
   log: NodeLogger,
   lowest: LogLevel = 'info',
   now: () => number = () => performance.now(),

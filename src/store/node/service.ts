@@ -45,7 +45,7 @@ export interface NodeFaultController {
 /** Failures that the node survives, and reports until the next attempt succeeds. */
 export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'outdatedDisk' | 'reloadFailure' | 'snapshotFailure'>;
 
-export interface ReplicaRequestServiceOptions {
+export interface ReplicaServiceOptions {
   readonly id: NodeId;
   readonly cluster: string;
   /** Version of raftkv-tui that this node runs, for its status. */
@@ -68,7 +68,7 @@ export interface ReplicaRequestServiceOptions {
 }
 
 /** Collects the status of this node, with which it answers the request `node.status`. */
-export function collectMemberStatus(parts: ReplicaRequestServiceOptions): MemberStatus {
+export function collectMemberStatus(parts: ReplicaServiceOptions): MemberStatus {
   const { replica } = parts;
   const certificateEndsAt = parts.certificateEndsAt();
   const shortage = parts.growth.shortage(replica.machine.dataBytes);
@@ -125,7 +125,7 @@ function processorTime() {
   return { userMs: user / 1_000, systemMs: system / 1_000 };
 }
 
-interface ServiceParts extends Pick<ReplicaRequestServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
+interface ServiceParts extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
   readonly clock: Pick<ReplicaClock, 'now'>;
   readonly logStore: Pick<RaftLogStore, 'isFull'>;
   readonly growth: Pick<StorageGrowthGuard, 'shortage'>;
@@ -133,7 +133,7 @@ interface ServiceParts extends Pick<ReplicaRequestServiceOptions, 'id' | 'dataDi
 }
 
 /** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
-export class ReplicaRequestService implements NodeKvService, NodeAdminService {
+export class ReplicaService implements NodeKvService, NodeAdminService {
   readonly #parts: ServiceParts;
   readonly #publisher: NodeEventPublisher;
   readonly #faults: NodeFaultController;

@@ -29,27 +29,27 @@ import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snap
 import type { MemberStatus, StorageLimitWarning } from '../replica/status.ts';
 import { StorageError } from '../storage/storage-error.ts';
 import { AddressKeeper } from './address-keeper.ts';
-import { clusterSettingsOf, initialMembershipConfiguration } from './config.ts';
+import { clusterSettingsOf, initialMembership } from './config.ts';
 import { NodeCredentials } from './credentials.ts';
 import { readDivergenceFile, writeDivergenceFile } from './data/divergence-file.ts';
 import { encodeFeatures, readFeatures } from './data/features-file.ts';
-import { hasFirstStartConfirmedFile, writeFirstStartConfirmedFile } from './data/first-start-mark.ts';
+import { hasFirstStartMark, writeFirstStartMark } from './data/first-start-mark.ts';
 import { closeNodeStorage, type NodeStorageHandles, openNodeStorage, type RecoveredNodeStorage } from './data/open-disk.ts';
-import { isNodeStateEmpty, logDamageFoundInStorage, refuseNewClusterFlagWithData } from './data/recovered-state.ts';
+import { isNodeStateEmpty, logDamageFoundInStorage, refuseNewClusterWithData } from './data/recovered-state.ts';
 import { setDataAside } from './data/set-aside.ts';
 import { DiskGuard } from './disk-guard.ts';
-import { AdminNodeFaultController } from './faults/published-faults.ts';
+import { PublishedFaults } from './faults/published-faults.ts';
 import { EventLoopDelayMonitor } from './health.ts';
 import { LazyMetrics } from './lazy-metrics.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import { MemoryLimitMonitor } from './memory-limits.ts';
 import { createNodeLogger, type NodeLogger } from './node-log.ts';
 import { OpenFileMonitor } from './open-files.ts';
-import { PeerConnectionMembershipUpdater } from './peer-membership.ts';
+import { PeerMembership } from './peer-membership.ts';
 import { NodeEventPublisher } from './publisher.ts';
-import { createRepeatSuppressingLogger } from './quiet-log.ts';
+import { createQuietLogger } from './quiet-log.ts';
 import { systemClock } from './real-clock.ts';
-import { collectMemberStatus, type NodeFailures, ReplicaRequestService, type ReplicaRequestServiceOptions } from './service.ts';
+import { collectMemberStatus, type NodeFailures, ReplicaService, type ReplicaServiceOptions } from './service.ts';
 import { createNodeHttpStatusPages } from './status-pages.ts';
 import { createTraceClock } from './trace/trace-clock.ts';
 import { TracePublisher } from './trace/trace-publisher.ts';
@@ -142,7 +142,7 @@ interface PartsOptions extends NodeStartOptions, Pick<MemberStatus, 'outdatedDis
 
 async function startParts(loaded: LoadedNodeConfig, hooks: PartsOptions): Promise<NodeParts> {
   const startedAt = systemClock.now();
-  const log = createRepeatSuppressingLogger(createNodeLogger(loaded.config.id), loaded.config.logLevel);
+  const log = createQuietLogger(createNodeLogger(loaded.config.id), loaded.config.logLevel);
   for (const warning of loaded.warnings ?? []) log('warn', warning);
   if (hooks.outdatedDisk !== undefined)
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
@@ -152,8 +152,8 @@ async function startParts(loaded: LoadedNodeConfig, hooks: PartsOptions): Promis
   let node: NodeParts | null = null;
   try {
     if (hooks.isNewCluster === true) {
-      refuseNewClusterFlagWithData(loaded, recovered);
-      writeFirstStartConfirmedFile(opened.faults.disk, loaded.dataDir, log);
+      refuseNewClusterWithData(loaded, recovered);
+      writeFirstStartMark(opened.faults.disk, loaded.dataDir, log);
     }
     node = new NodeParts(loaded, { opened, recovered, memory }, log, hooks, startedAt);
     await node.open();
@@ -187,14 +187,14 @@ class NodeParts implements RunningNode {
   readonly #trace: TracePublisher;
   readonly #loop = new EventLoopDelayMonitor();
   readonly #openFiles: OpenFileMonitor;
-  readonly #faults: AdminNodeFaultController;
+  readonly #faults: PublishedFaults;
   readonly #forwarder: LeaderForwarder;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
-  readonly #membership: PeerConnectionMembershipUpdater;
+  readonly #membership: PeerMembership;
   readonly #addresses: AddressKeeper;
   /** What both protocols share. */
   readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder'> & {
-    readonly admin: ReplicaRequestService;
+    readonly admin: ReplicaService;
     readonly watches: KeyWatchRegistry;
   };
   #server: NodeWebSocketServer | null = null;
@@ -225,11 +225,11 @@ class NodeParts implements RunningNode {
     if (outdatedDisk !== undefined) this.#failures.outdatedDisk = outdatedDisk;
     this.#guard = new DiskGuard({ loaded, opened, log, replica: () => this.#replica, transport: () => this.#peers, onRefill });
     this.#peers = this.#createPeers(random);
-    this.#membership = new PeerConnectionMembershipUpdater(loaded, this.#peers, log);
+    this.#membership = new PeerMembership(loaded, this.#peers, log);
     this.#growth = this.#createGrowthGuard(memory);
     this.#replica = this.#createReplica(random, recovered);
     this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
-    const parts: ReplicaRequestServiceOptions = {
+    const parts: ReplicaServiceOptions = {
       id: this.id,
       cluster: config.clusterName,
       version: readProgramVersion(),
@@ -249,13 +249,13 @@ class NodeParts implements RunningNode {
     this.#readStatus = () => ({ ...collectMemberStatus(parts), settings, ...(this.#etcd && { etcdApi: this.#etcd.status() }) });
     this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
     this.#forwarder = this.#createForwarder();
-    this.#faults = new AdminNodeFaultController({
+    this.#faults = new PublishedFaults({
       enabled: config.faults?.enabled === true,
       injector: opened.faults,
       publisher: this.#publisher,
       log,
     });
-    const service = new ReplicaRequestService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
+    const service = new ReplicaService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
     const shared = { pace: new ReadPacer().run, watches: new KeyWatchRegistry(service), forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
     const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
@@ -485,7 +485,7 @@ class NodeParts implements RunningNode {
     const voters = config.members.map(({ id }) => asNodeId(id));
     return new KvReplica({
       id: this.id,
-      configuration: initialMembershipConfiguration(config),
+      configuration: initialMembership(config),
       version: readProgramVersion(),
       recovered,
       clock: this.#opened.faults.clock,
@@ -501,8 +501,7 @@ class NodeParts implements RunningNode {
       transport: this.#createTransport(),
       tracer: this.#trace.tracer,
       incarnation: randomInt(MAX_INCARNATION),
-      isNewCluster:
-        this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartConfirmedFile(this.#loaded.dataDir)),
+      isNewCluster: this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartMark(this.#loaded.dataDir)),
       heartbeatMs: config.heartbeatMs ?? LIMITS.heartbeatMs,
       electionMs,
       ...(config.leaseReads === true ? { leaseMs: electionMs * LIMITS.leaseShare } : {}),

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import {
   chooseInitialMembers,
-  describeManualMemberListEdit,
+  describeManualEdit,
   type MembersFileContents,
   MembersFileWriter,
   readMembersFile,
@@ -26,17 +26,17 @@ describe('members in node.json', () => {
     const [first, , third] = at('n1', 'n2', 'n3');
     const moved = { id: 'n2', url: 'wss://elsewhere:7001/' };
     const configured = [first, moved, third].filter((member) => member !== undefined);
-    expect(describeManualMemberListEdit(configured, known)).toBeNull();
+    expect(describeManualEdit(configured, known)).toBeNull();
     expect(chooseInitialMembers(configured, known)).toEqual([moved, ...at('n3', 'n4')]);
   });
 
   it('may be brought up to date', () => {
-    expect(describeManualMemberListEdit(at('n4', 'n3', 'n2'), known)).toBeNull();
+    expect(describeManualEdit(at('n4', 'n3', 'n2'), known)).toBeNull();
     expect(chooseInitialMembers(at('n4', 'n3', 'n2'), known)).toEqual(at('n4', 'n3', 'n2'));
   });
 
   it('are no way to add or remove nodes', () => {
-    expect(describeManualMemberListEdit(at('n2', 'n3', 'n5'), known)).toBe(
+    expect(describeManualEdit(at('n2', 'n3', 'n5'), known)).toBe(
       'members: was edited. Members change while the cluster runs, with: raftkv-tui member add n5=n5.example:7000; raftkv-tui member remove n4. Put n1, n2, n3 back here',
     );
   });

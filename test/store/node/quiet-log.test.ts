@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { createRepeatSuppressingLogger, type LogLevel } from '../../../src/store/node/quiet-log.ts';
+import { createQuietLogger, type LogLevel } from '../../../src/store/node/quiet-log.ts';
 
 function quiet(lowest: LogLevel = 'info') {
   const lines: unknown[][] = [];
   const clock = { now: 0 };
-  const log = createRepeatSuppressingLogger(
+  const log = createQuietLogger(
     (...line) => void lines.push(line),
     lowest,
     () => clock.now,

@@ -2,14 +2,14 @@ import { fstatSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { createSupervisorReadyNotifier } from '../../../src/store/node/ready-descriptor.ts';
+import { createReadyNotifier } from '../../../src/store/node/ready-descriptor.ts';
 
 it('a node reports once that it serves, on the descriptor that it was given, and closes that', () => {
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-ready-'));
   try {
     const file = join(folder, 'ready');
     const descriptor = openSync(file, 'w');
-    const notify = createSupervisorReadyNotifier(String(descriptor));
+    const notify = createReadyNotifier(String(descriptor));
     notify?.(3);
     notify?.(4);
     expect(readFileSync(file, 'latin1')).toBe('serving 3\n');
@@ -20,9 +20,9 @@ it('a node reports once that it serves, on the descriptor that it was given, and
 });
 
 it.each([undefined, '', '2', '-3', '03', '3.5', '4096', 'stdout'])('%s names no descriptor for it', (descriptor) => {
-  expect(createSupervisorReadyNotifier(descriptor)).toBeNull();
+  expect(createReadyNotifier(descriptor)).toBeNull();
 });
 
 it('a node runs on when its supervisor has closed the descriptor', () => {
-  expect(() => createSupervisorReadyNotifier('998')?.(1)).not.toThrow();
+  expect(() => createReadyNotifier('998')?.(1)).not.toThrow();
 });

@@ -7,7 +7,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import { FaultyRaftTransport } from '../../../store/fault/faulty-transport.ts';
 import { LinkFaultApplier } from '../../../store/fault/link-filter.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
-import { initialMembershipConfiguration } from '../../../store/node/config.ts';
+import { initialMembership } from '../../../store/node/config.ts';
 import { chooseInitialMembers, type MembersFileContents } from '../../../store/node/members-file.ts';
 import type { KnownFeatures } from '../../../store/raft/members/features.ts';
 import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
@@ -321,7 +321,7 @@ export class SimNode {
     members: configured,
   }: SimNodeRaftSettings): Pick<ReplicaOptions, 'configuration' | 'onMembers' | 'features' | 'knownFeatures' | 'onFeatures'> {
     return {
-      configuration: initialMembershipConfiguration({
+      configuration: initialMembership({
         id: this.id,
         joins,
         members: chooseInitialMembers(configured, this.#membersFile),

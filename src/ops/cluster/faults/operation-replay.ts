@@ -3,7 +3,7 @@ import { assert } from '../../../base/assert.ts';
 import {
   type DiskOperation,
   type DiskOperationRecord,
-  restoreZerosOmittedFromDiskLog,
+  restoreTrailingZeros,
 } from '../../../store/node/faults/operation-records.ts';
 import type { DiskFile, ErrorFirstResultCallback } from '../../../store/storage/disk.ts';
 import { CrashableMemoryDisk } from '../../../store/storage/memory/memory-disk.ts';
@@ -58,7 +58,7 @@ class Replay {
         this.#files = new Map();
         break;
       case 'found':
-        this.disk.put(at(operation.path), Buffer.from(restoreZerosOmittedFromDiskLog(bytes, operation.size)));
+        this.disk.put(at(operation.path), Buffer.from(restoreTrailingZeros(bytes, operation.size)));
         break;
       case 'makeDir':
         this.disk.makeDir(at(operation.path), failIf);
@@ -90,7 +90,7 @@ class Replay {
   ): void {
     switch (operation.op) {
       case 'write':
-        this.#file(operation.file).write(restoreZerosOmittedFromDiskLog(bytes, operation.size), operation.at, failIf);
+        this.#file(operation.file).write(restoreTrailingZeros(bytes, operation.size), operation.at, failIf);
         this.#changed(this.#file(operation.file).path);
         break;
       case 'truncate':

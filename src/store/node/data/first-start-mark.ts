@@ -11,13 +11,13 @@ import type { NodeLogger } from '../node-log.ts';
 
 export const FIRST_START_FILE = 'first-start';
 
-export const hasFirstStartConfirmedFile = (dataDir: string): boolean => existsSync(join(dataDir, FIRST_START_FILE));
+export const hasFirstStartMark = (dataDir: string): boolean => existsSync(join(dataDir, FIRST_START_FILE));
 
 /**
  * Marks the data directory in the background, because an operator has confirmed that the cluster is new. If the mark is missing,
  * the next start asks the other members again whether data was lost.
  */
-export function writeFirstStartConfirmedFile(disk: Disk, dataDir: string, log: NodeLogger): void {
+export function writeFirstStartMark(disk: Disk, dataDir: string, log: NodeLogger): void {
   writeFileAtomically(disk, dataDir, FIRST_START_FILE, Buffer.from('new cluster\n'), (error) => {
     if (error !== null) log('warn', 'cannot write the mark of the first start', { error: error.message });
   });

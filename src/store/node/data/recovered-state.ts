@@ -8,7 +8,7 @@ import type { NodeLogger } from '../node-log.ts';
  * Refuses the flag --new-cluster if the node has data. If the flag stayed in a service file, a node whose disk was later replaced
  * by an empty one would vote.
  */
-export function refuseNewClusterFlagWithData({ config, dataDir }: LoadedNodeConfig, recovered: RecoveredNodeState): void {
+export function refuseNewClusterWithData({ config, dataDir }: LoadedNodeConfig, recovered: RecoveredNodeState): void {
   if (isNodeStateEmpty(recovered)) return;
   throw new NodeConfigError(
     `${config.id} has data in ${dataDir}, so its cluster is not new. Start it without --new-cluster, which is for the first start only.`,

@@ -8,7 +8,7 @@ import type { Disk } from '../../storage/disk.ts';
 import { FaultyClock } from './faulty-clock.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 
-export interface NodeFaultInjectorDependencies {
+export interface NodeFaultInjectorOptions {
   readonly self: NodeId;
   readonly random: RandomSource;
   /** The machine's own clock, without faults. It decides when faults end and when delayed messages are delivered. */
@@ -22,13 +22,13 @@ export class NodeFaultInjector {
   readonly links: LinkFaultApplier;
   readonly disk: Disk;
   readonly clock: ReplicaClock;
-  readonly #parts: NodeFaultInjectorDependencies;
+  readonly #parts: NodeFaultInjectorOptions;
   readonly #faultyDisk: FaultyDisk;
   readonly #faultyClock: FaultyClock;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
   #cancel: CancelFunction = () => {};
 
-  constructor(parts: NodeFaultInjectorDependencies) {
+  constructor(parts: NodeFaultInjectorOptions) {
     const { self, random, clock, disk, enabled } = parts;
     this.#parts = parts;
     this.links = new LinkFaultApplier(self, clock, random.fork('links'));

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { type DiskOperation, decodeDiskOperations, encodeDiskOperationLogRecord } from './operation-records.ts';
+import { type DiskOperation, decodeDiskOperations, encodeDiskOperation } from './operation-records.ts';
 
 /**
  * Maximum size in bytes of an operation log that a starting node continues. It replaces a larger one by a copy of the
@@ -74,7 +74,7 @@ export class DiskOperationLog {
    */
   note(operation: DiskOperation, bytes?: Buffer): void {
     if (this.#descriptor === null) return;
-    const parts = encodeDiskOperationLogRecord(operation, bytes);
+    const parts = encodeDiskOperation(operation, bytes);
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     try {
       const fits = this.#size + length <= this.#maxBytes;
@@ -107,7 +107,7 @@ function begin(path: string, dataDir: string): number {
   const descriptor = fs.openSync(draft, 'w', FILE_MODE);
   let size = 0;
   const note = (operation: DiskOperation, bytes?: Buffer): void => {
-    const parts = encodeDiskOperationLogRecord(operation, bytes);
+    const parts = encodeDiskOperation(operation, bytes);
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     if (fs.writevSync(descriptor, parts.slice()) !== length) throw new Error(`${draft}: the disk takes no more bytes`);
     size += length;

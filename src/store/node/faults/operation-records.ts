@@ -47,7 +47,7 @@ export interface DiskOperationRecord {
 const HEAD_BYTES = 8;
 const NOTHING = Buffer.alloc(0);
 
-export function encodeDiskOperationLogRecord(operation: DiskOperation, bytes: Buffer = NOTHING): readonly Buffer[] {
+export function encodeDiskOperation(operation: DiskOperation, bytes: Buffer = NOTHING): readonly Buffer[] {
   const json = Buffer.from(JSON.stringify(operation));
   const kept = stripTrailingZeroBytes(bytes);
   const head = Buffer.alloc(HEAD_BYTES);
@@ -78,6 +78,6 @@ export function decodeDiskOperations(log: Buffer): {
 }
 
 /** Adds the trailing zeros that the disk operation log omits to save space. */
-export function restoreZerosOmittedFromDiskLog(bytes: Buffer, sizeBytes: number): Buffer {
+export function restoreTrailingZeros(bytes: Buffer, sizeBytes: number): Buffer {
   return bytes.length === sizeBytes ? bytes : Buffer.concat([bytes], sizeBytes);
 }

@@ -14,18 +14,18 @@ import { blockEventLoop, type NodeFaultInjector } from './node-faults.ts';
 /** Milliseconds between the request for a stall of the event loop and the stall, so that the response is sent first. */
 const STALL_AFTER_MS = 5;
 
-export interface AdminNodeFaultControllerOptions {
+export interface PublishedFaultsOptions {
   readonly enabled: boolean;
   readonly injector: NodeFaultInjector;
   readonly publisher: NodeEventPublisher;
   readonly log: NodeLogger;
 }
 
-export class AdminNodeFaultController implements NodeFaultController {
-  readonly #options: AdminNodeFaultControllerOptions;
+export class PublishedFaults implements NodeFaultController {
+  readonly #options: PublishedFaultsOptions;
   #plan = NO_ACTIVE_FAULT_RULES;
 
-  constructor(options: AdminNodeFaultControllerOptions) {
+  constructor(options: PublishedFaultsOptions) {
     this.#options = options;
   }
 

@@ -6,7 +6,7 @@ import {
   type DiskOperation,
   type DiskOperationRecord,
   decodeDiskOperations,
-  encodeDiskOperationLogRecord,
+  encodeDiskOperation,
 } from '../../../../src/store/node/faults/operation-records.ts';
 import { type DiskOperationSink, OperationRecordingDisk } from '../../../../src/store/node/faults/recorded-disk.ts';
 import type { RaftLogStore } from '../../../../src/store/replica/ports.ts';
@@ -91,7 +91,7 @@ class MemoryLog implements DiskOperationSink {
   #last = 0;
 
   note(operation: DiskOperation, bytes?: Buffer): void {
-    this.parts.push(...encodeDiskOperationLogRecord(operation, bytes).map((part) => Buffer.from(part)));
+    this.parts.push(...encodeDiskOperation(operation, bytes).map((part) => Buffer.from(part)));
   }
 
   nextFile(): number {

@@ -6,8 +6,8 @@ import { DiskOperationLog } from '../../../../src/store/node/faults/operation-lo
 import {
   type DiskOperation,
   decodeDiskOperations,
-  encodeDiskOperationLogRecord,
-  restoreZerosOmittedFromDiskLog,
+  encodeDiskOperation,
+  restoreTrailingZeros,
 } from '../../../../src/store/node/faults/operation-records.ts';
 
 let folder = '';
@@ -45,7 +45,7 @@ describe('an operation log', () => {
     const found = decodeDiskOperations(readFileSync(path)).records.find(
       ({ operation }) => operation.op === 'found' && operation.size === 6,
     );
-    expect(restoreZerosOmittedFromDiskLog(found?.bytes ?? Buffer.alloc(0), 6).toString()).toBe('log\0\0\0');
+    expect(restoreTrailingZeros(found?.bytes ?? Buffer.alloc(0), 6).toString()).toBe('log\0\0\0');
     expect(statSync(path).mode & 0o077).toBe(0);
   });
 
@@ -78,7 +78,7 @@ describe('an operation log', () => {
   });
 
   it('keeps zeros at the end of a write as a number', () => {
-    const [, , bytes] = encodeDiskOperationLogRecord({ op: 'write', file: 1, at: 0, size: 1_000_000 }, Buffer.alloc(1_000_000));
+    const [, , bytes] = encodeDiskOperation({ op: 'write', file: 1, at: 0, size: 1_000_000 }, Buffer.alloc(1_000_000));
     expect(bytes).toHaveLength(0);
   });
 });
