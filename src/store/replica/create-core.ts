@@ -1,7 +1,7 @@
 import { RaftCore } from '../raft/core.ts';
 import type { ReplicaOptions } from './options.ts';
 import { originOf } from './origin.ts';
-import { trimRecoveredLogBeforeSnapshot } from './snapshotter.ts';
+import { trimLogToSnapshot } from './snapshotter.ts';
 
 /**
  * Creates the replica's Raft core from the state recovered from disk. The core's log keeps only some entries from before the
@@ -15,7 +15,7 @@ export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
     configuration: options.configuration,
     hardState: recovered.hardState,
     snapshot: recovered.snapshot?.snapshot ?? null,
-    ...trimRecoveredLogBeforeSnapshot(recovered, options.snapshotPolicy),
+    ...trimLogToSnapshot(recovered, options.snapshotPolicy),
     origin: originOf(recovered),
     commitHint: recovered.commitHint,
     now: clock.now(),

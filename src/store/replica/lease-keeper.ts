@@ -20,7 +20,7 @@ export type LeaseKeepAliveOutcome =
   | { readonly ok: true; readonly leases: readonly LeaseRenewalResult[] }
   | { readonly ok: false; readonly error: ErrorKind };
 
-export interface LeaseExpirySchedulerDependencies {
+export interface LeaseKeeperOptions {
   readonly now: () => Millis;
   /** Returns the leases in this node's applied state, by id. */
   readonly leases: () => ReadonlyMap<number, { readonly ttlMs: number }>;
@@ -46,7 +46,7 @@ const MAX_OLD_TIMES = 1_000;
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
 export class LeaseExpiryScheduler {
-  readonly #ports: LeaseExpirySchedulerDependencies;
+  readonly #ports: LeaseKeeperOptions;
   /** The term in which this node leads, and so tracks the expiry of leases; null if it does not lead. */
   #term: Term | null = null;
   #isCounting = false;
@@ -63,7 +63,7 @@ export class LeaseExpiryScheduler {
   #revocations = 0;
   #pausedUntil: Millis = asMillis(0);
 
-  constructor(ports: LeaseExpirySchedulerDependencies) {
+  constructor(ports: LeaseKeeperOptions) {
     this.#ports = ports;
   }
 

@@ -12,7 +12,7 @@ export type MembershipChangeOutcome =
   | { readonly ok: true; readonly configuration: MembershipConfiguration; readonly at: LogEntryId }
   | { readonly ok: false; readonly error: ErrorKind; readonly refusal: MembershipRefusal | null };
 
-export interface QueuedMembershipChangeRequest {
+export interface QueuedChange {
   readonly change: MembershipChange;
   /** True allows a membership change after which the cluster may be unable to commit writes. */
   readonly isForced: boolean;
@@ -20,7 +20,7 @@ export interface QueuedMembershipChangeRequest {
   readonly done: (outcome: MembershipChangeOutcome) => void;
 }
 
-interface ProposedChange extends QueuedMembershipChangeRequest {
+interface ProposedChange extends QueuedChange {
   readonly at: LogEntryId;
   /**
    * The joint configuration of this membership change once it is committed; any leader then completes the change. Null before.
@@ -29,7 +29,7 @@ interface ProposedChange extends QueuedMembershipChangeRequest {
 }
 
 /** What membership changes need from the replica. */
-export interface ReplicaMembershipDependencies {
+export interface MembershipOptions {
   /** Why membership changes are refused at present; null if they are accepted. */
   readonly refusal: () => ErrorKind | null;
   /** Requests a turn of the replica's loop, which proposes the queued membership changes. */
@@ -39,14 +39,14 @@ export interface ReplicaMembershipDependencies {
 
 export class ReplicaMembershipChanger {
   readonly #core: RaftCore;
-  readonly #ports: ReplicaMembershipDependencies;
+  readonly #ports: MembershipOptions;
   /** What the last call of `onMembers` was based on. */
   #reported: (Pick<RaftCore, 'configuration' | 'contacts'> & { readonly isCommitted: boolean }) | null = null;
   #addresses: ReadonlyMap<NodeId, string>;
-  #queued: QueuedMembershipChangeRequest[] = [];
+  #queued: QueuedChange[] = [];
   #proposed: ProposedChange[] = [];
 
-  constructor(core: RaftCore, ports: ReplicaMembershipDependencies) {
+  constructor(core: RaftCore, ports: MembershipOptions) {
     this.#core = core;
     this.#ports = ports;
     this.#addresses = core.addresses;
@@ -62,7 +62,7 @@ export class ReplicaMembershipChanger {
   }
 
   /** Queues a membership change. `done` is called exactly once, when the change is complete or has failed. */
-  change(call: QueuedMembershipChangeRequest): void {
+  change(call: QueuedChange): void {
     const error = this.#ports.refusal();
     if (error !== null) {
       call.done(refusal(error));
@@ -124,7 +124,7 @@ export class ReplicaMembershipChanger {
     this.#settle(() => refusal('UNKNOWN_OUTCOME'));
   }
 
-  #propose(call: QueuedMembershipChangeRequest, now: Millis): void {
+  #propose(call: QueuedChange, now: Millis): void {
     const result = this.#core.changeMembers(now, call.change, call.isForced);
     if (result.ok) this.#proposed.push({ ...call, at: result.at, committed: null });
     else if (result.reason === 'not-leader') call.done(refusal('NOT_LEADER'));

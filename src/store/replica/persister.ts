@@ -8,7 +8,7 @@ import type { FullDiskHandler } from './full-disk.ts';
 import type { RaftLogStore, RaftTransport } from './ports.ts';
 import type { SnapshotManager } from './snapshotter.ts';
 
-export interface RaftReadyPersisterDependencies {
+export interface PersisterOptions {
   readonly logStore: Pick<RaftLogStore, 'append'>;
   readonly transport: RaftTransport;
   readonly fullDisk: Pick<FullDiskHandler, 'foundNoRoom' | 'stored'>;
@@ -32,11 +32,11 @@ interface WrittenBatch {
 }
 
 export class RaftReadyPersister {
-  readonly #options: RaftReadyPersisterDependencies;
+  readonly #options: PersisterOptions;
   readonly #batches: WrittenBatch[] = [];
   #stopped = false;
 
-  constructor(options: RaftReadyPersisterDependencies) {
+  constructor(options: PersisterOptions) {
     this.#options = options;
   }
 

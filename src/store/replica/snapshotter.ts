@@ -59,7 +59,7 @@ export function staggeredSnapshotPolicy(place: number, members: number): Partial
  * Returns the recovered log with only the configured number of entries before the snapshot. The disk may have more, in
  * segments that are still needed.
  */
-export function trimRecoveredLogBeforeSnapshot(
+export function trimLogToSnapshot(
   recovered: RecoveredNodeState,
   policy: Partial<SnapshotPolicy> = {},
 ): Pick<RecoveredNodeState, 'entries' | 'offset'> {

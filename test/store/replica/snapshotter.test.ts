@@ -7,7 +7,7 @@ import {
   SnapshotManager,
   type SnapshotPolicy,
   staggeredSnapshotPolicy,
-  trimRecoveredLogBeforeSnapshot,
+  trimLogToSnapshot,
 } from '../../../src/store/replica/snapshotter.ts';
 
 const configuration = { voters: [asNodeId('n1')], outgoing: [], learners: [] };
@@ -211,7 +211,7 @@ describe('snapshots and the log', () => {
   ])('starts with a tail of %i entries after index %i', (tailEntries, index) => {
     const all = Array.from({ length: 21 }, (_, i) => ({ index: i, term: i }));
     const recovered = { offset: all[10], entries: all.slice(11), snapshot: { snapshot } };
-    expect(trimRecoveredLogBeforeSnapshot(recovered as never, { tailEntries })).toEqual({
+    expect(trimLogToSnapshot(recovered as never, { tailEntries })).toEqual({
       offset: all[index],
       entries: all.slice(index + 1),
     });
