@@ -5,10 +5,10 @@ import type { HardState } from '../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { DataDirectoryOpenContext } from './directory-context.ts';
 import { type Disk, type ErrorFirstResultCallback, writeAndSyncFile } from './disk.ts';
-import { encodeLastDurableBatchNumber, LAST_DURABLE_BATCH_FILE_NAME } from './durable-mark.ts';
+import { DURABLE_MARK_FILE, encodeDurableMark } from './durable-mark.ts';
 import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
 import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from './hard-state.ts';
-import { createErrorFirstResultCallback, loadNamedItemsInParallel, runInParallel, runInSequence } from './sequence.ts';
+import { loadNamedItemsInParallel, onResult, runInParallel, runInSequence } from './sequence.ts';
 import { loadNewestSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { readLogSegments } from './wal/read-segments.ts';
 import type { LoadedLogSegment, LogSegmentHighestIndex } from './wal/scan-result.ts';
@@ -41,7 +41,7 @@ export function readNodeDataDirectory(
   const list = (path: string, next: ErrorFirstResultCallback<readonly string[]>): void => disk.list(path, next);
   const listed = ([inDir = [], inWal = []]: readonly (readonly string[])[]): void => {
     const numbers = inWal.map(parseLogSegmentNumber).filter((number) => number !== null);
-    const single = [...HARD_STATE_FILE_NAMES, LAST_DURABLE_BATCH_FILE_NAME];
+    const single = [...HARD_STATE_FILE_NAMES, DURABLE_MARK_FILE];
     const load = (name: string, next: ErrorFirstResultCallback<Buffer>): void => {
       if (inDir.includes(name)) disk.read(`${dir}/${name}`, next);
       else next(null, Buffer.alloc(0));
@@ -51,13 +51,13 @@ export function readNodeDataDirectory(
       const mark = all[HARD_STATE_FILE_NAMES.length] ?? Buffer.alloc(0);
       loadNewestSnapshot(
         place,
-        createErrorFirstResultCallback(fail, (snapshots) => {
+        onResult(fail, (snapshots) => {
           const covered = spares ? (snapshots.newest?.snapshot.last.index ?? 0) : 0;
           readLogSegments(
             place,
             numbers,
             covered,
-            createErrorFirstResultCallback(fail, (log) => {
+            onResult(fail, (log) => {
               const bytes = log.segments.reduce((sum, segment) => sum + segment.bytes.length, 0);
               place.onProgress({ reading: 'log', segments: log.segments.length, bytes });
               done(null, { copies, mark, snapshots, ...log });
@@ -66,16 +66,16 @@ export function readNodeDataDirectory(
         }),
       );
     };
-    const loadAll = (): void => loadNamedItemsInParallel(single, load, createErrorFirstResultCallback(fail, loaded));
+    const loadAll = (): void => loadNamedItemsInParallel(single, load, onResult(fail, loaded));
     const checked = (mark: Buffer): void => {
       const refusal = checkFormatMark(mark, `${dir}/${FORMAT_FILE}`);
       if (refusal === null) loadAll();
       else fail(refusal);
     };
-    if (inDir.includes(FORMAT_FILE)) load(FORMAT_FILE, createErrorFirstResultCallback(fail, checked));
+    if (inDir.includes(FORMAT_FILE)) load(FORMAT_FILE, onResult(fail, checked));
     else loadAll();
   };
-  loadNamedItemsInParallel([dir, walDir], list, createErrorFirstResultCallback(fail, listed));
+  loadNamedItemsInParallel([dir, walDir], list, onResult(fail, listed));
 }
 
 /**
@@ -86,7 +86,7 @@ export function initializeNodeDataDirectory(place: DataDirectoryOpenContext, don
   const { disk, dir, walDir, identity, sizes, onProgress } = place;
   const copy = encodeHardStateCopy({ sequence: FIRST_HARD_STATE_SEQUENCE, hardState: NO_HARD_STATE, durableBatch: 0 }, identity);
   const files = [
-    { name: LAST_DURABLE_BATCH_FILE_NAME, bytes: encodeLastDurableBatchNumber(0, identity) },
+    { name: DURABLE_MARK_FILE, bytes: encodeDurableMark(0, identity) },
     ...HARD_STATE_FILE_NAMES.map((name) => ({ name, bytes: copy })),
   ];
   const segment = (next: ErrorFirstCallback): void =>
@@ -96,7 +96,7 @@ export function initializeNodeDataDirectory(place: DataDirectoryOpenContext, don
       FIRST_LOG_SEGMENT_HEADER,
       identity,
       sizes.aheadBytes,
-      createErrorFirstResultCallback(next, ({ file }) => file.close(next)),
+      onResult(next, ({ file }) => file.close(next)),
     );
   const drafts = files.map(
     ({ name, bytes }) =>
@@ -138,7 +138,7 @@ const draftOf = (path: string): string => `${path}.tmp`;
 function writeDraft(disk: Disk, path: string, bytes: Buffer, done: ErrorFirstCallback): void {
   disk.create(
     draftOf(path),
-    createErrorFirstResultCallback(done, (file) => {
+    onResult(done, (file) => {
       writeAndSyncFile(file, bytes, 0, (error) => file.close((closeError) => done(error ?? closeError)));
     }),
   );

@@ -18,11 +18,11 @@ import type { RetryDelayScheduler } from './disk-full-retry.ts';
 import { seededCrc32 } from './wal/record.ts';
 import type { StorageOwner } from './wal/segment.ts';
 
-export const LAST_DURABLE_BATCH_FILE_NAME = 'mark';
+export const DURABLE_MARK_FILE = 'mark';
 const MARK_BYTES = 64;
 const MAGIC = 0x4b46_5233;
 
-export function encodeLastDurableBatchNumber(durableBatch: number, { clusterId, nodeId }: StorageOwner): Buffer {
+export function encodeDurableMark(durableBatch: number, { clusterId, nodeId }: StorageOwner): Buffer {
   const bytes = Buffer.alloc(MARK_BYTES);
   bytes.writeUInt32LE(MAGIC, 0);
   writeNeverAllZeroInteger(bytes, 8, durableBatch);
@@ -34,10 +34,10 @@ export function encodeLastDurableBatchNumber(durableBatch: number, { clusterId, 
  * Returns the number of the last durable batch of log entries from its file; null if the file is damaged, missing or of another
  * member.
  */
-export function decodeLastDurableBatchNumber(bytes: Buffer | null, identity: StorageOwner): number | null {
+export function decodeDurableMark(bytes: Buffer | null, identity: StorageOwner): number | null {
   if (bytes === null || bytes.length !== MARK_BYTES) return null;
   const durableBatch = readNeverAllZeroInteger(bytes, 8);
-  return durableBatch >= 0 && bytes.equals(encodeLastDurableBatchNumber(durableBatch, identity)) ? durableBatch : null;
+  return durableBatch >= 0 && bytes.equals(encodeDurableMark(durableBatch, identity)) ? durableBatch : null;
 }
 
 interface DurableMarkParts {
@@ -52,7 +52,7 @@ interface DurableMarkParts {
  * Writes the number of the last durable batch of log entries to its file. During a write or a delay, only the newest number
  * waits.
  */
-export class LastDurableBatchNumberFile {
+export class DurableMark {
   readonly #file: DiskFile;
   readonly #identity: StorageOwner;
   readonly #onError: (error: Error) => void;
@@ -90,7 +90,7 @@ export class LastDurableBatchNumberFile {
     }
     const writing = this.#wanted;
     this.#writing = true;
-    this.#file.write(encodeLastDurableBatchNumber(writing, this.#identity), 0, (error) => {
+    this.#file.write(encodeDurableMark(writing, this.#identity), 0, (error) => {
       this.#writing = false;
       this.#written = writing;
       if (error !== null) {

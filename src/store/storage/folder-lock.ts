@@ -26,11 +26,11 @@ import {
   listenOnSocketPath,
   lockHolderIdentityResponse,
   queryDirectoryLockHolder,
-  UNRESPONSIVE_DIRECTORY_LOCK_HOLDER,
+  UNRESPONSIVE_HOLDER,
 } from './holder-socket.ts';
 import { toStorageError } from './storage-error.ts';
 
-export interface DirectorySocketLock {
+export interface SocketLock {
   /** Releases the directory lock. Call it only once. */
   release(): Promise<void>;
 }
@@ -49,10 +49,7 @@ const UNSUPPORTED: readonly string[] = ['EACCES', 'EINVAL', 'ENOSYS', 'ENOTSUP',
  * Takes the directory lock for a purpose. Resolves to the holder if another process has it, and to null if the directory cannot
  * contain a socket.
  */
-export async function acquireDirectorySocketLock(
-  dir: string,
-  purpose: string,
-): Promise<DirectorySocketLock | DirectoryLockHolder | null> {
+export async function acquireSocketLock(dir: string, purpose: string): Promise<SocketLock | DirectoryLockHolder | null> {
   const names = new LockNames(dir, purpose);
   let server: Server | null = null;
   const letGo = async (): Promise<void> => {
@@ -80,7 +77,7 @@ export async function acquireDirectorySocketLock(
 }
 
 /** Finds the process that holds a directory lock; null when none does. Changes nothing in the directory. */
-export async function findDirectorySocketLockHolder(dir: string, purpose: string): Promise<DirectoryLockHolder | null> {
+export async function findSocketLockHolder(dir: string, purpose: string): Promise<DirectoryLockHolder | null> {
   const names = new LockNames(dir, purpose);
   try {
     const newest = names.highest();
@@ -102,7 +99,7 @@ async function takeNumber(names: LockNames, draft: string): Promise<number | Dir
     names.removeBelow(highest);
     if (highest === mine) return mine;
   }
-  return UNRESPONSIVE_DIRECTORY_LOCK_HOLDER;
+  return UNRESPONSIVE_HOLDER;
 }
 
 /** The numbered socket names of one directory lock, such as `.node.lock.7`. */

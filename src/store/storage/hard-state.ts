@@ -21,7 +21,7 @@ import {
   encodeStorageOwner,
   findStorageOwnerMismatch,
   type StorageOwner,
-  unknownStorageFormatVersionError,
+  unknownFormatError,
 } from './wal/segment.ts';
 
 export const HARD_STATE_FILE_NAMES = ['meta-a', 'meta-b'] as const;
@@ -83,7 +83,7 @@ export function decodeHardStateCopy(bytes: Buffer, file: string, identity: Stora
   if (bytes.length !== HARD_STATE_FILE_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
   if (seededCrc32(bytes.subarray(8), 0) !== bytes.readUInt32LE(4)) return null;
   const version = bytes.readUInt32LE(8);
-  if (version !== VERSION) return unknownStorageFormatVersionError(version, file);
+  if (version !== VERSION) return unknownFormatError(version, file);
   const foreign = findStorageOwnerMismatch(decodeStorageOwner(bytes, 40), identity, file);
   if (foreign !== null) return foreign;
   const voteBytes = bytes.readUInt8(128);

@@ -25,7 +25,7 @@ export type DirectoryLockHolderState = DirectoryLockHolder | 'dead' | 'closing' 
 const ANSWER_MS = 500;
 const MAX_ANSWER_CHARACTERS = 400;
 const ANSWER = /^(\d{1,10})(?: (\S+) (\S+))?\n$/;
-export const UNRESPONSIVE_DIRECTORY_LOCK_HOLDER: DirectoryLockHolder = {
+export const UNRESPONSIVE_HOLDER: DirectoryLockHolder = {
   pid: null,
   description: 'another process, which does not answer (it may be paused)',
 };
@@ -70,11 +70,11 @@ export function queryDirectoryLockHolder(path: string): Promise<DirectoryLockHol
       socket.destroy();
       resolve(state);
     };
-    socket.setTimeout(ANSWER_MS, () => settle(UNRESPONSIVE_DIRECTORY_LOCK_HOLDER));
+    socket.setTimeout(ANSWER_MS, () => settle(UNRESPONSIVE_HOLDER));
     socket.once('error', (error) => settle(stateAfter('code' in error ? error.code : null)));
     socket.on('data', (chunk) => {
       text += chunk.toString('utf8');
-      if (text.length > MAX_ANSWER_CHARACTERS) settle(UNRESPONSIVE_DIRECTORY_LOCK_HOLDER);
+      if (text.length > MAX_ANSWER_CHARACTERS) settle(UNRESPONSIVE_HOLDER);
     });
     socket.once('end', () => settle(text === '' ? 'closing' : holderOf(text)));
   });
@@ -87,12 +87,12 @@ export function queryDirectoryLockHolder(path: string): Promise<DirectoryLockHol
 function stateAfter(code: unknown): DirectoryLockHolderState {
   if (code === 'ECONNREFUSED') return 'dead';
   if (code === 'ENOENT') return 'absent';
-  return code === 'ECONNRESET' || code === 'EPIPE' ? 'closing' : UNRESPONSIVE_DIRECTORY_LOCK_HOLDER;
+  return code === 'ECONNRESET' || code === 'EPIPE' ? 'closing' : UNRESPONSIVE_HOLDER;
 }
 
 function holderOf(text: string): DirectoryLockHolder {
   const [, id, namespace, host] = ANSWER.exec(text) ?? [];
-  if (id === undefined) return UNRESPONSIVE_DIRECTORY_LOCK_HOLDER;
+  if (id === undefined) return UNRESPONSIVE_HOLDER;
   if (namespace === undefined || namespace === processNamespace()) return { pid: Number(id), description: `process ${id}` };
   return { pid: null, description: `process ${id} of another container, host name ${JSON.stringify(host)}` };
 }

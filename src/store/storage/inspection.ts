@@ -12,7 +12,7 @@ import { decodeHardStateCopy, HARD_STATE_FILE_NAMES, type HardStateCopy, readHar
 import { planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
 import { mergeSalvagedLogBatch } from './repair.ts';
 import { DiskSpaceReserve } from './reserve.ts';
-import { createErrorFirstResultCallback, loadNamedItemsInSequence } from './sequence.ts';
+import { loadNamedItemsInSequence, onResult } from './sequence.ts';
 import { readVerifiedSnapshotFile } from './snapshots/snapshot-file.ts';
 import { StorageError } from './storage-error.ts';
 import { lastScannedLogEntryId } from './wal/scan-result.ts';
@@ -63,18 +63,18 @@ export function inspectDataDirectory(disk: Disk, dir: string, done: ErrorFirstRe
   findOwner(
     lenient,
     dir,
-    createErrorFirstResultCallback(fail, (owner) => {
+    onResult(fail, (owner) => {
       const place = readingContext(lenient, dir, owner);
       readNodeDataDirectory(
         place,
         false,
-        createErrorFirstResultCallback(fail, (found) => {
+        onResult(fail, (found) => {
           const plan = planStorageRecovery(place, found, { alone: true, acceptLoss: true });
           if (plan instanceof StorageError) return fail(plan);
           checkOlderSnapshots(
             place,
             found,
-            createErrorFirstResultCallback(fail, (older) => done(null, summarize(place, found, plan, older))),
+            onResult(fail, (older) => done(null, summarize(place, found, plan, older))),
           );
         }),
       );
@@ -123,7 +123,7 @@ function findOwner(disk: Disk, dir: string, done: ErrorFirstResultCallback<Stora
       }
       disk.read(
         file,
-        createErrorFirstResultCallback(fail, (bytes) => {
+        onResult(fail, (bytes) => {
           const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
           if (owner === null) tryNext(others);
           else done(null, owner);
@@ -134,10 +134,10 @@ function findOwner(disk: Disk, dir: string, done: ErrorFirstResultCallback<Stora
   };
   disk.list(
     dir,
-    createErrorFirstResultCallback(fail, (inDir) => {
+    onResult(fail, (inDir) => {
       disk.list(
         `${dir}/wal`,
-        createErrorFirstResultCallback(fail, (inWal) => {
+        onResult(fail, (inWal) => {
           const copies = HARD_STATE_FILE_NAMES.filter((name) => inDir.includes(name)).map((name) => `${dir}/${name}`);
           const segments = inWal.filter((name) => parseLogSegmentNumber(name) !== null).map((name) => `${dir}/wal/${name}`);
           listed([...copies, ...segments]);

@@ -11,14 +11,14 @@ import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, 
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { lazyValue } from '../../base/once.ts';
 import { FILE_LOCK_FLAGS, LOCK_KIND, PLATFORM } from '../../base/platform.ts';
-import { acquireDirectorySocketLock, findDirectorySocketLockHolder } from './folder-lock.ts';
+import { acquireSocketLock, findSocketLockHolder } from './folder-lock.ts';
 import {
   closeServer,
   type DirectoryLockHolder,
   listenOnSocketPath,
   lockHolderPidResponse,
   queryDirectoryLockHolder,
-  UNRESPONSIVE_DIRECTORY_LOCK_HOLDER,
+  UNRESPONSIVE_HOLDER,
 } from './holder-socket.ts';
 import { StorageError } from './storage-error.ts';
 
@@ -49,8 +49,7 @@ export class DirectoryLockHeldError extends StorageError {
   }
 }
 
-const describe = (pid: number | null): string =>
-  pid === null ? UNRESPONSIVE_DIRECTORY_LOCK_HOLDER.description : `process ${pid}`;
+const describe = (pid: number | null): string => (pid === null ? UNRESPONSIVE_HOLDER.description : `process ${pid}`);
 
 /** Maximum number of attempts to take the directory lock while its holders end. After them, the lock counts as held. */
 const MAX_TRIES = 5;
@@ -69,7 +68,7 @@ export async function acquireDirectoryLock(dir: string, purpose: string): Promis
 export async function assertDirectoryUnlocked(dir: string, purpose: string): Promise<void> {
   if (LOCK_KIND !== 'sockets') return assertFileUnlocked(dir, purpose);
   const state =
-    (await findDirectorySocketLockHolder(dir, purpose)) ?? (await queryDirectoryLockHolder(abstractName(hashOf(dir, purpose))));
+    (await findSocketLockHolder(dir, purpose)) ?? (await queryDirectoryLockHolder(abstractName(hashOf(dir, purpose))));
   if (typeof state === 'object') throw heldBy(state, dir, purpose);
 }
 
@@ -81,7 +80,7 @@ function hashOf(dir: string, purpose: string): string {
 const abstractName = (hash: string): string => `\0raftkv-tui/${hash}`;
 
 async function lockTwice(name: string, dir: string, purpose: string): Promise<DirectoryLock> {
-  const folder = await acquireDirectorySocketLock(dir, purpose);
+  const folder = await acquireSocketLock(dir, purpose);
   if (folder !== null && 'description' in folder) throw heldBy(folder, dir, purpose);
   try {
     const named = await lockName(name, dir, purpose);
@@ -106,7 +105,7 @@ async function lockName(name: string, dir: string, purpose: string): Promise<Dir
     if (typeof state === 'object') throw heldBy(state, dir, purpose);
     // The lock's holder ended during the query, so the lock is free and the next attempt may take it. Only after too many
     // attempts does it count as held.
-    if (tries >= MAX_TRIES) throw heldBy(UNRESPONSIVE_DIRECTORY_LOCK_HOLDER, dir, purpose);
+    if (tries >= MAX_TRIES) throw heldBy(UNRESPONSIVE_HOLDER, dir, purpose);
   }
 }
 

@@ -12,7 +12,7 @@ import {
 import type { DataDirectoryOpenContext, StorageOpenProgress } from './directory-context.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
 import { DiskFullRetry, type RetryDelayScheduler } from './disk-full-retry.ts';
-import { encodeLastDurableBatchNumber, LAST_DURABLE_BATCH_FILE_NAME, LastDurableBatchNumberFile } from './durable-mark.ts';
+import { DURABLE_MARK_FILE, DurableMark, encodeDurableMark } from './durable-mark.ts';
 import { encodeHardStateCopy, HARD_STATE_FILE_NAMES, HardStateWriter } from './hard-state.ts';
 import {
   isNewDataDirectory,
@@ -23,7 +23,7 @@ import {
 } from './recovery.ts';
 import { createLogDamageReport, mergeSalvagedLogBatch, repairDataDirectory } from './repair.ts';
 import { DiskSpaceReserve } from './reserve.ts';
-import { createErrorFirstResultCallback, loadNamedItemsInParallel, runInParallel, runInSequence } from './sequence.ts';
+import { loadNamedItemsInParallel, onResult, runInParallel, runInSequence } from './sequence.ts';
 import { cleanUpSnapshotFiles, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { snapshotFileName } from './snapshots/snapshot-format.ts';
 import { SnapshotFileStore } from './snapshots/snapshot-store.ts';
@@ -124,7 +124,7 @@ export function openRaftLogStore(options: RaftLogStoreOptions, done: ErrorFirstR
   };
   const dirs = [dir, place.walDir, place.snapDir];
   const fail = (error: Error): void => done(toStorageError(error, dir), null);
-  const opened = createErrorFirstResultCallback<OpenedRaftLogStore>(fail, (log) => done(null, log));
+  const opened = onResult<OpenedRaftLogStore>(fail, (log) => done(null, log));
   runInParallel(
     dirs.map((path) => (next: ErrorFirstCallback) => disk.makeDir(path, next)),
     (error) => {
@@ -132,7 +132,7 @@ export function openRaftLogStore(options: RaftLogStoreOptions, done: ErrorFirstR
       readNodeDataDirectory(
         place,
         true,
-        createErrorFirstResultCallback(fail, (found) => {
+        onResult(fail, (found) => {
           const policy = { alone, acceptLoss };
           if (found.segments.length > 0 || !isNewDataDirectory(place, found)) return examine(place, found, policy, opened);
           initializeNodeDataDirectory(place, (failed) => {
@@ -154,7 +154,7 @@ function reread(
   readNodeDataDirectory(
     place,
     false,
-    createErrorFirstResultCallback(fail, (found) => {
+    onResult(fail, (found) => {
       const verdict = planStorageRecovery(place, found, policy);
       if (verdict instanceof StorageError) fail(verdict);
       else if (verdict.damage !== null) fail(verdict.damage);
@@ -186,7 +186,7 @@ function readAll(
   readNodeDataDirectory(
     place,
     false,
-    createErrorFirstResultCallback(
+    onResult(
       (error) => done(error, null),
       (found) => examine(place, found, policy, done),
     ),
@@ -208,7 +208,7 @@ function mend(
     reread(
       place,
       policy,
-      createErrorFirstResultCallback(fail, ({ recovered, ...opened }) => {
+      onResult(fail, ({ recovered, ...opened }) => {
         const { entries, offset } = recovered;
         const known = { ...recovered, damage: createLogDamageReport(place, damage, verdict) };
         const first = salvaged[0]?.index ?? 0;
@@ -239,10 +239,7 @@ function trust(
       ? HARD_STATE_FILE_NAMES.map((name) => (next: ErrorFirstCallback) => writeFileAtomically(disk, dir, name, copy, next))
       : []),
     ...(verdict.repairMark
-      ? [
-          (next: ErrorFirstCallback) =>
-            writeFileAtomically(disk, dir, LAST_DURABLE_BATCH_FILE_NAME, encodeLastDurableBatchNumber(0, identity), next),
-        ]
+      ? [(next: ErrorFirstCallback) => writeFileAtomically(disk, dir, DURABLE_MARK_FILE, encodeDurableMark(0, identity), next)]
       : []),
     (next: ErrorFirstCallback) => cleanUpSnapshotFiles(place, found, next),
     ...verdict.staleSegments.map(
@@ -256,12 +253,12 @@ function trust(
   runInSequence(steps, (error) => {
     if (error !== null) return done(error, null);
     const last = `${walDir}/${logSegmentFileName(scanned.segment)}`;
-    const paths = [...HARD_STATE_FILE_NAMES.map((name) => `${dir}/${name}`), `${dir}/${LAST_DURABLE_BATCH_FILE_NAME}`, last];
+    const paths = [...HARD_STATE_FILE_NAMES.map((name) => `${dir}/${name}`), `${dir}/${DURABLE_MARK_FILE}`, last];
     const fail = (failed: Error): void => done(failed, null);
     loadNamedItemsInParallel<DiskFile>(
       paths,
       (path, next) => disk.open(path, next),
-      createErrorFirstResultCallback(fail, ([a, b, mark, segment]: readonly DiskFile[]) => {
+      onResult(fail, ([a, b, mark, segment]: readonly DiskFile[]) => {
         if (a === undefined || b === undefined || mark === undefined || segment === undefined)
           return fail(new Error('a file was not opened'));
         const { store, writer } = assemble(place, verdict, { copies: [a, b], mark, segment });
@@ -362,7 +359,7 @@ function assemble(
     // next start then cannot prove that the newest entries were durable, but does not misjudge them.
     if (!room.isLacking(error)) wal.fail(error);
   };
-  const mark = new LastDurableBatchNumberFile(files.mark, identity, -1, { onError, pause: place.markPause });
+  const mark = new DurableMark(files.mark, identity, -1, { onError, pause: place.markPause });
   const { lastBatch, commitHint } = scanned;
   const { index, term } = lastScannedLogEntryId(scanned);
   const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve };

@@ -4,7 +4,7 @@ import type { HardState, StoredSnapshot } from '../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import { type DataDirectoryFileContents, writeFileAtomically } from './directory.ts';
 import type { DataDirectoryOpenContext } from './directory-context.ts';
-import { decodeLastDurableBatchNumber } from './durable-mark.ts';
+import { decodeDurableMark } from './durable-mark.ts';
 import {
   type ChosenHardStateCopy,
   chooseNewestHardState,
@@ -13,9 +13,9 @@ import {
   HARD_STATE_FILE_NAMES,
   type HardStateCopy,
 } from './hard-state.ts';
-import { createErrorFirstResultCallback, runInSequence } from './sequence.ts';
+import { onResult, runInSequence } from './sequence.ts';
 import { StorageError } from './storage-error.ts';
-import { createUnreadableLogScanResult, highestTermInLogSegments, scanLogSegments } from './wal/scan.ts';
+import { highestTermInLogSegments, scanLogSegments, unreadableLogScan } from './wal/scan.ts';
 import {
   type DurableBatchEvidence,
   type LogSegmentHighestIndex,
@@ -53,7 +53,7 @@ export function isNewDataDirectory(place: DataDirectoryOpenContext, { copies, ma
   const decoded = decodeCopies(place, copies);
   if (decoded instanceof StorageError) return false;
   const used = decoded.some((copy, i) => (copy === null ? copies[i]?.length !== 0 : copy.sequence > FIRST_HARD_STATE_SEQUENCE));
-  return !used && (mark.length === 0 || decodeLastDurableBatchNumber(mark, place.identity) === 0);
+  return !used && (mark.length === 0 || decodeDurableMark(mark, place.identity) === 0);
 }
 
 /** The content of a node's data directory after all checks, and the repairs that it needs. */
@@ -85,7 +85,7 @@ export function planStorageRecovery(
 ): StorageRecoveryPlan | StorageError {
   const copies = decodeCopies(place, found.copies);
   if (copies instanceof StorageError) return copies;
-  const mark = decodeLastDurableBatchNumber(found.mark, place.identity);
+  const mark = decodeDurableMark(found.mark, place.identity);
   const vote = chooseNewestHardState(copies, `${place.dir}/${HARD_STATE_FILE_NAMES[0]}`);
   const forgiven = policy.alone && policy.acceptLoss;
   if (vote instanceof StorageError && !forgiven) return vote;
@@ -150,10 +150,10 @@ function withoutGap(
 ): RaftLogScanResult | StorageError {
   const reaches = snapshots.newest?.snapshot.last.index ?? 0;
   if (scanned instanceof StorageError || scanned.offset.index <= reaches) return scanned;
-  if (scanned.damage !== null) return createUnreadableLogScanResult(scanned.damage);
+  if (scanned.damage !== null) return unreadableLogScan(scanned.damage);
   const detail = `the log begins after index ${scanned.offset.index}, and no snapshot stands for all that is before`;
   const file = segments[0]?.file ?? walDir;
-  return createUnreadableLogScanResult(snapshots.damage ?? new StorageError({ kind: 'corrupt', file, offset: null, detail }));
+  return unreadableLogScan(snapshots.damage ?? new StorageError({ kind: 'corrupt', file, offset: null, detail }));
 }
 
 /**
@@ -178,7 +178,7 @@ function scanFound(
     return scanned instanceof StorageError || scanned.damage === null ? scanned : scanLogSegments(segments, identity, known);
   }
   const detail = 'the segments of the log are missing';
-  return createUnreadableLogScanResult(new StorageError({ kind: 'corrupt', file: walDir, offset: null, detail }));
+  return unreadableLogScan(new StorageError({ kind: 'corrupt', file: walDir, offset: null, detail }));
 }
 
 /**
@@ -226,7 +226,7 @@ export function repairLogEnd(
     const from = unprovedFrom ?? endBytes;
     disk.open(
       path,
-      createErrorFirstResultCallback(done, (file) => {
+      onResult(done, (file) => {
         runInSequence([(next) => file.write(bytes.subarray(from, endBytes), from, next), (next) => file.sync(next)], (error) => {
           file.close((closeError) => done(error ?? closeError));
         });

@@ -5,10 +5,10 @@ import type { LogEntry } from '../raft/stored-state.ts';
 import type { ErrorFirstCallback, LogDamageReport } from '../replica/ports.ts';
 import { writeFileAtomically } from './directory.ts';
 import type { DataDirectoryOpenContext } from './directory-context.ts';
-import { encodeLastDurableBatchNumber, LAST_DURABLE_BATCH_FILE_NAME } from './durable-mark.ts';
+import { DURABLE_MARK_FILE, encodeDurableMark } from './durable-mark.ts';
 import { encodeHardStateCopy, HARD_STATE_FILE_NAMES } from './hard-state.ts';
 import { quarantineFileName, repairLogEnd, type StorageRecoveryPlan } from './recovery.ts';
-import { createErrorFirstResultCallback, runInSequence } from './sequence.ts';
+import { onResult, runInSequence } from './sequence.ts';
 import type { StorageError } from './storage-error.ts';
 import { lastScannedLogEntryId, type RaftLogScanResult } from './wal/scan-result.ts';
 import { FIRST_LOG_SEGMENT_HEADER, logSegmentFileName } from './wal/segment.ts';
@@ -47,11 +47,10 @@ export function repairDataDirectory(
         FIRST_LOG_SEGMENT_HEADER,
         identity,
         sizes.aheadBytes,
-        createErrorFirstResultCallback(next, ({ file }) => file.close(next)),
+        onResult(next, ({ file }) => file.close(next)),
       );
     },
-    (next: ErrorFirstCallback) =>
-      writeFileAtomically(disk, dir, LAST_DURABLE_BATCH_FILE_NAME, encodeLastDurableBatchNumber(0, identity), next),
+    (next: ErrorFirstCallback) => writeFileAtomically(disk, dir, DURABLE_MARK_FILE, encodeDurableMark(0, identity), next),
   ];
   runInSequence(steps, done);
 }

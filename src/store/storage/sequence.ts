@@ -26,10 +26,7 @@ export function runInParallel(steps: readonly Step[], done: ErrorFirstCallback):
 }
 
 /** Creates a Node-style callback that passes the result to `next`, or the error to `fail`. */
-export function createErrorFirstResultCallback<T>(
-  fail: (error: Error) => void,
-  next: (value: T) => void,
-): ErrorFirstResultCallback<T> {
+export function onResult<T>(fail: (error: Error) => void, next: (value: T) => void): ErrorFirstResultCallback<T> {
   return (error, value) => {
     if (error === null) next(value);
     else fail(error);
@@ -47,7 +44,7 @@ export function loadNamedItemsInParallel<T>(
     return (next) =>
       load(
         name,
-        createErrorFirstResultCallback(next, (value) => {
+        onResult(next, (value) => {
           found[i] = { value };
           next(null);
         }),
@@ -71,7 +68,7 @@ export function loadNamedItemsInSequence<T>(
     return (next) =>
       load(
         name,
-        createErrorFirstResultCallback(next, (value) => {
+        onResult(next, (value) => {
           found.push(value);
           next(null);
         }),

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import { isAllZeros } from '../../../src/store/storage/bytes.ts';
-import { decodeLastDurableBatchNumber, encodeLastDurableBatchNumber } from '../../../src/store/storage/durable-mark.ts';
+import { decodeDurableMark, encodeDurableMark } from '../../../src/store/storage/durable-mark.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
 import { StorageError } from '../../../src/store/storage/storage-error.ts';
 import { findNextLogRecordHeader, logRecordEnd } from '../../../src/store/storage/wal/record.ts';
@@ -211,10 +211,7 @@ describe('damage', () => {
         const random = createSeededRandom(seed * 1_000 + round);
         const next = disk.copy();
         // As if the kernel had not yet written the newest one back.
-        next.put(
-          '/data/mark',
-          encodeLastDurableBatchNumber((decodeLastDurableBatchNumber(next.peek('/data/mark'), IDENTITY) ?? 0) - 1, IDENTITY),
-        );
+        next.put('/data/mark', encodeDurableMark((decodeDurableMark(next.peek('/data/mark'), IDENTITY) ?? 0) - 1, IDENTITY));
         DAMAGES['flipped bits in a record']?.({ disk: next, earlier: next, world }, random);
         const { recovered, error } = openOn(next);
         if (recovered !== null)

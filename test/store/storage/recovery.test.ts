@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import type { RaftLogStore } from '../../../src/store/replica/ports.ts';
-import { encodeLastDurableBatchNumber } from '../../../src/store/storage/durable-mark.ts';
+import { encodeDurableMark } from '../../../src/store/storage/durable-mark.ts';
 import { CrashableMemoryDisk, createSimFileSystemError } from '../../../src/store/storage/memory/memory-disk.ts';
 import { findNextLogRecordHeader, LOG_RECORD_HEADER_BYTES, logRecordEnd } from '../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../../src/store/storage/wal/segment.ts';
@@ -36,7 +36,7 @@ function logOf(batches: readonly (readonly string[])[], mark: number, terms: rea
     next += texts.length;
   }
   const copy = disk.copy();
-  copy.put('/data/mark', encodeLastDurableBatchNumber(mark, IDENTITY));
+  copy.put('/data/mark', encodeDurableMark(mark, IDENTITY));
   return copy;
 }
 
@@ -132,7 +132,7 @@ describe('the last batch', () => {
     const disk = logOf(BATCHES, 2);
     disk.put('/data/mark', Buffer.alloc(64, 1));
     expect(textsIn(disk)).toHaveLength(4);
-    expect(disk.peek('/data/mark').equals(encodeLastDurableBatchNumber(2, IDENTITY))).toBe(true);
+    expect(disk.peek('/data/mark').equals(encodeDurableMark(2, IDENTITY))).toBe(true);
   });
 });
 

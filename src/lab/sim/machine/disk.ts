@@ -2,8 +2,8 @@
 import type { RandomSource } from '../../../base/random.ts';
 import type { Disk } from '../../../store/storage/disk.ts';
 import {
+  bytesInFullSectors,
   CrashableMemoryDisk,
-  countSimWriteBytesInFullSectors,
   createSimFileSystemError,
   type PendingSimDiskOperation,
   type SimDiskOperationKind,
@@ -135,7 +135,7 @@ export class SimDisk {
 
   #mounted(memory: CrashableMemoryDisk): CrashableMemoryDisk {
     memory.keepsTrace = false;
-    memory.shortWrite = countSimWriteBytesInFullSectors;
+    memory.shortWrite = bytesInFullSectors;
     memory.onStep = (step) => this.#schedule(step);
     memory.fault = (operation, _path, grows) => this.#fault(operation, grows);
     return memory;

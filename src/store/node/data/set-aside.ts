@@ -2,14 +2,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { LAST_DURABLE_BATCH_FILE_NAME } from '../../storage/durable-mark.ts';
+import { DURABLE_MARK_FILE } from '../../storage/durable-mark.ts';
 import { HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import { nodeFsDisk } from '../../storage/node-disk.ts';
 import { DISK_FILE } from './disk-files.ts';
 import { FIRST_START_FILE } from './first-start-mark.ts';
 
 /** After a crash between any two steps the node starts either empty, or damaged and still halted by disk.json. */
-const ORDER = [FIRST_START_FILE, 'snap', 'wal', LAST_DURABLE_BATCH_FILE_NAME, ...HARD_STATE_FILE_NAMES, DISK_FILE];
+const ORDER = [FIRST_START_FILE, 'snap', 'wal', DURABLE_MARK_FILE, ...HARD_STATE_FILE_NAMES, DISK_FILE];
 
 /** Returns the folder with the old data. The caller holds the lock, and has closed the log. */
 export async function setDataAside(dataDir: string): Promise<string> {

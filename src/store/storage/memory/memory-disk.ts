@@ -254,7 +254,7 @@ export class CrashableMemoryDisk implements Disk {
           done(null);
         };
         const tear = (random: RandomSource): void => {
-          const carried = countSimWriteBytesInFullSectors(at, random.integer(0, bytes.length + 1));
+          const carried = bytesInFullSectors(at, random.integer(0, bytes.length + 1));
           contents.apply({ at, bytes: Buffer.from(bytes.subarray(0, carried)) });
         };
         this.#step('write', path, failed, carryOut, { tear, grows: () => at + bytes.length > contents.current.length });
@@ -337,7 +337,7 @@ export class CrashableMemoryDisk implements Disk {
  * Number of bytes that a write of `count` bytes at offset `at` has before its last sector boundary. A failing write to the
  * simulated disk may write only these.
  */
-export function countSimWriteBytesInFullSectors(at: number, count: number): number {
+export function bytesInFullSectors(at: number, count: number): number {
   const end = at + count;
   return Math.max(0, end - (end % SIM_DISK_SECTOR_BYTES) - at);
 }

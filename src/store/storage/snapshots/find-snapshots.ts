@@ -4,7 +4,7 @@ import type { StoredSnapshot } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { DataDirectoryOpenContext } from '../directory-context.ts';
 import type { ErrorFirstResultCallback } from '../disk.ts';
-import { createErrorFirstResultCallback, runInSequence } from '../sequence.ts';
+import { onResult, runInSequence } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
 import { readVerifiedSnapshotFile } from './snapshot-file.ts';
 import { filterSnapshotFileNames } from './snapshot-store.ts';
@@ -59,7 +59,7 @@ export function loadNewestSnapshot(place: DataDirectoryOpenContext, done: ErrorF
   };
   disk.list(
     snapDir,
-    createErrorFirstResultCallback(fail, (all) => {
+    onResult(fail, (all) => {
       if (filterSnapshotFileNames(all).length === 0) return found(all);
       // Makes the names of the snapshots durable, which they may not be after a crash: the log will be shortened
       // because these snapshots exist.

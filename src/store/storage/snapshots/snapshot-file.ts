@@ -8,7 +8,7 @@ import { type SnapshotChunkSource, SnapshotRestorer } from '../../kv/snapshot.ts
 import type { SnapshotMetadata, StoredSnapshot } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../disk.ts';
-import { createErrorFirstResultCallback, runInSequence } from '../sequence.ts';
+import { onResult, runInSequence } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
 import {
   type EncodedSnapshotFrame,
@@ -24,7 +24,7 @@ import {
  * Maximum number of bytes of a snapshot that are written but not synced. At this size they are synced: with more, a write of the
  * log might have to wait long for them.
  */
-export const SNAPSHOT_SYNC_INTERVAL_BYTES = 256 * 1_024;
+export const SNAPSHOT_SYNC_BYTES = 256 * 1_024;
 /**
  * Bytes of a snapshot that are decoded in one turn of the event loop, which takes a millisecond or two. The next ones are read
  * meanwhile.
@@ -75,7 +75,7 @@ export class SnapshotFileWriter {
         this.#file.read(
           0,
           1,
-          createErrorFirstResultCallback(next, () => next(null)),
+          onResult(next, () => next(null)),
         );
       else this.#write(this.#framed(chunk), next);
     };
@@ -114,7 +114,7 @@ export class SnapshotFileWriter {
     const at = this.#end;
     this.#end += bytes.length;
     this.#file.write(bytes, at, (error) => {
-      if (error !== null || this.#end - this.#syncedTo < SNAPSHOT_SYNC_INTERVAL_BYTES) return done(error);
+      if (error !== null || this.#end - this.#syncedTo < SNAPSHOT_SYNC_BYTES) return done(error);
       this.#syncedTo = this.#end;
       this.#file.sync(done);
     });
@@ -143,7 +143,7 @@ export function readVerifiedSnapshotFile(options: SnapshotLoadOptions, done: Err
   const { disk, path } = options;
   disk.open(
     path,
-    createErrorFirstResultCallback(
+    onResult(
       (error) => done(error, null),
       (file) =>
         new SnapshotReading(file, options).run((error, loaded) =>
@@ -188,7 +188,7 @@ class SnapshotReading {
     this.#file.read(
       at,
       count,
-      createErrorFirstResultCallback(failed, (bytes) => {
+      onResult(failed, (bytes) => {
         if (this.#ended !== null) return done(...this.#ended);
         const end = at + bytes.length;
         const isLast = bytes.length < count;

@@ -13,9 +13,9 @@ import type {
   SnapshotStore,
 } from '../../replica/ports.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../disk.ts';
-import { createErrorFirstResultCallback, runInSequence } from '../sequence.ts';
+import { onResult, runInSequence } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
-import { readVerifiedSnapshotFile, SNAPSHOT_SYNC_INTERVAL_BYTES, SnapshotFileWriter } from './snapshot-file.ts';
+import { readVerifiedSnapshotFile, SNAPSHOT_SYNC_BYTES, SnapshotFileWriter } from './snapshot-file.ts';
 import { isSnapshotFileName, snapshotFileName } from './snapshot-format.ts';
 
 const TAKING = 'taking.tmp';
@@ -76,7 +76,7 @@ export class SnapshotFileStore implements SnapshotStore {
     const fail = (error: Error): void => this.#disk.unlink(path, () => done(error, null));
     this.#disk.create(
       path,
-      createErrorFirstResultCallback(fail, (file) => {
+      onResult(fail, (file) => {
         writing = new SnapshotFileWriter(file, head, cut);
         if (cancelled) writing.cancel();
         writing.run(this.#clusterId, (error, snapshot) => {
@@ -99,7 +99,7 @@ export class SnapshotFileStore implements SnapshotStore {
     this.#readAt.set(name, this.#disk.now());
     this.#disk.open(
       `${this.#dir}/${name}`,
-      createErrorFirstResultCallback(
+      onResult(
         (error) => done(error, null),
         (file) =>
           file.read(offset, count, (error, bytes) => {
@@ -172,7 +172,7 @@ export class SnapshotFileStore implements SnapshotStore {
         incoming.next = offset + data.length;
         if (incoming.next >= snapshot.sizeBytes) return this.#complete(incoming, done);
         const { next } = incoming;
-        if (next - incoming.syncedTo < SNAPSHOT_SYNC_INTERVAL_BYTES) return done(null, { next, loaded: null });
+        if (next - incoming.syncedTo < SNAPSHOT_SYNC_BYTES) return done(null, { next, loaded: null });
         incoming.syncedTo = next;
         incoming.file.sync((syncError) => (syncError === null ? done(null, { next, loaded: null }) : failed(syncError)));
       });
@@ -183,7 +183,7 @@ export class SnapshotFileStore implements SnapshotStore {
     this.#abandon(() =>
       this.#disk.create(
         `${this.#dir}/${INCOMING}`,
-        createErrorFirstResultCallback(failed, (file) => {
+        onResult(failed, (file) => {
           this.#incoming = { snapshot, file, next: 0, syncedTo: 0 };
           write(this.#incoming);
         }),

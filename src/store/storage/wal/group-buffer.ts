@@ -1,8 +1,8 @@
 import type { RaftPersistBatch } from '../../raft/messages.ts';
 import {
   encodeLogRecordIntoBuffer,
-  LOG_RECORD_FIRST_IN_BATCH_FLAG,
-  LOG_RECORD_LAST_IN_BATCH_FLAG,
+  FIRST_IN_BATCH,
+  LAST_IN_BATCH,
   logRecordByteLength,
   readLogRecordHeaderChecksum,
 } from './record.ts';
@@ -54,7 +54,7 @@ export class GroupCommitEncoder {
     this.#fit(this.size(batches));
     let left = countEntries(batches);
     let at = 0;
-    let flags = LOG_RECORD_FIRST_IN_BATCH_FLAG;
+    let flags = FIRST_IN_BATCH;
     let previous = place.chain;
     for (const { entries, commit } of batches) {
       this.#commitKnown = Math.max(this.#commitKnown, commit);
@@ -62,7 +62,7 @@ export class GroupCommitEncoder {
       this.#commitHint = Math.max(this.#commitHint, Math.min(this.#commitKnown, before));
       for (const entry of entries) {
         left -= 1;
-        if (left === 0) flags |= LOG_RECORD_LAST_IN_BATCH_FLAG;
+        if (left === 0) flags |= LAST_IN_BATCH;
         const end = encodeLogRecordIntoBuffer(
           this.#bytes,
           at,

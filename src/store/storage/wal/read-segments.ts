@@ -3,7 +3,7 @@ import type { LogIndex } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { DataDirectoryOpenContext } from '../directory-context.ts';
 import type { ErrorFirstResultCallback } from '../disk.ts';
-import { createErrorFirstResultCallback, loadNamedItemsInSequence } from '../sequence.ts';
+import { loadNamedItemsInSequence, onResult } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
 import type { LoadedLogSegment, LogSegmentHighestIndex } from './scan-result.ts';
 import { decodeLogSegmentHeader, LOG_SEGMENT_HEADER_BYTES, type LogSegmentHeader, logSegmentFileName } from './segment.ts';
@@ -34,7 +34,7 @@ export function readLogSegments(
     loadNamedItemsInSequence<Buffer>(
       files.map(({ file }) => file),
       (file, next) => disk.read(file, next),
-      createErrorFirstResultCallback(fail, (all) => {
+      onResult(fail, (all) => {
         const segments = files.map((each, i) => ({ ...each, bytes: all[i] ?? Buffer.alloc(0) }));
         done(null, { segments, spared });
       }),
@@ -48,7 +48,7 @@ export function readLogSegments(
     readHeads(
       place,
       numbers,
-      createErrorFirstResultCallback(fail, (heads) => readFrom(sparedOf(heads, firstRead(heads)))),
+      onResult(fail, (heads) => readFrom(sparedOf(heads, firstRead(heads)))),
     );
 }
 
@@ -77,12 +77,12 @@ function readHeads(
     (path, next) =>
       disk.open(
         path,
-        createErrorFirstResultCallback(
+        onResult(
           (error) => next(error, null),
           (file) => file.read(0, LOG_SEGMENT_HEADER_BYTES, (...read) => file.close(() => next(...read))),
         ),
       ),
-    createErrorFirstResultCallback(
+    onResult(
       (error) => done(error, null),
       (all) => {
         const heads = all.map((bytes, i) => {

@@ -25,8 +25,8 @@ const MAX_BODY_BYTES = TIME_BYTES + LIMITS.recordBytes;
 const MAGIC = 0x4c46_5233;
 const VERSION = 1;
 
-export const LOG_RECORD_FIRST_IN_BATCH_FLAG = 1;
-export const LOG_RECORD_LAST_IN_BATCH_FLAG = 2;
+export const FIRST_IN_BATCH = 1;
+export const LAST_IN_BATCH = 2;
 /**
  * Flag of a log record whose text contains NUL characters. The text's bytes are stored inverted, and are then never zero, since
  * no byte of UTF-8 text is 0xff.
@@ -41,7 +41,7 @@ export const seededCrc32 = (bytes: Buffer, seed: number): number => crc32(bytes,
 /** The fields of a log record beside its entry. */
 export interface LogRecordMetadata {
   readonly batch: number;
-  /** Position of the log record in its batch: a bitwise combination of LOG_RECORD_FIRST_IN_BATCH_FLAG and LOG_RECORD_LAST_IN_BATCH_FLAG. */
+  /** Position of the log record in its batch: a bitwise combination of FIRST_IN_BATCH and LAST_IN_BATCH. */
   readonly flags: number;
   /** Header checksum of the previous log record. It shows whether records are lost, swapped or repeated. */
   readonly previous: number;
@@ -145,7 +145,7 @@ export function readVerifiedEntryTime(bytes: Buffer, at: number, header: LogReco
 }
 
 /** Adds a log entry that `readVerifiedEntryTime` has verified to the packed entries, with or without its text. */
-export function appendRecordToPackedLogEntries(
+export function appendRecordTo(
   source: BufferWithView,
   at: number,
   header: LogRecordHeader,

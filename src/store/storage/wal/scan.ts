@@ -20,11 +20,11 @@ import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 import { findEndOfNonZeroBytes, isAllZeros } from '../bytes.ts';
 import { StorageError, type StorageErrorKind } from '../storage-error.ts';
 import {
-  appendRecordToPackedLogEntries,
+  appendRecordTo,
+  FIRST_IN_BATCH,
   findNextLogRecordHeader,
-  LOG_RECORD_FIRST_IN_BATCH_FLAG,
+  LAST_IN_BATCH,
   LOG_RECORD_HEADER_BYTES,
-  LOG_RECORD_LAST_IN_BATCH_FLAG,
   type LogRecordHeader,
   logRecordEnd,
   readLogRecordHeader,
@@ -84,7 +84,7 @@ export function highestTermInLogSegments(segments: readonly LoadedLogSegment[]):
 }
 
 /** Returns the result of a scan for a damaged log without any readable entry. */
-export const createUnreadableLogScanResult = (damage: StorageError): RaftLogScanResult =>
+export const unreadableLogScan = (damage: StorageError): RaftLogScanResult =>
   new Scan({ durableBatch: 0, complete: true }, 0).damaged(damage);
 
 class Scan {
@@ -177,7 +177,7 @@ class Scan {
    */
   #objection(header: LogRecordHeader): string | null {
     const { index, term: inTerm, batch } = header;
-    const starts = (header.flags & LOG_RECORD_FIRST_IN_BATCH_FLAG) !== 0;
+    const starts = (header.flags & FIRST_IN_BATCH) !== 0;
     if (header.previous !== this.#chain) return 'the record does not continue the one before it';
     if (starts !== (this.#open === null) || batch !== this.#lastBatch + 1) return `the record belongs to batch ${batch}`;
     if (header.durableBatch >= batch || header.durableBatch < this.#recordedDurable) return 'its durable batch is impossible';
@@ -208,7 +208,7 @@ class Scan {
     // If the previous log entry was in a removed segment, its term is unknown. This entry then only marks the start of the kept
     // log.
     if (place < 0) this.#entries.offset = { index, term: asTerm(header.term) };
-    else appendRecordToPackedLogEntries(this.#view, this.#end, header, time, this.#entries.packed, index >= this.#keepFrom);
+    else appendRecordTo(this.#view, this.#end, header, time, this.#entries.packed, index >= this.#keepFrom);
     const extent = this.#extents.at(-1);
     if (extent !== undefined && extent.highest < index) extent.highest = index;
     this.#chain = header.headerChecksum;
@@ -216,7 +216,7 @@ class Scan {
     this.#recordedDurable = header.durableBatch;
     this.#durableBatch = Math.max(this.#durableBatch, header.durableBatch);
     this.#end = logRecordEnd(this.#end, header);
-    if ((header.flags & LOG_RECORD_LAST_IN_BATCH_FLAG) === 0) return;
+    if ((header.flags & LAST_IN_BATCH) === 0) return;
     this.#lastBatch = header.batch;
     this.#lastBatchAt = this.#open.at;
     this.#open = null;

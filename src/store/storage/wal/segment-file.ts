@@ -1,7 +1,7 @@
 /** Creates the files of log segments: first as a draft, then under their name. */
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../disk.ts';
-import { createErrorFirstResultCallback, runInSequence } from '../sequence.ts';
+import { onResult, runInSequence } from '../sequence.ts';
 import {
   encodeLogSegmentHeader,
   LOG_SEGMENT_HEADER_BYTES,
@@ -28,7 +28,7 @@ export function writeLogSegmentDraft(
 ): void {
   disk.create(
     `${walDir}/${logSegmentFileName(header.segment)}.tmp`,
-    createErrorFirstResultCallback(
+    onResult(
       (error) => done(error, null),
       (file) => {
         const head = encodeLogSegmentHeader(header, identity);

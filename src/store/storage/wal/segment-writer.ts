@@ -5,7 +5,7 @@ import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
 import type { DiskSpaceReserve } from '../reserve.ts';
-import { createErrorFirstResultCallback, runInSequence } from '../sequence.ts';
+import { onResult, runInSequence } from '../sequence.ts';
 import type { LogSegmentHighestIndex } from './scan-result.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentFileName, type StorageOwner } from './segment.ts';
 import { createLogSegmentFile, type NewLogSegmentFile } from './segment-file.ts';
@@ -19,7 +19,7 @@ export interface LogSegmentSizeLimits {
   readonly aheadBytes: number;
 }
 
-export interface LogSegmentWriterDependencies {
+export interface SegmentWriterOptions {
   readonly disk: Disk;
   readonly walDir: string;
   readonly identity: StorageOwner;
@@ -67,7 +67,7 @@ interface Group {
  * next.
  */
 export class LogSegmentWriter {
-  readonly #parts: LogSegmentWriterDependencies;
+  readonly #parts: SegmentWriterOptions;
   #file: DiskFile;
   #segment: number;
   #seed: number;
@@ -89,7 +89,7 @@ export class LogSegmentWriter {
   #takesSmall = false;
   #extents: readonly LogSegmentHighestIndex[];
 
-  constructor(parts: LogSegmentWriterDependencies) {
+  constructor(parts: SegmentWriterOptions) {
     this.#parts = parts;
     this.#file = parts.opened.file;
     this.#seed = parts.opened.seed;
@@ -359,7 +359,7 @@ export class LogSegmentWriter {
       header,
       identity,
       sizes.aheadBytes,
-      createErrorFirstResultCallback(failed, (created) => {
+      onResult(failed, (created) => {
         this.#noteRoom(null);
         const old = this.#file;
         this.#file = created.file;

@@ -125,7 +125,7 @@ export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: St
   if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4))
     return damaged(0, 'the header is damaged');
   const version = bytes.readUInt32LE(8);
-  if (version !== VERSION) return unknownStorageFormatVersionError(version, file);
+  if (version !== VERSION) return unknownFormatError(version, file);
   const foreign = findStorageOwnerMismatch(decodeStorageOwner(bytes, CLUSTER_AT - 8), expected, file);
   if (foreign !== null) return foreign;
   const header = {
@@ -146,7 +146,7 @@ export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: St
  * Creates the error for a data file with an unknown format version. The file's checksum is valid, so another release of this
  * program wrote it.
  */
-export function unknownStorageFormatVersionError(version: number, file: string): StorageError {
+export function unknownFormatError(version: number, file: string): StorageError {
   return new StorageError({ kind: 'version', file, offset: 8, detail: `version ${version} of the format is not known here` });
 }
 

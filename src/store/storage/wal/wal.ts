@@ -6,7 +6,7 @@ import type { HardState, LogEntry, LogEntryId } from '../../raft/stored-state.ts
 import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../replica/ports.ts';
 import type { Disk } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
-import type { LastDurableBatchNumberFile } from '../durable-mark.ts';
+import type { DurableMark } from '../durable-mark.ts';
 import type { HardStateWriter } from '../hard-state.ts';
 import type { DiskSpaceReserve } from '../reserve.ts';
 import { runInSequence } from '../sequence.ts';
@@ -28,7 +28,7 @@ export interface WriteAheadLogOptions {
   readonly dir: string;
   readonly segment: LogSegmentWriter;
   readonly hardState: HardStateWriter;
-  readonly mark: LastDurableBatchNumberFile;
+  readonly mark: DurableMark;
   readonly syncTimes: DiskSyncDurationStats;
   readonly room: DiskFullRetry;
   readonly reserve: DiskSpaceReserve;

@@ -6,10 +6,10 @@ import { PackedLogEntries } from '../../../../src/store/raft/log/packed-entries.
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../../../../src/store/storage/bytes.ts';
 import {
-  appendRecordToPackedLogEntries,
+  appendRecordTo,
   encodeLogRecordIntoBuffer,
-  LOG_RECORD_FIRST_IN_BATCH_FLAG,
-  LOG_RECORD_LAST_IN_BATCH_FLAG,
+  FIRST_IN_BATCH,
+  LAST_IN_BATCH,
   logRecordByteLength,
   readLogRecordHeader,
   readVerifiedEntryTime,
@@ -17,7 +17,7 @@ import {
 
 const PLACE = {
   batch: 7,
-  flags: LOG_RECORD_FIRST_IN_BATCH_FLAG | LOG_RECORD_LAST_IN_BATCH_FLAG,
+  flags: FIRST_IN_BATCH | LAST_IN_BATCH,
   previous: 0xdead_beef,
   durableBatch: 6,
   commitHint: 2,
@@ -57,7 +57,7 @@ function decode(bytes: Buffer, at = 0, seed = SEED): LogEntry | null {
   if (header === null || time < 0) return null;
   const packed = new PackedLogEntries();
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  appendRecordToPackedLogEntries({ bytes, view }, at, header, time, packed, true);
+  appendRecordTo({ bytes, view }, at, header, time, packed, true);
   return packed.get(0, asLogIndex(header.index));
 }
 
