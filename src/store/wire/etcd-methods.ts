@@ -3,12 +3,12 @@ import { z } from 'zod';
 import { LIMITS } from '../../base/limits.ts';
 import { commonRpcParamSchemas } from './call-fields.ts';
 import { nonNegativeIntSchema } from './fields.ts';
-import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { method } from './lazy-method.ts';
 
 const WRITES = ['Put', 'DeleteRange', 'Txn', 'Compact', 'LeaseGrant', 'LeaseRevoke'] as const;
 
 export const ETCD_METHOD_SPECS = {
-  'etcd.call': defineRpcMethodWithLazySchemas({
+  'etcd.call': method({
     params: () =>
       z.strictObject({
         method: z.enum([...WRITES, 'LeaseKeepAlive', 'LeaseTimeToLive', 'LeaseLeases']),

@@ -14,13 +14,13 @@ export interface TypedRpcMethodSpec<Params, Result, Role> {
 type Plan<Params, Result, Role> = TypedRpcMethodSpec<() => Params, Result, Role>;
 
 /** Defines an RPC method whose parameter and result schemas are built on first access. */
-export function defineRpcMethodWithLazySchemas<Params extends z.ZodType, Result extends z.ZodType, Role extends string>(
+export function method<Params extends z.ZodType, Result extends z.ZodType, Role extends string>(
   plan: Plan<Params, () => Result, Role>,
 ): TypedRpcMethodSpec<Params, Result, Role>;
-export function defineRpcMethodWithLazySchemas<Params extends z.ZodType, Role extends string>(
+export function method<Params extends z.ZodType, Role extends string>(
   plan: Plan<Params, null, Role>,
 ): TypedRpcMethodSpec<Params, null, Role>;
-export function defineRpcMethodWithLazySchemas(
+export function method(
   plan: Plan<z.ZodType, (() => z.ZodType) | null, string>,
 ): TypedRpcMethodSpec<z.ZodType, z.ZodType | null, string> {
   const params = lazyValue(plan.params);

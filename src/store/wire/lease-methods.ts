@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { commonRpcParamSchemas, WRITE_CALL_ERROR_KINDS, writeParamsSchema } from './call-fields.ts';
 import { millisecondsSchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
-import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { method } from './lazy-method.ts';
 
 const leaseId = positiveIntSchema.describe('The id of a lease.');
 const leaseRow = {
@@ -23,7 +23,7 @@ const keptAliveLease = lazyValue(() =>
 const LEASE_READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM'] as const satisfies ErrorKind[];
 
 export const LEASE_METHOD_SPECS = {
-  'lease.grant': defineRpcMethodWithLazySchemas({
+  'lease.grant': method({
     params: () =>
       writeParamsSchema({
         ttlMs: z
@@ -37,7 +37,7 @@ export const LEASE_METHOD_SPECS = {
     summary: 'Grants a lease. Keys that are put with it are deleted when it expires.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],
   }),
-  'lease.revoke': defineRpcMethodWithLazySchemas({
+  'lease.revoke': method({
     params: () => writeParamsSchema({ lease: leaseId }),
     result: () =>
       z.object({
@@ -49,14 +49,14 @@ export const LEASE_METHOD_SPECS = {
     summary: 'Revokes a lease and deletes its keys.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],
   }),
-  'lease.keepAlive': defineRpcMethodWithLazySchemas({
+  'lease.keepAlive': method({
     params: () => z.strictObject({ leases: z.array(leaseId).min(1).max(LIMITS.leasesPerCall), ...commonRpcParamSchemas }),
     result: () => z.object({ leases: z.array(keptAliveLease()).describe('In the order of the request.') }),
     role: 'client',
     summary: 'Renews leases. Answered once a majority has confirmed the leader, whose clock counts the time.',
     errors: LEASE_READ_ERRORS,
   }),
-  'lease.timeToLive': defineRpcMethodWithLazySchemas({
+  'lease.timeToLive': method({
     params: () =>
       z.strictObject({
         lease: leaseId,
@@ -75,7 +75,7 @@ export const LEASE_METHOD_SPECS = {
     summary: 'Returns the remaining time of a lease.',
     errors: [...LEASE_READ_ERRORS, 'LEASE_NOT_FOUND'],
   }),
-  'lease.list': defineRpcMethodWithLazySchemas({
+  'lease.list': method({
     params: () =>
       z.strictObject({
         after: nonNegativeIntSchema.optional().describe('Only leases with a greater id: the next page.'),

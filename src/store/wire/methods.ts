@@ -36,7 +36,7 @@ import {
   watchParamsSchema,
   watchResultSchema,
 } from './history-schema.ts';
-import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { method } from './lazy-method.ts';
 import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
 import { memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';
@@ -99,7 +99,7 @@ const MEMBER_CHANGE_ERRORS = ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME', 'MEM
 const READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM', 'TOO_LARGE'] as const satisfies ErrorKind[];
 
 export const RPC_METHODS = {
-  'kv.put': defineRpcMethodWithLazySchemas({
+  'kv.put': method({
     params: () =>
       writeParamsSchema({
         key: kvKeySchema,
@@ -111,21 +111,21 @@ export const RPC_METHODS = {
     summary: 'Sets a key; acknowledged once a majority has it on disk.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
   }),
-  'kv.get': defineRpcMethodWithLazySchemas({
+  'kv.get': method({
     params: () => z.strictObject({ key: kvKeySchema, ...atRevision, ...read, ...commonRpcParamSchemas }),
     result: () => z.object({ kv: keyValueSchema().nullable(), revision: revisionSchema }),
     role: 'client',
     summary: 'Reads a key, at the newest or an old revision; `kv` is null when there is none.',
     errors: [...READ_ERRORS, 'COMPACTED'],
   }),
-  'kv.delete': defineRpcMethodWithLazySchemas({
+  'kv.delete': method({
     params: () => writeParamsSchema({ key: kvKeySchema }),
     result: () => z.object({ deleted: z.boolean(), revision: revisionSchema }),
     role: 'client',
     summary: 'Removes a key, if it exists.',
     errors: WRITE_CALL_ERROR_KINDS,
   }),
-  'kv.range': defineRpcMethodWithLazySchemas({
+  'kv.range': method({
     params: () =>
       z.strictObject({
         ...keyRangeParamSchemas,
@@ -147,7 +147,7 @@ export const RPC_METHODS = {
     summary: 'Reads keys in order; `more` says that the result was cut, and `count` covers the whole range.',
     errors: [...READ_ERRORS, 'COMPACTED'],
   }),
-  'kv.history': defineRpcMethodWithLazySchemas({
+  'kv.history': method({
     params: () =>
       z.strictObject({
         key: kvKeySchema,
@@ -168,7 +168,7 @@ export const RPC_METHODS = {
       'Lists the versions of a key and its deletions, the newest first; versions replaced before `compactedBelow` are compacted.',
     errors: READ_ERRORS,
   }),
-  'kv.cas': defineRpcMethodWithLazySchemas({
+  'kv.cas': method({
     params: () =>
       writeParamsSchema({
         key: kvKeySchema,
@@ -186,7 +186,7 @@ export const RPC_METHODS = {
     summary: 'Sets a key only if its value is the expected one; `current` is the value it has afterwards.',
     errors: WRITE_CALL_ERROR_KINDS,
   }),
-  'kv.watch': defineRpcMethodWithLazySchemas({
+  'kv.watch': method({
     params: watchParamsSchema,
     result: watchResultSchema,
     role: 'client',
@@ -194,14 +194,14 @@ export const RPC_METHODS = {
       'Sends `kv.event` notifications of changes on this connection, in order, each once; any node serves a watch, from what it has applied.',
     errors: ['COMPACTED'],
   }),
-  'kv.unwatch': defineRpcMethodWithLazySchemas({
+  'kv.unwatch': method({
     params: unwatchParamsSchema,
     result: () => z.object({ ended: z.boolean() }),
     role: 'client',
     summary: 'Ends a watch of this connection; `ended` is false when there was none.',
     errors: [],
   }),
-  'kv.usage': defineRpcMethodWithLazySchemas({
+  'kv.usage': method({
     params: () =>
       z.strictObject({
         prefix: keyRangeBoundSchema.optional().describe('The parent; absent: all keys.'),
@@ -223,21 +223,21 @@ export const RPC_METHODS = {
   ...LEASE_METHOD_SPECS,
   ...VIEW_METHOD_SPECS,
   ...ETCD_METHOD_SPECS,
-  'session.open': defineRpcMethodWithLazySchemas({
+  'session.open': method({
     params: () => z.strictObject(commonRpcParamSchemas),
     result: () => z.object({ session: positiveIntSchema }),
     role: 'client',
     summary: 'Opens a session, within which a repeated sequence is answered and not applied again.',
     errors: ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME'],
   }),
-  'node.status': defineRpcMethodWithLazySchemas({
+  'node.status': method({
     params: noParams,
     result: memberStatusSchema,
     role: 'client',
     summary: 'Returns what this node knows about itself and its peers.',
     errors: [],
   }),
-  'node.credentials': defineRpcMethodWithLazySchemas({
+  'node.credentials': method({
     params: noParams,
     result: () =>
       z.object({
@@ -255,49 +255,49 @@ export const RPC_METHODS = {
     summary: 'Lists the tokens that this node accepts and the authorities that it trusts, by name and fingerprint.',
     errors: [],
   }),
-  'node.log': defineRpcMethodWithLazySchemas({
+  'node.log': method({
     params: () => z.strictObject({ from: logIndexSchema, limit: positiveIntSchema.max(256) }),
     result: () => z.object({ rows: z.array(raftLogRowSchema()).max(256) }),
     role: 'client',
     summary: 'Shows rows of the log of the asked node, committed or not; fewer than `limit` if the entries are large.',
     errors: ['COMPACTED'],
   }),
-  'node.subscribe': defineRpcMethodWithLazySchemas({
+  'node.subscribe': method({
     params: () => z.strictObject({ topics: z.array(nodeEventTopicSchema).max(8) }),
     result: () => z.object({ subscribed: z.array(nodeEventTopicSchema) }),
     role: 'client',
     summary: 'Sends `node.event` notifications on this connection from now on; replaces an earlier subscription.',
     errors: [],
   }),
-  'rpc.discover': defineRpcMethodWithLazySchemas({
+  'rpc.discover': method({
     params: noParams,
     result: () => z.looseObject({ openrpc: z.string() }),
     role: 'client',
     summary: 'Returns the OpenRPC document of this protocol.',
     errors: [],
   }),
-  'fault.set': defineRpcMethodWithLazySchemas({
+  'fault.set': method({
     params: () => z.strictObject({ plan: activeFaultRulesSchema() }),
     result: () => z.object({ rules: nonNegativeIntSchema }),
     role: 'admin',
     summary: 'Replaces the faults that this node injects into its links, disk and clocks; only where faults are enabled.',
     errors: ['FORBIDDEN'],
   }),
-  'fault.clear': defineRpcMethodWithLazySchemas({
+  'fault.clear': method({
     params: noParams,
     result: empty,
     role: 'admin',
     summary: 'Ends the faults that this node injects.',
     errors: ['FORBIDDEN'],
   }),
-  'fault.stall': defineRpcMethodWithLazySchemas({
+  'fault.stall': method({
     params: () => z.strictObject({ ms: eventLoopStallMsSchema }),
     result: empty,
     role: 'admin',
     summary: 'Blocks the event loop of this node once, right after the answer; only where faults are enabled.',
     errors: ['FORBIDDEN'],
   }),
-  'cluster.members': defineRpcMethodWithLazySchemas({
+  'cluster.members': method({
     params: noParams,
     result: () =>
       z.object({
@@ -315,7 +315,7 @@ export const RPC_METHODS = {
     summary: 'Lists the members of the cluster with the urls at which this node reaches them.',
     errors: [],
   }),
-  'cluster.addMember': defineRpcMethodWithLazySchemas({
+  'cluster.addMember': method({
     params: () =>
       z.strictObject({
         id: nodeIdSchema,
@@ -328,49 +328,49 @@ export const RPC_METHODS = {
     summary: 'Adds a member without a vote; the leader promotes it once it has caught up.',
     errors: MEMBER_CHANGE_ERRORS,
   }),
-  'cluster.promoteMember': defineRpcMethodWithLazySchemas({
+  'cluster.promoteMember': method({
     params: () => z.strictObject({ id: nodeIdSchema, ...memberChange }),
     result: memberChangeResult,
     role: 'admin',
     summary: 'Gives a learner its vote.',
     errors: MEMBER_CHANGE_ERRORS,
   }),
-  'cluster.removeMember': defineRpcMethodWithLazySchemas({
+  'cluster.removeMember': method({
     params: () => z.strictObject({ id: nodeIdSchema, ...memberChange }),
     result: memberChangeResult,
     role: 'admin',
     summary: 'Removes a member permanently; a leader that is removed hands over first.',
     errors: MEMBER_CHANGE_ERRORS,
   }),
-  'cluster.updateMember': defineRpcMethodWithLazySchemas({
+  'cluster.updateMember': method({
     params: () => z.strictObject({ id: nodeIdSchema, url: memberUrlSchema, ...memberChange }),
     result: memberChangeResult,
     role: 'admin',
     summary: 'Changes the url of a member.',
     errors: MEMBER_CHANGE_ERRORS,
   }),
-  'cluster.transferLeadership': defineRpcMethodWithLazySchemas({
+  'cluster.transferLeadership': method({
     params: () => z.strictObject({ to: nodeIdSchema }),
     result: empty,
     role: 'admin',
     summary: 'Asks this leader to hand over to another member.',
     errors: ['NOT_LEADER'],
   }),
-  'cluster.campaign': defineRpcMethodWithLazySchemas({
+  'cluster.campaign': method({
     params: noParams,
     result: empty,
     role: 'admin',
     summary: 'Asks this node to start an election now, with a pre-vote.',
     errors: [],
   }),
-  'node.event': defineRpcMethodWithLazySchemas({
+  'node.event': method({
     params: nodeEventSchema,
     result: null,
     role: 'server',
     summary: 'Something happened on the node: sent to subscribers.',
     errors: [],
   }),
-  'kv.event': defineRpcMethodWithLazySchemas({
+  'kv.event': method({
     params: watchEventSchema,
     result: null,
     role: 'server',

@@ -22,7 +22,7 @@ export type RaftFrameDecodeResult =
   | { readonly ok: true; readonly messages: readonly RaftMessage[] }
   | { readonly ok: false; readonly problem: string };
 
-export function encodeRaftMessageAsJsonRpc(message: RaftMessage): string {
+export function encodeRaftFrame(message: RaftMessage): string {
   if (message.type === 'append-request' && message.entries.length > 0) return encodeAppendFrame(message);
   return JSON.stringify({ jsonrpc: '2.0', ...encodeRaftMessage(message) });
 }
@@ -30,7 +30,7 @@ export function encodeRaftMessageAsJsonRpc(message: RaftMessage): string {
 /**
  * Decodes a frame of Raft messages from a peer; never throws. `peer` must be the sender of each message, and `self` the receiver.
  */
-export function decodeRaftMessagesFromJsonRpc(text: string, peer: NodeId, self: NodeId): RaftFrameDecodeResult {
+export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftFrameDecodeResult {
   const frame = parseRpcFrame(text, PEER_FRAME_LIMITS);
   if (frame.type === 'refused') return { ok: false, problem: frame.detail };
   if (frame.type === 'replies') return { ok: false, problem: 'an answer, where nothing is asked' };

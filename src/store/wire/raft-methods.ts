@@ -11,7 +11,7 @@ import {
   positiveIntSchema,
   raftTermSchema,
 } from './fields.ts';
-import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { method } from './lazy-method.ts';
 
 const routed = { from: nodeIdSchema, to: nodeIdSchema, term: raftTermSchema };
 
@@ -42,7 +42,7 @@ const entryTuple = lazyValue(() =>
 const peer = { result: null, role: 'peer', errors: [] } as const;
 
 export const RAFT_METHOD_SPECS = {
-  'raft.hello': defineRpcMethodWithLazySchemas({
+  'raft.hello': method({
     ...peer,
     params: () =>
       z.looseObject({
@@ -72,7 +72,7 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'Describes a member, once after each start. A release ignores fields that it does not know.',
   }),
-  'raft.requestVote': defineRpcMethodWithLazySchemas({
+  'raft.requestVote': method({
     ...peer,
     params: () =>
       z.strictObject({
@@ -84,7 +84,7 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'Asks for a vote, or with `preVote` whether one would be given (dissertation §9.6).',
   }),
-  'raft.requestVoteReply': defineRpcMethodWithLazySchemas({
+  'raft.requestVoteReply': method({
     ...peer,
     params: () =>
       z.strictObject({
@@ -95,7 +95,7 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'Grants or refuses a vote, and says why.',
   }),
-  'raft.appendEntries': defineRpcMethodWithLazySchemas({
+  'raft.appendEntries': method({
     ...peer,
     params: () =>
       z.strictObject({
@@ -108,7 +108,7 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'Replicates entries; without entries it is the heartbeat.',
   }),
-  'raft.appendEntriesReply': defineRpcMethodWithLazySchemas({
+  'raft.appendEntriesReply': method({
     ...peer,
     params: () =>
       z.strictObject({
@@ -120,7 +120,7 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'Reports how far the logs are known to be equal; null when prevLogIndex did not match.',
   }),
-  'raft.stateHash': defineRpcMethodWithLazySchemas({
+  'raft.stateHash': method({
     ...peer,
     params: () =>
       z.strictObject({
@@ -131,7 +131,7 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'Reports the hash of a state, which must be equal on all members (docs/decisions/0010-divergence.md).',
   }),
-  'raft.leasePromise': defineRpcMethodWithLazySchemas({
+  'raft.leasePromise': method({
     ...peer,
     params: () =>
       z.strictObject({
@@ -141,23 +141,23 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'A voter grants no vote for this many milliseconds, since a lease of the leader may depend on it.',
   }),
-  'raft.readIndex': defineRpcMethodWithLazySchemas({
+  'raft.readIndex': method({
     ...peer,
     params: () =>
       z.strictObject({ ...routed, read: nonNegativeIntSchema.describe('The id of the request; never used twice by a node.') }),
     summary: 'A follower asks for an index at which it may answer linearizable reads (dissertation §6.4).',
   }),
-  'raft.readIndexReply': defineRpcMethodWithLazySchemas({
+  'raft.readIndexReply': method({
     ...peer,
     params: () => z.strictObject({ ...routed, read: nonNegativeIntSchema, index: logIndexSchema.nullable() }),
     summary: 'The index that was committed, confirmed by a quorum; null when none confirmed it in time.',
   }),
-  'raft.timeoutNow': defineRpcMethodWithLazySchemas({
+  'raft.timeoutNow': method({
     ...peer,
     params: () => z.strictObject(routed),
     summary: 'Leadership transfer: start an election at once (dissertation §3.10).',
   }),
-  'raft.installSnapshot': defineRpcMethodWithLazySchemas({
+  'raft.installSnapshot': method({
     ...peer,
     params: () =>
       z.strictObject({
@@ -173,7 +173,7 @@ export const RAFT_METHOD_SPECS = {
       }),
     summary: 'One piece of a snapshot, for a follower that needs entries which the leader has compacted (Raft §7).',
   }),
-  'raft.installSnapshotReply': defineRpcMethodWithLazySchemas({
+  'raft.installSnapshotReply': method({
     ...peer,
     params: () =>
       z.strictObject({ ...routed, ...included, nextOffset: nonNegativeIntSchema.describe('Where the next piece should begin.') }),

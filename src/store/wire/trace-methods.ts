@@ -11,7 +11,7 @@ import {
   raftTermSchema,
   shortTextSchema,
 } from './fields.ts';
-import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { method } from './lazy-method.ts';
 
 export const traceRecordsSchema = lazyValue(() => {
   const word = z.string().max(64);
@@ -53,7 +53,7 @@ export const traceRecordsSchema = lazyValue(() => {
 });
 
 export const TRACE_METHOD_SPECS = {
-  'trace.subscribe': defineRpcMethodWithLazySchemas({
+  'trace.subscribe': method({
     params: () =>
       z.strictObject({
         detail: z.enum(['elections', 'all']).describe('`all` adds the other messages, sampled under load.'),
@@ -65,7 +65,7 @@ export const TRACE_METHOD_SPECS = {
     summary: 'Sends `trace.records` notifications on this connection from now on; replaces an earlier subscription.',
     errors: [],
   }),
-  'trace.records': defineRpcMethodWithLazySchemas({
+  'trace.records': method({
     params: () =>
       z.object({
         node: nodeIdSchema,

@@ -12,7 +12,7 @@ import {
 } from './call-fields.ts';
 import { kvKeySchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
 import { keyValueSchema } from './history-schema.ts';
-import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { method } from './lazy-method.ts';
 
 const comparedKey = {
   key: kvKeySchema,
@@ -87,7 +87,7 @@ const operationResultSchema = lazyValue(() =>
 );
 
 export const TRANSACTION_METHOD_SPECS = {
-  'kv.txn': defineRpcMethodWithLazySchemas({
+  'kv.txn': method({
     params: () =>
       writeParamsSchema({
         compare: z
@@ -115,7 +115,7 @@ export const TRANSACTION_METHOD_SPECS = {
     summary: 'Compares keys, then runs one of two lists of operations, atomically.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
   }),
-  'kv.compact': defineRpcMethodWithLazySchemas({
+  'kv.compact': method({
     params: () => writeParamsSchema({ revision: positiveIntSchema.describe('The oldest revision that stays readable.') }),
     result: () => z.object({ compactedBelow: revisionSchema, revision: revisionSchema }),
     role: 'client',

@@ -4,7 +4,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { commonRpcParamSchemas } from './call-fields.ts';
 import { keyRangeBoundSchema, nodeIdSchema, nonNegativeIntSchema, revisionSchema } from './fields.ts';
 import { keyValueSchema } from './history-schema.ts';
-import { defineRpcMethodWithLazySchemas } from './lazy-method.ts';
+import { method } from './lazy-method.ts';
 
 const selection = () => ({
   prefix: keyRangeBoundSchema.optional(),
@@ -13,21 +13,21 @@ const selection = () => ({
 const openedView = () => z.object({ node: nodeIdSchema, revision: revisionSchema, count: nonNegativeIntSchema });
 
 export const VIEW_METHOD_SPECS = {
-  'view.open': defineRpcMethodWithLazySchemas({
+  'view.open': method({
     params: () => z.strictObject({ ...selection(), ...commonRpcParamSchemas }),
     result: openedView,
     role: 'client',
     summary: 'Keeps the keys of one revision for this connection, whatever is written or compacted; replaces its earlier view.',
     errors: ['NOT_LEADER', 'NO_QUORUM', 'COMPACTED'],
   }),
-  'view.openStale': defineRpcMethodWithLazySchemas({
+  'view.openStale': method({
     params: () => z.strictObject(selection()),
     result: openedView,
     role: 'client',
     summary: "Like `view.open`, from this node's own data and without a quorum, also when it has stopped serving.",
     errors: ['NO_QUORUM', 'COMPACTED'],
   }),
-  'view.leases': defineRpcMethodWithLazySchemas({
+  'view.leases': method({
     params: () => z.strictObject({ after: nonNegativeIntSchema.describe('Only leases with a greater id.') }),
     result: () =>
       z.object({ leases: z.array(z.object({ id: nonNegativeIntSchema, ttlMs: nonNegativeIntSchema })), more: z.boolean() }),
@@ -35,7 +35,7 @@ export const VIEW_METHOD_SPECS = {
     summary: "Lists the leases in this node's own data, without a quorum, for a backup of a stale view.",
     errors: ['NO_QUORUM'],
   }),
-  'view.read': defineRpcMethodWithLazySchemas({
+  'view.read': method({
     params: () =>
       z.strictObject({
         revision: revisionSchema.describe('That of the view.'),
@@ -46,7 +46,7 @@ export const VIEW_METHOD_SPECS = {
     summary: "Reads a page of this connection's view, which may be empty; `next` is null after the last one.",
     errors: ['COMPACTED'],
   }),
-  'view.close': defineRpcMethodWithLazySchemas({
+  'view.close': method({
     params: () => z.strictObject({}),
     result: () => z.object({}),
     role: 'client',

@@ -4,7 +4,7 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import type { AppendRequest } from '../../../src/store/raft/messages.ts';
 import { type Proposal, toProposal } from '../../../src/store/replica/proposal.ts';
-import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../../src/store/wire/raft-frames.ts';
+import { decodeRaftFrame, encodeRaftFrame } from '../../../src/store/wire/raft-frames.ts';
 import { ReplicaWorld } from '../../support/replica-world.ts';
 
 const put = (value: string, sequence = 1): Proposal =>
@@ -25,9 +25,9 @@ function replicate({ data }: Proposal): string {
     commit: index,
     readRound: 0,
   };
-  const frame = encodeRaftMessageAsJsonRpc(message);
+  const frame = encodeRaftFrame(message);
   expect(Buffer.byteLength(frame)).toBeLessThanOrEqual(LIMITS.peerFrameBytes);
-  expect(decodeRaftMessagesFromJsonRpc(frame, from, to)).toEqual({ ok: true, messages: [message] });
+  expect(decodeRaftFrame(frame, from, to)).toEqual({ ok: true, messages: [message] });
   return frame;
 }
 

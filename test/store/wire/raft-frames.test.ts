@@ -4,14 +4,10 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { RPC_METHODS } from '../../../src/store/wire/methods.ts';
 import { encodeRaftMessage } from '../../../src/store/wire/raft-codec.ts';
-import {
-  decodeRaftMessagesFromJsonRpc,
-  encodeRaftMessageAsJsonRpc,
-  type RaftFrameDecodeResult,
-} from '../../../src/store/wire/raft-frames.ts';
+import { decodeRaftFrame, encodeRaftFrame, type RaftFrameDecodeResult } from '../../../src/store/wire/raft-frames.ts';
 import { FROM, messages, TO } from '../../support/arbitrary-messages.ts';
 
-const decode = (text: string): RaftFrameDecodeResult => decodeRaftMessagesFromJsonRpc(text, FROM, TO);
+const decode = (text: string): RaftFrameDecodeResult => decodeRaftFrame(text, FROM, TO);
 const heartbeat = {
   from: FROM,
   to: TO,
@@ -27,7 +23,7 @@ describe('a frame between peers', () => {
   it('comes out as it went in', () => {
     fc.assert(
       fc.property(messages, (message) => {
-        expect(decode(encodeRaftMessageAsJsonRpc(message))).toEqual({ ok: true, messages: [message] });
+        expect(decode(encodeRaftFrame(message))).toEqual({ ok: true, messages: [message] });
       }),
       { numRuns: 500 },
     );
@@ -36,7 +32,7 @@ describe('a frame between peers', () => {
   it('is JSON-RPC 2.0 as the method table describes it', () => {
     fc.assert(
       fc.property(messages, (message) => {
-        const { jsonrpc, method, params, ...rest } = JSON.parse(encodeRaftMessageAsJsonRpc(message)) as Record<string, unknown>;
+        const { jsonrpc, method, params, ...rest } = JSON.parse(encodeRaftFrame(message)) as Record<string, unknown>;
         expect({ jsonrpc, rest }).toEqual({ jsonrpc: '2.0', rest: {} });
         expect({ method, params }).toEqual(encodeRaftMessage(message));
         expect(RPC_METHODS[method as 'raft.timeoutNow'].params.safeParse(params).error).toBeUndefined();
@@ -59,11 +55,11 @@ describe('a frame between peers', () => {
     fc.assert(
       fc.property(messages, (message) => {
         const other = { ...message, to: asNodeId('n3') };
-        expect(decodeRaftMessagesFromJsonRpc(encodeRaftMessageAsJsonRpc(message), FROM, TO)).toEqual({
+        expect(decodeRaftFrame(encodeRaftFrame(message), FROM, TO)).toEqual({
           ok: true,
           messages: [message],
         });
-        expect(decodeRaftMessagesFromJsonRpc(encodeRaftMessageAsJsonRpc(other), FROM, asNodeId('n3'))).toEqual({
+        expect(decodeRaftFrame(encodeRaftFrame(other), FROM, asNodeId('n3'))).toEqual({
           ok: true,
           messages: [other],
         });
@@ -74,7 +70,7 @@ describe('a frame between peers', () => {
   it('never passes as one from or for another', () => {
     fc.assert(
       fc.property(messages, (message) => {
-        expect(decodeRaftMessagesFromJsonRpc(encodeRaftMessageAsJsonRpc(message), TO, FROM).ok).toBe(false);
+        expect(decodeRaftFrame(encodeRaftFrame(message), TO, FROM).ok).toBe(false);
       }),
     );
   });

@@ -10,7 +10,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
 import type { RaftTransport } from '../../../store/replica/ports.ts';
 import { decodeRaftMessage, encodeRaftMessage } from '../../../store/wire/raft-codec.ts';
-import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../../store/wire/raft-frames.ts';
+import { decodeRaftFrame, encodeRaftFrame } from '../../../store/wire/raft-frames.ts';
 import type { MillisecondRange } from './disk.ts';
 import { type Distances, transitOf } from './distances.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
@@ -131,11 +131,11 @@ function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
       return decoded.message;
     };
   }
-  const frame = encodeRaftMessageAsJsonRpc(message);
+  const frame = encodeRaftFrame(message);
   const bytes = Buffer.byteLength(frame);
   assert(bytes <= LIMITS.peerFrameBytes, 'a message fits into a frame', () => ({ from, to, type, bytes }));
   return lazyValue(() => {
-    const decoded = decodeRaftMessagesFromJsonRpc(frame, from, to);
+    const decoded = decodeRaftFrame(frame, from, to);
     assert(decoded.ok && decoded.messages[0] !== undefined, 'what a node sends, its peer can read', () => decoded);
     return decoded.messages[0];
   });

@@ -3,7 +3,7 @@ import type { WebSocket } from 'ws';
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
-import { decodeRaftMessagesFromJsonRpc, encodeRaftMessageAsJsonRpc } from '../../wire/raft-frames.ts';
+import { decodeRaftFrame, encodeRaftFrame } from '../../wire/raft-frames.ts';
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-writer.ts';
 import { ConnectionLivenessMonitor, type ConnectionLivenessOptions } from '../rpc/liveness.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -89,7 +89,7 @@ export class PeerSocket {
   /** Sends a Raft message to the peer. Returns false if the connection is closed or its buffer is full. */
   send(message: RaftMessage): boolean {
     if (!this.isOpen) return false;
-    const text = encodeRaftMessageAsJsonRpc(message);
+    const text = encodeRaftFrame(message);
     if (this.bufferedBytes + text.length > LIMITS.peerSendBufferBytes) return false;
     const reply = message.type === 'append-reply' ? message : null;
     const isReplacement = reply !== null && this.#lastReply !== null && supersedes(reply, this.#lastReply);
@@ -128,7 +128,7 @@ export class PeerSocket {
       onReport?.(report);
       return;
     }
-    const frame = decodeRaftMessagesFromJsonRpc(text, peer, self);
+    const frame = decodeRaftFrame(text, peer, self);
     if (!frame.ok) {
       // After an invalid message, the connection to the peer is closed: the peer runs the same program and would repeat the
       // message.
