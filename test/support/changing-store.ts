@@ -31,7 +31,7 @@ export function changingStore(changes: number, between: (write: WriteKey, page: 
     const answer = options.revision === undefined ? machine.range(whole) : machine.rangeAt(whole, asRevision(options.revision));
     pages += 1;
     between(write, pages);
-    return answer;
+    return { ...answer, kvs: answer.kvs.map((kv) => ({ ...kv, value: String(kv.value) })) };
   };
   const cluster = fakeCluster();
   return { cluster: { ...cluster, kv: withMethods(cluster.kv, { range }) }, machine, write };

@@ -21,6 +21,7 @@ import {
 } from '../../src/store/kv/commands.ts';
 import { type KeyChange, type ReadonlyRevisionHistory, RevisionHistory } from '../../src/store/kv/history.ts';
 import type { HistoryResult, KeyHistoryQuery } from '../../src/store/kv/key-history.ts';
+import type { StoredValue } from '../../src/store/kv/memory/value-bytes.ts';
 import type {
   AppliedCommandReply,
   ClusterMember,
@@ -104,7 +105,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
     return { leases: found.slice(0, limit), more: found.length > limit, count: this.granted.size };
   }
 
-  get(key: string, at: Revision | null): KeyValue | null {
+  get(key: string, at: Revision | null): KeyValue<StoredValue> | null {
     this.#mustKnow(at);
     return this.#rows.get(key) ?? null;
   }
@@ -128,13 +129,13 @@ export class FakeService implements NodeKvService, NodeAdminService {
     return reads as ReadableStore;
   }
 
-  history({ key }: KeyHistoryQuery): HistoryResult {
+  history({ key }: KeyHistoryQuery): HistoryResult<StoredValue> {
     const kv = this.#rows.get(key);
     const versions = kv === undefined ? [] : [{ type: 'put' as const, revision: kv.modRevision, kv, origin: null }];
     return { versions, more: false, compactedBelow: asRevision(this.#revision), revision: asRevision(this.#revision) };
   }
 
-  range({ limit }: RangeQuery, at: Revision | null): RangeResult {
+  range({ limit }: RangeQuery, at: Revision | null): RangeResult<StoredValue> {
     this.#mustKnow(at);
     const kvs = [...this.#rows.values()].slice(0, limit || 1_000);
     return { kvs, count: this.#rows.size, more: kvs.length < this.#rows.size, revision: asRevision(this.#revision) };

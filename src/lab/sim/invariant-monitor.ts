@@ -3,8 +3,9 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KeyValue, KvCommandReply, RangeResult } from '../../store/kv/commands.ts';
+import type { KvCommandReply, StoredKeyValue, StoredRange } from '../../store/kv/commands.ts';
 import { createEmptyStateMachineParts, KvStateMachine } from '../../store/kv/machine.ts';
+import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
 import type { ClientSessionLimits } from '../../store/kv/sessions.ts';
 import type { ClusterInvariantId } from '../../store/raft/invariants/invariant-list.ts';
 import { ClusterInvariantChecker } from '../../store/raft/invariants/invariants.ts';
@@ -206,13 +207,13 @@ export class SimInvariantMonitor {
    * Checks a simulated client's read: it returned the state at its revision, which is not older than any revision that a client
    * had observed before the read began.
    */
-  read(key: string, seenAt: number, found: KeyValue | null, floor: number): void {
+  read(key: string, seenAt: number, found: StoredKeyValue | null, floor: number): void {
     this.#checkFresh(seenAt, floor, key);
     const expected = this.model.at(key, seenAt);
     assert(isSameKv(expected, found), 'a read returns what was there', () => ({ key, seenAt, found, expected }));
   }
 
-  range({ kvs, revision }: RangeResult, floor: number): void {
+  range({ kvs, revision }: StoredRange, floor: number): void {
     this.#checkFresh(revision, floor, 'range');
     const expected = this.model.allAt(revision);
     const same = expected.length === kvs.length && expected.every((kv, i) => isSameKv(kv, kvs[i] ?? null));
@@ -260,13 +261,14 @@ function hasChanged(reply: KvCommandReply): boolean {
 
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
+  if (a instanceof ValueBytes || b instanceof ValueBytes) return String(a) === String(b);
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
   const [left, right] = [Object.entries(a), new Map<string, unknown>(Object.entries(b))];
   return left.length === right.size && left.every(([name, value]) => isSame(value, right.get(name)));
 }
 
-function isSameKv(a: KeyValue | null, b: KeyValue | null): boolean {
+function isSameKv(a: StoredKeyValue | null, b: StoredKeyValue | null): boolean {
   if (a === null || b === null) return a === b;
   const isSameVersion = a.createRevision === b.createRevision && a.modRevision === b.modRevision && a.version === b.version;
-  return isSameVersion && a.key === b.key && a.value === b.value && a.lease === b.lease;
+  return isSameVersion && a.key === b.key && String(a.value) === String(b.value) && a.lease === b.lease;
 }

@@ -327,7 +327,8 @@ class Simulation {
     const succeeded = result.outcome === 'ok' && result.type === 'transaction' ? result.succeeded : null;
     const untaken =
       result.outcome === 'unknown' ? [] : [...(succeeded === true ? [] : success), ...(succeeded === false ? [] : failure)];
-    for (const operation of untaken) if (operation.type === 'put') this.#cluster.referee.checkNeverHappened(operation.value);
+    for (const operation of untaken)
+      if (operation.type === 'put') this.#cluster.referee.checkNeverHappened(String(operation.value));
   }
 
   /** Checks that the history of all operations of simulated clients is linearizable. */

@@ -1,6 +1,5 @@
 import type { LogIndex, Revision, WallClockTime } from '../../base/brand.ts';
-import type { KeyValue } from './commands.ts';
-import { storedValue } from './memory/value-bytes.ts';
+import type { StoredKeyValue } from './commands.ts';
 
 /**
  * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time, and the client's session (null
@@ -23,15 +22,15 @@ interface Changed {
 export type KeyChange =
   | (Changed & {
       readonly type: 'put';
-      readonly kv: KeyValue;
-      readonly previous: KeyValue | null;
+      readonly kv: StoredKeyValue;
+      readonly previous: StoredKeyValue | null;
       /**
        * Revision at which the key was deleted before this put created it again. Null if the put replaced a version, or if no
        * deletion is known.
        */
       readonly deletedAt: Revision | null;
     })
-  | (Changed & { readonly type: 'delete'; readonly key: string; readonly previous: KeyValue });
+  | (Changed & { readonly type: 'delete'; readonly key: string; readonly previous: StoredKeyValue });
 
 export function getChangedKey(change: KeyChange): string {
   return change.type === 'put' ? change.kv.key : change.key;
@@ -45,6 +44,6 @@ export function countKeyChangeUtf16Units(change: KeyChange): number {
   return unitsOfVersion(change.type === 'put' ? change.kv : null) + unitsOfVersion(change.previous);
 }
 
-function unitsOfVersion(kv: KeyValue | null): number {
-  return kv === null ? 0 : kv.key.length + storedValue(kv).length;
+function unitsOfVersion(kv: StoredKeyValue | null): number {
+  return kv === null ? 0 : kv.key.length + kv.value.length;
 }

@@ -1,7 +1,7 @@
 import { decodeKvCommand } from './command-text.ts';
 import type { EtcdComparison, EtcdStep, EtcdTransaction, KvCommand, RangeQuery } from './commands.ts';
 import { smallestKeyAfter } from './key-order.ts';
-import { bytesOf, isBinary, type StoredValue, storedOperand, storedValue } from './memory/value-bytes.ts';
+import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 
 /**
  * Describes a command in a log entry for people, for example `put user:42 "ann"`. The text is not escaped. It has at most `max`
@@ -48,14 +48,14 @@ function describeComparison(comparison: EtcdComparison, max: number): string {
   const { key: start, end, target, result } = comparison;
   const key = end === undefined ? start : `(${describeRange({ start, end, prefix: null })})`;
   const field = target === 'value' ? key : `${key}.${target === 'public-lease' ? 'lease' : target}`;
-  return `${field} ${SIGNS[result]} ${target === 'value' ? quoted(storedOperand(comparison), max) : comparison.operand}`;
+  return `${field} ${SIGNS[result]} ${target === 'value' ? quoted(comparison.operand, max) : comparison.operand}`;
 }
 
 function describeOperation(operation: EtcdStep, max: number): string {
   switch (operation.type) {
     case 'put': {
       const id = operation.keepsLease === true ? 'unchanged' : (operation.publicLease ?? operation.lease);
-      const value = operation.keepsValue === true ? '(same value)' : quoted(storedValue(operation), max);
+      const value = operation.keepsValue === true ? '(same value)' : quoted(operation.value, max);
       return `put ${operation.key} ${value}${id === null ? '' : ` with lease ${id}`}`;
     }
     case 'nested':

@@ -50,11 +50,6 @@ export function encodeKvCommand(command: KvCommand): string {
   }
 }
 
-/** Whether the text of a log entry is a transaction or a revocation. Other commands change one key at most. */
-export function canChangeManyKeys(text: string): boolean {
-  return text[0] === 't' || text[0] === 'e' || text[0] === 'r';
-}
-
 function requestText(request: SessionRequestId | null): string {
   return request === null ? '0 0 0' : `${request.session} ${request.sequence} ${request.acknowledged}`;
 }

@@ -1,5 +1,5 @@
 import type { Revision } from '../../base/brand.ts';
-import { type StoredValue, withValue } from './memory/value-bytes.ts';
+import type { StoredValue } from './memory/value-bytes.ts';
 
 /** Identifies one write of one client, so that a retry gets the first reply and is not applied again (dissertation §6.3). */
 export interface SessionRequestId {
@@ -19,7 +19,7 @@ export type TransactionKeyComparison = {
   | {
       /** Compares the key's value with `operand`. The comparison is false if the key does not exist. */
       readonly target: 'value';
-      readonly operand: string;
+      readonly operand: StoredValue;
     }
   | {
       /**
@@ -36,7 +36,7 @@ export type TransactionOperation =
   | {
       readonly type: 'put';
       readonly key: string;
-      readonly value: string;
+      readonly value: StoredValue;
       /** Id of the lease whose end deletes the key; null for none. */
       readonly lease: number | null;
     }
@@ -156,7 +156,7 @@ export function needsTransactionFeature(command: KvCommand): command is Transact
 export type TransactionOperationResult =
   | { readonly type: 'put' }
   | { readonly type: 'delete'; readonly deleted: number }
-  | { readonly type: 'range'; readonly kvs: readonly KeyValue[]; readonly count: number; readonly more: boolean };
+  | { readonly type: 'range'; readonly kvs: readonly StoredKeyValue[]; readonly count: number; readonly more: boolean };
 
 /** Why the store refused a command, which then changed nothing. */
 export type KvCommandRefusalReason =
@@ -180,7 +180,7 @@ export type KvCommandRefusalReason =
 export type KvCommandReply =
   | { readonly type: 'put'; readonly revision: Revision }
   | { readonly type: 'delete'; readonly deleted: boolean; readonly revision: Revision }
-  | { readonly type: 'cas'; readonly swapped: boolean; readonly current: string | null; readonly revision: Revision }
+  | { readonly type: 'cas'; readonly swapped: boolean; readonly current: StoredValue | null; readonly revision: Revision }
   | { readonly type: 'session'; readonly session: number }
   /**
    * Reply to a client's write whose session does not exist, or whose first reply was dropped: it is unknown whether the write was
@@ -208,15 +208,17 @@ export interface TransactionReply {
 }
 
 /** A key with its value, as in etcd: revisions count the changes of the whole store, `version` counts those of the key. */
-export interface KeyValue {
+export interface KeyValue<Value = string> {
   readonly key: string;
-  readonly value: string;
+  readonly value: Value;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
   readonly version: number;
   /** Id of the lease whose end deletes the key; absent for a key without a lease. */
   readonly lease?: number | undefined;
 }
+
+export type StoredKeyValue = KeyValue<StoredValue>;
 
 /** `lease` is 0 for none. */
 export function createKeyValue(
@@ -226,22 +228,10 @@ export function createKeyValue(
   modRevision: Revision,
   version: number,
   lease: number,
-): KeyValue {
-  if (typeof value === 'string') {
-    return lease === 0
-      ? { key, value, createRevision, modRevision, version }
-      : { key, value, createRevision, modRevision, version, lease };
-  }
-  return Object.assign(
-    withValue({ key }, 'value', value),
-    { createRevision, modRevision, version },
-    lease === 0 ? {} : { lease },
-  );
-}
-
-/** Copies a key with another value, without reading its own. */
-export function replaceValue({ key, createRevision, modRevision, version, lease = 0 }: KeyValue, value: string): KeyValue {
-  return createKeyValue(key, value, createRevision, modRevision, version, lease);
+): StoredKeyValue {
+  return lease === 0
+    ? { key, value, createRevision, modRevision, version }
+    : { key, value, createRevision, modRevision, version, lease };
 }
 
 /**
@@ -262,9 +252,11 @@ export interface RangeQuery {
 /**
  * Result of a range read. `count` is the number of keys in the whole range. `more` is true if `kvs` does not have all of them.
  */
-export interface RangeResult {
-  readonly kvs: readonly KeyValue[];
+export interface RangeResult<Value = string> {
+  readonly kvs: readonly KeyValue<Value>[];
   readonly count: number;
   readonly more: boolean;
   readonly revision: Revision;
 }
+
+export type StoredRange = RangeResult<StoredValue>;

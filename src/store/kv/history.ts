@@ -10,21 +10,20 @@ import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { countKeyChangeUtf16Units, getChangedKey, type KeyChange, type KeyChangeOrigin } from './change.ts';
-import type { KeyValue } from './commands.ts';
+import type { KeyValue, StoredKeyValue } from './commands.ts';
 import { MultiChangeRevisionIndex } from './memory/multi-change-revisions.ts';
 import { PackedKeyChanges } from './memory/packed-changes.ts';
 
 export type { KeyChange, KeyChangeOrigin } from './change.ts';
 
-import { replaceValue } from './commands.ts';
 import { rankIn, sortKeys } from './key-order.ts';
-import { storedValue } from './memory/value-bytes.ts';
+import type { StoredValue } from './memory/value-bytes.ts';
 import { KeyLog } from './past/key-log.ts';
 import { isInRange, type KeyRangeBounds } from './range.ts';
 
 /** A version of a key, or its deletion. `origin` is null if the history has dropped the change that wrote this version. */
-export type KeyVersion =
-  | { readonly type: 'put'; readonly revision: Revision; readonly kv: KeyValue; readonly origin: KeyChangeOrigin | null }
+export type KeyVersion<Value = string> =
+  | { readonly type: 'put'; readonly revision: Revision; readonly kv: KeyValue<Value>; readonly origin: KeyChangeOrigin | null }
   | { readonly type: 'delete'; readonly revision: Revision; readonly key: string; readonly origin: KeyChangeOrigin };
 
 export interface RevisionHistoryLimits {
@@ -221,7 +220,7 @@ export class RevisionHistory {
    * Returns the object that a recent change in the history already has for this key version, or else `kv`, so that memory has no
    * second copy.
    */
-  shared(kv: KeyValue): KeyValue {
+  shared(kv: StoredKeyValue): StoredKeyValue {
     const loose = this.#looseAt(kv.modRevision);
     return loose === undefined || isSeveral(loose) || loose.type !== 'put' ? kv : loose.kv;
   }
@@ -275,18 +274,18 @@ export class RevisionHistory {
    * Returns the version that `key` had at revision `at`, which must not be below `compactedBelow`; null if it did not exist.
    * `now` is its present version.
    */
-  at(key: string, now: KeyValue | null, at: Revision, keysOnly = false): KeyValue | null {
+  at(key: string, now: StoredKeyValue | null, at: Revision, keysOnly = false): StoredKeyValue | null {
     return versionBefore(this.#firstChangeAfter(at, key, now, keysOnly), now, keysOnly);
   }
 
   /** Like `at`, for many keys. The returned function is valid until the history changes. */
-  readerAt(at: Revision, keysOnly: boolean): (key: string, now: KeyValue | null) => KeyValue | null {
+  readerAt(at: Revision, keysOnly: boolean): (key: string, now: StoredKeyValue | null) => StoredKeyValue | null {
     const scan: ForwardScan = { at: at + 1, which: 0, found: new Map() };
     return (key, now) => versionBefore(this.#firstChangeAfter(at, key, now, keysOnly, scan), now, keysOnly);
   }
 
   /** Iterates over the known versions of a key before a revision, newest first. `now` is the key's present version. */
-  *versionsOf(key: string, now: KeyValue | null, before: Revision | null): IterableIterator<KeyVersion> {
+  *versionsOf(key: string, now: StoredKeyValue | null, before: Revision | null): IterableIterator<KeyVersion<StoredValue>> {
     const later = before === null ? null : this.#firstChangeAfter(Math.max(before - 1, this.compactedBelow), key, now, false);
     let kv = later === null ? now : later.previous;
     let at = later === null ? (now?.modRevision ?? this.deletionOf(key)) : earlierOf(later);
@@ -305,7 +304,7 @@ export class RevisionHistory {
   }
 
   /** The version that a change of revision `at` replaced, if it is in the range and was visible at revision `seenAt`. */
-  replacedBy(at: number, which: number, seenAt: Revision, range: KeyRangeBounds): KeyValue | null {
+  replacedBy(at: number, which: number, seenAt: Revision, range: KeyRangeBounds): StoredKeyValue | null {
     const isFirst = (this.#earlierOf(at, which) ?? at) <= seenAt;
     return isFirst && isInRange(this.#keyOf(at, which), range) ? this.changeOf(at, which).previous : null;
   }
@@ -316,7 +315,13 @@ export class RevisionHistory {
   }
 
   /** Follows the changes of one key back to `after`, and decodes only the last of them. */
-  #firstChangeAfter(after: number, key: string, now: KeyValue | null, keysOnly: boolean, scan?: ForwardScan): KeyChange | null {
+  #firstChangeAfter(
+    after: number,
+    key: string,
+    now: StoredKeyValue | null,
+    keysOnly: boolean,
+    scan?: ForwardScan,
+  ): KeyChange | null {
     let at: number | null = now?.modRevision ?? this.deletionOf(key);
     if (at === null || at <= after) return null;
     for (;;) {
@@ -385,7 +390,7 @@ export class RevisionHistory {
   #count(change: KeyChange): void {
     this.#units += countKeyChangeUtf16Units(change);
     this.#changes += 1;
-    this.#heldUnits += UNITS_PER_HELD_CHANGE + (change.type === 'put' ? change.kv.key.length + storedValue(change.kv).length : 0);
+    this.#heldUnits += UNITS_PER_HELD_CHANGE + (change.type === 'put' ? change.kv.key.length + change.kv.value.length : 0);
   }
 
   #note(change: KeyChange): void {
@@ -480,9 +485,9 @@ export class RevisionHistory {
 }
 
 /** The version of a key before its first later change. Without such a change it is the present one. */
-function versionBefore(change: KeyChange | null, now: KeyValue | null, keysOnly: boolean): KeyValue | null {
+function versionBefore(change: KeyChange | null, now: StoredKeyValue | null, keysOnly: boolean): StoredKeyValue | null {
   const kv = change === null ? now : change.previous;
-  return keysOnly && kv !== null ? replaceValue(kv, '') : kv;
+  return keysOnly && kv !== null ? { ...kv, value: '' } : kv;
 }
 
 /** The revision of the same key's change before this one; null if none is known. */

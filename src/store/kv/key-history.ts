@@ -1,8 +1,9 @@
 /** Lists the versions of one key, in pages. */
 import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KeyValue } from './commands.ts';
+import type { StoredKeyValue } from './commands.ts';
 import type { KeyVersion, ReadonlyRevisionHistory } from './history.ts';
+import type { StoredValue } from './memory/value-bytes.ts';
 import { DEFAULT_RANGE_LIMITS, maxJsonStringBytes, type RangeLimits, responseBytes } from './range.ts';
 
 export interface KeyHistoryQuery {
@@ -13,9 +14,9 @@ export interface KeyHistoryQuery {
   readonly before: Revision | null;
 }
 
-export interface HistoryResult {
+export interface HistoryResult<Value = string> {
   /** Versions of the key that the history still has, newest first. */
-  readonly versions: readonly KeyVersion[];
+  readonly versions: readonly KeyVersion<Value>[];
   /** Whether the history has older versions of the key. For the next page, pass the revision of the last version as `before`. */
   readonly more: boolean;
   /** The oldest revision at which the store can be read. */
@@ -32,12 +33,12 @@ export const DEFAULT_KEY_HISTORY_LIMITS: RangeLimits = { rows: LIMITS.historyRow
  */
 export function readKeyHistory(
   history: ReadonlyRevisionHistory,
-  now: KeyValue | null,
+  now: StoredKeyValue | null,
   { key, limit, before }: KeyHistoryQuery,
   limits: RangeLimits = DEFAULT_KEY_HISTORY_LIMITS,
-): HistoryResult {
+): HistoryResult<StoredValue> {
   const maxRows = Math.min(limits.rows, limit === 0 ? limits.rows : limit);
-  const versions: KeyVersion[] = [];
+  const versions: KeyVersion<StoredValue>[] = [];
   let bytes = 0;
   let more = false;
   for (const version of history.versionsOf(key, now, before)) {

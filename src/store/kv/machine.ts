@@ -6,18 +6,18 @@
 import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClockTime } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { canChangeManyKeys, decodeKvCommand } from './command-text.ts';
+import { decodeKvCommand } from './command-text.ts';
 import {
   type EtcdTransactionCommand,
-  type KeyValue,
   type KvCommand,
   type KvCommandRefusalReason,
   type KvCommandReply,
   needsEtcdFeature,
   needsTransactionFeature,
   type RangeQuery,
-  type RangeResult,
   type SessionRequestId,
+  type StoredKeyValue,
+  type StoredRange,
   type TransactionCommand,
 } from './commands.ts';
 import {
@@ -29,7 +29,7 @@ import {
 } from './history.ts';
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
 import { type Lease, LeaseTable, type ReadonlyLeaseTable } from './leases.ts';
-import { type StoredValue, storedValue, unitsOf, withValue } from './memory/value-bytes.ts';
+import { type StoredValue, unitsOf } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past/past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
@@ -88,19 +88,6 @@ export function createEmptyStateMachineParts(limits: ClientSessionLimits = LIMIT
   };
 }
 
-/** What `prepare` has computed for the next command. */
-interface PreparedCommand {
-  readonly data: string;
-  readonly command: KvCommand | null;
-  readonly evaluated: EvaluatedTransaction | KvCommandRefusalReason | null;
-  /** The keys that the command changes, in the order of the changes. */
-  readonly keys: readonly string[];
-  keysRead: number;
-}
-
-/** One call of `prepare` reads this many keys, which takes a few milliseconds. A command with no more keys needs no second call. */
-const PREPARED_KEYS_PER_STEP = 1_024;
-
 const NO_CHANGES: readonly KeyChange[] = [];
 const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
 
@@ -114,7 +101,6 @@ export class KvStateMachine {
   #usesEtcd: boolean;
   #revision: Revision;
   #history: RevisionHistory;
-  #prepared: PreparedCommand | null = null;
 
   /** Creates the key-value state machine: empty, or with the state that was restored from a snapshot (snapshot.ts). */
   constructor(restored: KvStateMachineParts = createEmptyStateMachineParts()) {
@@ -185,45 +171,12 @@ export class KvStateMachine {
   }
 
   /**
-   * Does a step of the reading that the next command needs, and returns true once none is left. A command is applied at once, but
-   * one that deletes thousands of keys can do half of its work in earlier turns of the event loop. This changes no state,
-   * and `apply` has the same result without it.
-   */
-  prepare(data: string): boolean {
-    if (this.size <= PREPARED_KEYS_PER_STEP || !canChangeManyKeys(data)) return true;
-    if (this.#prepared?.data !== data) {
-      this.#prepared = this.#beginPreparing(data);
-      return this.#prepared.keys.length <= PREPARED_KEYS_PER_STEP;
-    }
-    const { keys, keysRead } = this.#prepared;
-    if (keysRead >= keys.length) return true;
-    this.#prepared.keysRead += PREPARED_KEYS_PER_STEP;
-    this.#versions.readAhead(keys.slice(keysRead, this.#prepared.keysRead));
-    return false;
-  }
-
-  #beginPreparing(data: string): PreparedCommand {
-    const command = decodeKvCommand(data);
-    const evaluated = command !== null && 'compares' in command ? this.#evaluate(command) : null;
-    const changed = evaluated === null || typeof evaluated === 'string' ? [] : evaluated.changed.keys();
-    const keys = command?.type === 'revoke-lease' ? this.#keysOfLease(command.lease) : [...changed];
-    return { data, command, evaluated, keys, keysRead: 0 };
-  }
-
-  /**
    * Applies the command of the log entry at `index`. An invalid command changes nothing and gets the reply
    * 'session-expired', which means an unknown outcome. Only a bug could write such a command to the log. It does not
    * fail an assertion, because that would stop all replicas, again after each restart.
    */
   apply(index: LogIndex, data: string, time: WallClockTime = asWallClockTime(0)): AppliedCommandResult {
-    if (this.#prepared?.data !== data) this.#prepared = null;
-    const result = this.#apply(index, this.#prepared?.command ?? decodeKvCommand(data), time);
-    this.#prepared = null;
-    this.#versions.dropReadAhead();
-    return result;
-  }
-
-  #apply(index: LogIndex, command: KvCommand | null, time: WallClockTime): AppliedCommandResult {
+    const command = decodeKvCommand(data);
     if (command === null) return UNREADABLE;
     if (command.type === 'open-session') return { reply: this.#sessions.open(index), changes: NO_CHANGES };
     if (this.#userCompactedBelow === null && needsTransactionFeature(command)) this.#setCompactedBelow(asRevision(0));
@@ -236,7 +189,7 @@ export class KvStateMachine {
     return request === null ? this.#write(command, origin) : this.#writeOnce(request, command, origin);
   }
 
-  get(key: string): KeyValue | null {
+  get(key: string): StoredKeyValue | null {
     return this.#versions.get(key);
   }
 
@@ -244,17 +197,17 @@ export class KvStateMachine {
    * Returns the key as it was at revision `at`. Throws RpcError COMPACTED below `compactedBelow`, INVALID_PARAMS above
    * `revision`.
    */
-  getAt(key: string, at: Revision): KeyValue | null {
+  getAt(key: string, at: Revision): StoredKeyValue | null {
     this.#checkKnown(at);
     return this.#history.at(key, this.#versions.get(key), at);
   }
 
-  range(query: RangeQuery, limits: RangeLimits = DEFAULT_RANGE_LIMITS): RangeResult {
+  range(query: RangeQuery, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
     return readCurrentRange(this.#versions, query, limits, this.#revision);
   }
 
   /** Reads a range of keys as they were at revision `at`; throws like `getAt`. */
-  rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): RangeResult {
+  rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
     this.#checkKnown(at);
     return readRangeAtRevision(this.#versions, this.#history, query, limits, at);
   }
@@ -285,7 +238,7 @@ export class KvStateMachine {
     return this.#history;
   }
 
-  keyHistory(query: KeyHistoryQuery, limits?: RangeLimits): HistoryResult {
+  keyHistory(query: KeyHistoryQuery, limits?: RangeLimits): HistoryResult<StoredValue> {
     const result = readKeyHistory(this.#history, this.#versions.get(query.key), query, limits);
     return { ...result, compactedBelow: this.compactedBelow };
   }
@@ -397,13 +350,11 @@ export class KvStateMachine {
 
   #swap({ key, expect, value }: Extract<Write, { type: 'cas' }>, origin: KeyChangeOrigin): AppliedCommandResult {
     const kv = this.#versions.get(key);
-    if (kv === null ? expect === null : unitsOf(storedValue(kv)) === expect?.length && kv.value === expect) {
+    if (kv === null ? expect === null : unitsOf(kv.value) === expect?.length && kv.value.toString() === expect) {
       const changes = this.#commit([this.#put(key, value, origin)]);
       return { reply: { type: 'cas', swapped: true, current: value, revision: this.#revision }, changes };
     }
-    const failed = { type: 'cas', swapped: false } as const;
-    const reply = kv === null ? { ...failed, current: null } : withValue(failed, 'current', storedValue(kv));
-    return { reply: Object.assign(reply, { revision: this.#revision }), changes: NO_CHANGES };
+    return { reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.#revision }, changes: NO_CHANGES };
   }
 
   /** Creates the result of a refused command, which changes nothing. */
@@ -416,28 +367,23 @@ export class KvStateMachine {
   }
 
   #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
-    const evaluated = this.#prepared?.evaluated ?? this.#evaluate(command);
+    const evaluated = this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
     const { changed, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
     const changes: KeyChange[] = [];
     for (const [key, kv] of changed) {
-      const change = kv === null ? this.#delete(key, origin) : this.#put(key, storedValue(kv), origin, kv.lease);
+      const change = kv === null ? this.#delete(key, origin) : this.#put(key, kv.value, origin, kv.lease);
       if (change !== null) changes.push(change);
     }
     this.#commit(changes);
     return { reply: { type: 'transaction', succeeded, revision: this.#revision, results, ...branches }, changes };
   }
 
-  /** The keys are sorted, because a lease can have them in another order on each replica, while its changes must have the same. */
-  #keysOfLease(id: number): readonly string[] {
-    const lease = this.leases.get(id);
-    return lease === undefined ? [] : this.#versions.inOrder(lease.keys);
-  }
-
   #revoke(id: number, origin: KeyChangeOrigin): AppliedCommandResult {
     const lease = this.leases.get(id);
-    const keys = this.#prepared?.keys ?? this.#keysOfLease(id);
+    // Each replica may hold a lease's keys in another order, but all must make the same changes.
+    const keys = lease === undefined ? [] : this.#versions.inOrder(lease.keys);
     this.#leases.compact(this.#history.heldAfter);
     this.#leases.remove(id, this.#next);
     const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));

@@ -2,9 +2,9 @@
 import type { Revision } from '../../base/brand.ts';
 import { MAX_JSON_BYTES_PER_UNIT } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KeyValue, RangeQuery, RangeResult } from './commands.ts';
+import type { RangeQuery, StoredKeyValue, StoredRange } from './commands.ts';
 import { compareKeys, prefixRangeEnd } from './key-order.ts';
-import { bytesOf, isBinary, type StoredValue, storedValue } from './memory/value-bytes.ts';
+import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import type { ReadonlySkipList } from './skip-list.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
@@ -41,7 +41,7 @@ export function resolveKeyRange(query: Pick<RangeQuery, 'start' | 'end' | 'prefi
  * there is any, however large it is. `count` is the number of keys in the whole range and takes O(log n) steps. With `countOnly`,
  * no rows are returned and `more` is false.
  */
-export function readCurrentRange(versions: VersionedKeyStore, query: RangeQuery, limits: RangeLimits, at: Revision): RangeResult {
+export function readCurrentRange(versions: VersionedKeyStore, query: RangeQuery, limits: RangeLimits, at: Revision): StoredRange {
   const [from, to] = ranksOf(versions.newest, resolveKeyRange(query));
   return toRangeResult(versions.slice(from, to, maxRangeRows(to - from, query, limits), query), to - from, query, limits, at);
 }
@@ -49,7 +49,7 @@ export function readCurrentRange(versions: VersionedKeyStore, query: RangeQuery,
 /** The keys of the store with the ranks [from, to). */
 export type RankSpan = readonly [from: number, to: number];
 
-export function ranksOf(list: ReadonlySkipList<KeyValue>, { start, end }: KeyRangeBounds): RankSpan {
+export function ranksOf(list: ReadonlySkipList<StoredKeyValue>, { start, end }: KeyRangeBounds): RankSpan {
   const from = list.rank(start);
   return [from, end === null ? list.size : Math.max(from, list.rank(end))];
 }
@@ -65,19 +65,19 @@ export function maxRangeRows(count: number, { limit, countOnly }: RangeQuery, { 
 
 /** Keeps the rows that fit into one response; at least one, if there is any. */
 export function toRangeResult(
-  rows: readonly KeyValue[],
+  rows: readonly StoredKeyValue[],
   count: number,
   { countOnly }: RangeQuery,
   limits: RangeLimits,
   revision: Revision,
-): RangeResult {
-  const units = rows.reduce((sum, kv) => sum + kv.key.length + storedValue(kv).length, 0);
+): StoredRange {
+  const units = rows.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0);
   // The exact size takes a scan of every character, so it is computed only if the response might be too large.
   const kvs = units * MAX_JSON_BYTES_PER_UNIT <= limits.bytes ? rows : rows.slice(0, countFitting(rows, limits.bytes));
   return { kvs, count, more: !countOnly && kvs.length < count, revision };
 }
 
-function countFitting(rows: readonly KeyValue[], maxBytes: number): number {
+function countFitting(rows: readonly StoredKeyValue[], maxBytes: number): number {
   let bytes = 0;
   const first = rows.findIndex((row) => {
     bytes += responseBytes(row);
@@ -87,8 +87,8 @@ function countFitting(rows: readonly KeyValue[], maxBytes: number): number {
 }
 
 /** Upper bound of the bytes of a key and its value in a response, where a binary value is base64. */
-export function responseBytes(kv: KeyValue): number {
-  const value = storedValue(kv);
+export function responseBytes(kv: StoredKeyValue): number {
+  const value = kv.value;
   return (
     maxJsonStringBytes(kv.key) +
     (isBinary(value) ? 4 * Math.ceil(bytesOf(value).length / 3) : maxJsonStringBytes(value.toString()))

@@ -5,7 +5,7 @@
 import type { Revision } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import type { KeyValue } from './commands.ts';
+import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
 import { compareKeys, smallestKeyAfter } from './key-order.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, responseBytes } from './range.ts';
@@ -17,7 +17,7 @@ const STEP_CHANGES = 512;
 
 export interface ViewPage {
   /** May be empty before the end, where many keys are newer than the view. */
-  readonly kvs: readonly KeyValue[];
+  readonly kvs: readonly StoredKeyValue[];
   /** Where the next page starts; null after the last one. */
   readonly next: string | null;
 }
@@ -28,7 +28,7 @@ export class RevisionView implements Disposable {
   readonly #range: KeyRangeBounds;
   readonly #pin: RevisionPin;
   /** The versions that were replaced between `revision` and the pin, in key order. */
-  readonly #replaced = new SkipList<KeyValue>(createSeededRandom(1));
+  readonly #replaced = new SkipList<StoredKeyValue>(createSeededRandom(1));
   readonly #history: ReadonlyRevisionHistory;
   /** The next change to examine. */
   #next: { revision: number; which: number };
@@ -67,7 +67,7 @@ export class RevisionView implements Disposable {
 
   page(start: string, limits: RangeLimits = DEFAULT_RANGE_LIMITS): ViewPage {
     const walk = this.#versions.walkAt(this.#pin);
-    const kvs: KeyValue[] = [];
+    const kvs: StoredKeyValue[] = [];
     let from = compareKeys(start, this.#range.start) > 0 ? start : this.#range.start;
     let replacedAt = this.#replaced.seek(from);
     let pinned = walk(from, this.#range.end);

@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply, SessionRequestId } from './commands.ts';
-import { storedCurrent, storedValue, unitsOf } from './memory/value-bytes.ts';
+import { unitsOf } from './memory/value-bytes.ts';
 import { StateHashSum } from './state-hash.ts';
 import { hashClientSession, hashSessionReply } from './state-parts.ts';
 
@@ -221,13 +221,13 @@ function recordOf({ id, usedAt, forgotten, replies }: Session): ClientSessionRec
 
 /** Estimates the memory of a reply kept for retries, in UTF-16 units. Replies without values are small and count as 0. */
 export function estimateReplyUtf16Units(reply: KvCommandReply): number {
-  if (reply.type === 'cas') return unitsOf(storedCurrent(reply) ?? '');
+  if (reply.type === 'cas') return unitsOf(reply.current ?? '');
   if (reply.type !== 'transaction') return 0;
   let units = 0;
   for (const result of reply.results) {
     units += UNITS_PER_RESULT;
     if (result.type !== 'range') continue;
-    for (const kv of result.kvs) units += UNITS_PER_ROW + kv.key.length + unitsOf(storedValue(kv));
+    for (const kv of result.kvs) units += UNITS_PER_ROW + kv.key.length + unitsOf(kv.value);
   }
   return units;
 }

@@ -25,10 +25,10 @@
 import { isAscii } from '../../base/ascii.ts';
 import { bytesToText, isUtf8, maxJsonBytesOf, textToBytes, writeBytesAsJson } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { type KvCommandReply, replaceValue } from './commands.ts';
+import type { KvCommandReply } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
-import { bytesOf, isBinary, type StoredValue, storedCurrent, storedValue } from './memory/value-bytes.ts';
+import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import type { ClientSessionRecord } from './sessions.ts';
 
 /** Metadata of a key in a snapshot. The object is reused, so it is valid only until the next key is read. */
@@ -203,13 +203,10 @@ function replyParts(reply: KvCommandReply): readonly (string | Buffer)[] {
 }
 
 function mapValues(reply: KvCommandReply, map: (value: StoredValue) => string): KvCommandReply {
-  if (reply.type === 'cas') {
-    const current = storedCurrent(reply);
-    return { type: 'cas', swapped: reply.swapped, current: current === null ? null : map(current), revision: reply.revision };
-  }
+  if (reply.type === 'cas') return { ...reply, current: reply.current === null ? null : map(reply.current) };
   if (reply.type !== 'transaction') return reply;
   const results = reply.results.map((result) =>
-    result.type === 'range' ? { ...result, kvs: result.kvs.map((kv) => replaceValue(kv, map(storedValue(kv)))) } : result,
+    result.type === 'range' ? { ...result, kvs: result.kvs.map((kv) => ({ ...kv, value: map(kv.value) })) } : result,
   );
   return { ...reply, results };
 }

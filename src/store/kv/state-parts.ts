@@ -1,5 +1,5 @@
-import type { KeyValue, KvCommandRefusalReason, KvCommandReply, TransactionOperationResult } from './commands.ts';
-import { bytesOf, isBinary, type StoredValue, storedCurrent, storedValue } from './memory/value-bytes.ts';
+import type { KvCommandRefusalReason, KvCommandReply, StoredKeyValue, TransactionOperationResult } from './commands.ts';
+import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import { StateHasher, type StateHashSum } from './state-hash.ts';
 
 /** First input of the hash of each part of the store's state, so that parts of different kinds never have equal input. */
@@ -32,16 +32,16 @@ const REFUSAL: Readonly<Record<KvCommandRefusalReason, number>> = {
 /** The hasher that all functions for parts of the state share and return. Its hash is valid only until the next call. */
 const hash = new StateHasher();
 
-export function hashKeyValue(kv: KeyValue): StateHasher {
+export function hashKeyValue(kv: StoredKeyValue): StateHasher {
   begin(KIND.key);
   addKeyValue(kv);
   return hash;
 }
 
-function addKeyValue(kv: KeyValue): void {
+function addKeyValue(kv: StoredKeyValue): void {
   const { key, createRevision, modRevision, version, lease = 0 } = kv;
   hash.text(key);
-  addValue(storedValue(kv));
+  addValue(kv.value);
   hash.number(createRevision);
   hash.number(modRevision);
   hash.number(version);
@@ -150,8 +150,8 @@ export function hashSessionReply(session: number, sequence: number, reply: KvCom
       break;
     case 'cas':
       hash.number(reply.swapped ? 1 : 0);
-      hash.number(storedCurrent(reply) === null ? 0 : 1);
-      addValue(storedCurrent(reply) ?? '');
+      hash.number(reply.current === null ? 0 : 1);
+      addValue(reply.current ?? '');
       hash.number(reply.revision);
       break;
     case 'session':

@@ -31,7 +31,6 @@ import type {
   TransactionKeyComparison,
   TransactionOperation,
 } from './commands.ts';
-import { storedOperand, storedValue, withValue } from './memory/value-bytes.ts';
 
 const TARGETS: ReadonlyMap<string, TransactionKeyComparison['target']> = new Map([
   ['v', 'value'],
@@ -76,7 +75,7 @@ function comparisonText(comparison: EtcdComparison): string {
   const { key, end, result, target } = comparison;
   const range = end === undefined ? '' : `R ${end?.length ?? '-'} ${end ?? ''}`;
   const sign = target === 'public-lease' ? 'L' : signOf(TARGETS, target);
-  const value = target === 'value' ? encodeKvCommandValueField(storedOperand(comparison)) : `${comparison.operand} `;
+  const value = target === 'value' ? encodeKvCommandValueField(comparison.operand) : `${comparison.operand} `;
   return `${range}${sign} ${signOf(RESULTS, result)} ${key.length} ${key}${value}`;
 }
 
@@ -94,7 +93,7 @@ function stepText(step: EtcdStep): string {
 function operationText(operation: TransactionOperation): string {
   switch (operation.type) {
     case 'put':
-      return `p ${operation.lease ?? '-'} ${operation.key.length} ${operation.key}${encodeKvCommandValueField(storedValue(operation))}`;
+      return `p ${operation.lease ?? '-'} ${operation.key.length} ${operation.key}${encodeKvCommandValueField(operation.value)}`;
     case 'delete':
       return `d ${operation.start.length} ${operation.end?.length ?? '-'} ${operation.start}${operation.end ?? ''}`;
     case 'range': {
@@ -195,9 +194,7 @@ function readComparison(fields: KvCommandFieldReader): TransactionKeyComparison 
   const key = fields.key(fields.number());
   if (target === null || result === null || key === null) return null;
   const comparison: TransactionKeyComparison =
-    target === 'value'
-      ? withValue({ key, result, target }, 'operand', fields.value())
-      : { key, result, target, operand: fields.number() };
+    target === 'value' ? { key, result, target, operand: fields.value() } : { key, result, target, operand: fields.number() };
   return fields.hasFailed ? null : comparison;
 }
 
@@ -212,7 +209,7 @@ function readPut(fields: KvCommandFieldReader): TransactionOperation | null {
   const lease = fields.numberOrDash();
   const key = fields.key(fields.number());
   const value = fields.value();
-  return key === null ? null : withValue({ type: 'put', key: createFlatKeyString(key), lease }, 'value', value);
+  return key === null ? null : { type: 'put', key: createFlatKeyString(key), lease, value };
 }
 
 function readDelete(fields: KvCommandFieldReader): TransactionOperation | null {

@@ -10,17 +10,16 @@ import type {
   EtcdPut,
   EtcdTransaction,
   EtcdTransactionCommand,
-  KeyValue,
   KvCommandRefusalReason,
   RangeQuery,
   RowSelection,
+  StoredKeyValue,
   TransactionCommand,
   TransactionOperationResult,
 } from './commands.ts';
-import { replaceValue } from './commands.ts';
 import { compareKeys, singleKeyRange } from './key-order.ts';
 import type { ReadonlyLeaseTable } from './leases.ts';
-import { bytesOf, type StoredValue, storedOperand, storedValue } from './memory/value-bytes.ts';
+import { bytesOf, type StoredValue } from './memory/value-bytes.ts';
 import {
   isInRange,
   type KeyRangeBounds,
@@ -37,18 +36,18 @@ import { createKeyValueAfterPut, type VersionedKeyStore } from './versions.ts';
 /** How many rows a transaction may read, and what each counts toward `LIMITS.transactionReadBytes`. */
 interface ReadBudget {
   readonly rows: number;
-  readonly bytesOf: (kv: KeyValue) => number;
+  readonly bytesOf: (kv: StoredKeyValue) => number;
 }
 
 // Every release must refuse the same transactions, so these measures cannot change.
 const BUDGETS: Readonly<Record<(TransactionCommand | EtcdTransactionCommand)['type'], ReadBudget>> = {
   transaction: {
     rows: LIMITS.transactionRows,
-    bytesOf: (kv) => maxJsonStringBytes(kv.key) + maxJsonValueBytes(storedValue(kv)),
+    bytesOf: (kv) => maxJsonStringBytes(kv.key) + maxJsonValueBytes(kv.value),
   },
   'etcd-transaction': {
     rows: LIMITS.etcdTransactionRows,
-    bytesOf: (kv) => Buffer.byteLength(kv.key) + bytesOf(storedValue(kv)).length,
+    bytesOf: (kv) => Buffer.byteLength(kv.key) + bytesOf(kv.value).length,
   },
 };
 
@@ -65,7 +64,7 @@ export interface EvaluatedTransaction {
   readonly results: readonly TransactionOperationResult[];
   readonly nested: readonly boolean[];
   /** Keys that the transaction changes, with their new versions or null, in the order of the changes. */
-  readonly changed: ReadonlyMap<string, KeyValue | null>;
+  readonly changed: ReadonlyMap<string, StoredKeyValue | null>;
 }
 
 /**
@@ -102,7 +101,7 @@ export function changesKeyTwice(operations: readonly EtcdOperation[]): boolean {
   return deletes.some((range) => puts.some(({ key }) => isInRange(key, range)));
 }
 
-function holds(comparison: EtcdComparison, kv: KeyValue | null, leases: ReadonlyLeaseTable): boolean {
+function holds(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: ReadonlyLeaseTable): boolean {
   const order = orderOf(comparison, kv, leases);
   if (order === null) return false;
   switch (comparison.result) {
@@ -121,10 +120,10 @@ function holds(comparison: EtcdComparison, kv: KeyValue | null, leases: Readonly
  * Compares what a transaction's condition names, such as the key's value or version, with its operand: negative, zero or
  * positive. Null for the value of a key that does not exist.
  */
-function orderOf(comparison: EtcdComparison, kv: KeyValue | null, leases: ReadonlyLeaseTable): number | null {
+function orderOf(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: ReadonlyLeaseTable): number | null {
   switch (comparison.target) {
     case 'value':
-      return kv === null ? null : compareValues(storedValue(kv), storedOperand(comparison));
+      return kv === null ? null : compareValues(kv.value, comparison.operand);
     case 'version':
       return (kv?.version ?? 0) - comparison.operand;
     case 'create-revision':
@@ -143,18 +142,18 @@ function compareValues(a: StoredValue, b: StoredValue): number {
   return a === b ? 0 : Buffer.compare(bytesOf(a), bytesOf(b));
 }
 
-function select(rows: readonly KeyValue[], selection: RowSelection, { reverse, limit, keysOnly }: RangeQuery) {
+function select(rows: readonly StoredKeyValue[], selection: RowSelection, { reverse, limit, keysOnly }: RangeQuery) {
   const selected = rows.filter((kv) => isSelected(kv, selection));
   const kvs = sortRows(selected, selection, reverse).slice(0, limit === 0 ? undefined : limit);
-  return { kvs: keysOnly ? kvs.map((kv) => replaceValue(kv, '')) : kvs, more: kvs.length < selected.length };
+  return { kvs: keysOnly ? kvs.map((kv) => ({ ...kv, value: '' })) : kvs, more: kvs.length < selected.length };
 }
 
 class TransactionEvaluation {
   readonly #state: StoreStateBeforeTransaction;
-  readonly changed = new Map<string, KeyValue | null>();
+  readonly changed = new Map<string, StoredKeyValue | null>();
   /** Number of keys that the transaction attaches to each lease. */
   readonly #attached = new Map<number, number>();
-  readonly #written: KeyValue[] = [];
+  readonly #written: StoredKeyValue[] = [];
   /** The store's keys that the transaction has not changed. Operations visit only these, however much their ranges overlap. */
   #unchanged: readonly RankSpan[];
   /** How many of `#written` are taken out of `#unchanged`. A transaction that only writes needs no ranks. */
@@ -218,7 +217,7 @@ class TransactionEvaluation {
       if (held.keys.size + attached > LIMITS.changesPerRevision) return 'too-many-changes';
       this.#attached.set(lease, attached);
     }
-    const kv = createKeyValueAfterPut(before, key, storedValue(keepsValue && before !== null ? before : put), next, lease ?? 0);
+    const kv = createKeyValueAfterPut(before, key, keepsValue && before !== null ? before.value : put.value, next, lease ?? 0);
     this.changed.set(key, kv);
     this.#written.push(kv);
     return { type: 'put' };
@@ -268,13 +267,18 @@ class TransactionEvaluation {
     return { type: 'range', kvs, count, more };
   }
 
-  #read(spans: readonly RankSpan[], written: readonly KeyValue[], wanted: number, query: RangeQuery): readonly KeyValue[] {
-    const rows: KeyValue[] = [];
+  #read(
+    spans: readonly RankSpan[],
+    written: readonly StoredKeyValue[],
+    wanted: number,
+    query: RangeQuery,
+  ): readonly StoredKeyValue[] {
+    const rows: StoredKeyValue[] = [];
     for (const [from, to] of query.reverse ? spans.toReversed() : spans) {
       if (rows.length < wanted) rows.push(...this.#state.versions.slice(from, to, wanted - rows.length, query));
     }
     if (written.length === 0) return rows;
-    rows.push(...written.map((kv) => (query.keysOnly ? replaceValue(kv, '') : kv)));
+    rows.push(...written.map((kv) => (query.keysOnly ? { ...kv, value: '' } : kv)));
     return rows.sort((a, b) => (query.reverse ? -1 : 1) * compareKeys(a.key, b.key)).slice(0, wanted);
   }
 

@@ -9,12 +9,12 @@ import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import { createKeyValue, type KeyValue, type RangeQuery } from './commands.ts';
+import { createKeyValue, type RangeQuery, type StoredKeyValue } from './commands.ts';
 import { compareKeys, smallestKeyAfter, sortKeys } from './key-order.ts';
 import type { OffHeapMemoryPage } from './memory/blocks.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
 import { PackedValueStore } from './memory/packed-values.ts';
-import { type StoredValue, storedValue, toStoredValue } from './memory/value-bytes.ts';
+import { type StoredValue, toStoredValue } from './memory/value-bytes.ts';
 import { KeyPositionCache } from './position-cache.ts';
 import { type ReadonlySkipList, SkipList } from './skip-list.ts';
 import type { SnapshotKeyRecord } from './snapshot-records.ts';
@@ -31,7 +31,7 @@ export interface KeyRankIndex {
 
 /** An old version of a key, which readers see at revisions in [kv.modRevision, until). */
 interface PastVersion {
-  readonly kv: KeyValue;
+  readonly kv: StoredKeyValue;
   readonly until: Revision;
 }
 
@@ -82,12 +82,12 @@ const SEED = 0x5eed;
  * memory.
  */
 export function createKeyValueAfterPut(
-  before: KeyValue | null,
+  before: StoredKeyValue | null,
   key: string,
   value: StoredValue,
   at: Revision,
   lease: number,
-): KeyValue {
+): StoredKeyValue {
   return createKeyValue(
     before?.key ?? key,
     toStoredValue(value),
@@ -100,7 +100,7 @@ export function createKeyValueAfterPut(
 
 export class VersionedKeyStore {
   readonly #values: PackedValueStore;
-  readonly #newest: SkipList<KeyValue>;
+  readonly #newest: SkipList<StoredKeyValue>;
   /** Cache from a key to its slot in the skip list, plus 1. A slot takes one memory access less than a position in the list. */
   readonly #places = new KeyPositionCache((place) => this.#newest.keyInSlot(place - 1));
   #past = new SkipList<PastVersion[]>(createSeededRandom(SEED));
@@ -119,12 +119,12 @@ export class VersionedKeyStore {
    */
   constructor(maxPastVersions: number = LIMITS.pinnedVersions, sum: StateHashSum = new StateHashSum()) {
     this.#values = new PackedValueStore(sum);
-    this.#newest = new SkipList<KeyValue>(createSeededRandom(SEED), null, this.#values);
+    this.#newest = new SkipList<StoredKeyValue>(createSeededRandom(SEED), null, this.#values);
     this.#maxPastVersions = maxPastVersions;
   }
 
   /** The newest version of each key, for reading only. */
-  get newest(): ReadonlySkipList<KeyValue> {
+  get newest(): ReadonlySkipList<StoredKeyValue> {
     return this.#newest;
   }
 
@@ -153,27 +153,20 @@ export class VersionedKeyStore {
   }
 
   /** With `keysOnly` the value is not read, and is empty in the result. */
-  get(key: string, keysOnly = false): KeyValue | null {
+  get(key: string, keysOnly = false): StoredKeyValue | null {
     const slot = this.#find(key);
     return slot === null ? null : this.#values.get(slot, this.#newest.keyInSlot(slot), keysOnly);
   }
 
-  /** Reads keys that are about to be deleted, which is much of the cost of deleting them. */
-  readAhead(keys: readonly string[]): void {
-    for (const key of keys) {
-      const slot = this.#find(key);
-      if (slot !== null) this.#values.readAhead(slot, this.#newest.keyInSlot(slot));
-    }
-  }
-
-  dropReadAhead(): void {
-    this.#values.dropReadAhead();
-  }
-
   /** Reads at most `limit` of the keys with the ranks [from, to). */
-  slice(from: number, to: number, limit: number, { reverse, keysOnly }: Pick<RangeQuery, 'reverse' | 'keysOnly'>): KeyValue[] {
+  slice(
+    from: number,
+    to: number,
+    limit: number,
+    { reverse, keysOnly }: Pick<RangeQuery, 'reverse' | 'keysOnly'>,
+  ): StoredKeyValue[] {
     const list = this.#newest;
-    const rows: KeyValue[] = [];
+    const rows: StoredKeyValue[] = [];
     let place = list.placeOf(reverse ? to - 1 : from);
     for (; rows.length < Math.min(limit, to - from); place = reverse ? list.previous(place) : list.next(place)) {
       rows.push(this.#values.get(list.slotAt(place), list.keyAt(place), keysOnly));
@@ -204,7 +197,12 @@ export class VersionedKeyStore {
   }
 
   /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 stands for none. */
-  put(key: string, value: StoredValue, at: Revision, lease = 0): { readonly kv: KeyValue; readonly previous: KeyValue | null } {
+  put(
+    key: string,
+    value: StoredValue,
+    at: Revision,
+    lease = 0,
+  ): { readonly kv: StoredKeyValue; readonly previous: StoredKeyValue | null } {
     const place = this.#places.find(key);
     if (place === 0) return this.#putUnplaced(key, value, at, lease);
     const previous = this.#newest.payloadInSlot(place - 1);
@@ -220,10 +218,10 @@ export class VersionedKeyStore {
     value: StoredValue,
     at: Revision,
     lease: number,
-  ): { readonly kv: KeyValue; readonly previous: KeyValue | null } {
+  ): { readonly kv: StoredKeyValue; readonly previous: StoredKeyValue | null } {
     let kv = createKeyValueAfterPut(null, key, value, at, lease);
     const previous = this.#newest.update(key, (before) => {
-      if (before !== null) kv = createKeyValueAfterPut(before, key, storedValue(kv), at, lease);
+      if (before !== null) kv = createKeyValueAfterPut(before, key, kv.value, at, lease);
       return kv;
     });
     this.#remember(key, this.#newest.slotAt(this.#newest.touched));
@@ -246,7 +244,7 @@ export class VersionedKeyStore {
   }
 
   /** Deletes a key and returns its last version; null if it does not exist. `at` is the revision of the deletion. */
-  delete(key: string, at: Revision): KeyValue | null {
+  delete(key: string, at: Revision): StoredKeyValue | null {
     const before = this.#newest.delete(key);
     if (before === null) return null;
     this.#keyUnits -= key.length;
@@ -281,7 +279,7 @@ export class VersionedKeyStore {
   }
 
   /** Returns the key as it was at the revision of `pin`, which must neither have lapsed nor ended. */
-  getAt(key: string, pin: RevisionPin): KeyValue | null {
+  getAt(key: string, pin: RevisionPin): StoredKeyValue | null {
     const kv = this.get(key);
     if (kv !== null && kv.modRevision <= pin.revision) return kv;
     return versionAt(this.#past.find(key), pin.revision);
@@ -292,7 +290,7 @@ export class VersionedKeyStore {
    * key at or after `from`, or null if there is none before `end`. `from` must not decrease between calls. After skipping
    * many keys that are newer than the pin, a call returns the key to continue from, so that the event loop is not blocked.
    */
-  walkAt(pin: RevisionPin): (from: string, end: string | null) => KeyValue | PausedKeyScan | null {
+  walkAt(pin: RevisionPin): (from: string, end: string | null) => StoredKeyValue | PausedKeyScan | null {
     return this.#walk(
       pin,
       (slot, key) => this.#values.get(slot, key),
@@ -316,7 +314,7 @@ export class VersionedKeyStore {
   #walk<T>(
     pin: RevisionPin,
     ofNewest: (slot: number, key: string) => T,
-    ofPast: (kv: KeyValue) => T,
+    ofPast: (kv: StoredKeyValue) => T,
   ): (from: string, end: string | null) => T | PausedKeyScan | null {
     const newest = new Walker(this.#newest);
     const past = new Walker(this.#past);
@@ -351,7 +349,7 @@ export class VersionedKeyStore {
     this.#places.add(key, slot + 1, this.#newest.size);
   }
 
-  #keep(kv: KeyValue, until: Revision): void {
+  #keep(kv: StoredKeyValue, until: Revision): void {
     this.#sweep();
     if (!this.#isWanted(kv)) return;
     const versions = this.#past.find(kv.key);
@@ -371,7 +369,7 @@ export class VersionedKeyStore {
    * Whether a reader still needs this key version, which a write is replacing: it is visible at a pinned revision, and the reader
    * has not yet passed the key.
    */
-  #isWanted({ key, modRevision }: KeyValue): boolean {
+  #isWanted({ key, modRevision }: StoredKeyValue): boolean {
     for (let at = this.#pins.length - 1; at >= 0; at -= 1) {
       const pin = this.#pins[at];
       if (pin === undefined || pin.revision < modRevision) return false;
@@ -404,7 +402,7 @@ export class VersionedKeyStore {
   }
 }
 
-function versionAt(versions: readonly PastVersion[] | null, at: Revision): KeyValue | null {
+function versionAt(versions: readonly PastVersion[] | null, at: Revision): StoredKeyValue | null {
   return versions?.find(({ kv, until }) => kv.modRevision <= at && at < until)?.kv ?? null;
 }
 

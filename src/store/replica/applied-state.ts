@@ -84,11 +84,9 @@ export class ReplicaAppliedState {
       this.#checkpoints.applied(entry.index, this.hash);
       onApplied(entry, reply);
     };
-    this.#backlog.slice(this.#entriesPerTurn, this.#options.clock, apply, this.#prepare);
+    this.#backlog.slice(this.#entriesPerTurn, this.#options.clock, apply);
     this.progress.applied(this.#index);
   }
-
-  readonly #prepare = ({ kind, data }: LogEntry): boolean => kind !== 'command' || this.#machine.prepare(data);
 
   /** Replaces this replica's whole state at once by that of a snapshot, so that no reader sees parts of both. */
   install({ last }: StoredSnapshot, machine: KvStateMachine): void {

@@ -43,18 +43,12 @@ export class UnappliedEntryQueue {
     return entry;
   }
 
-  /** Applies at most `most` of the oldest committed entries, and stops earlier if that takes too long or `prepare` needs another turn. */
-  slice(
-    most: number,
-    clock: Pick<ReplicaClock, 'now'>,
-    apply: (entry: LogEntry) => void,
-    prepare: (entry: LogEntry) => boolean = () => true,
-  ): void {
+  /** Applies at most `most` of the oldest committed entries, and stops earlier if that takes too long. */
+  slice(most: number, clock: Pick<ReplicaClock, 'now'>, apply: (entry: LogEntry) => void): void {
     const startedAt = clock.now();
     for (let left = most; left > 0; left -= 1) {
-      const entry = this.#entries[this.#next];
-      if (entry === undefined || !prepare(entry)) break;
-      this.shift();
+      const entry = this.shift();
+      if (entry === null) break;
       apply(entry);
       if (clock.now() - startedAt > SLICE_MS) break;
     }

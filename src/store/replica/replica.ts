@@ -300,7 +300,7 @@ export class KvReplica {
   }
 
   /** The state machine with all applied entries, for reading. Installing a snapshot replaces the object. */
-  get machine(): Omit<KvStateMachine, 'apply' | 'prepare' | 'parts' | 'limitHistory'> {
+  get machine(): Omit<KvStateMachine, 'apply' | 'parts' | 'limitHistory'> {
     return this.#state.machine;
   }
 

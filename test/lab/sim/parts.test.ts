@@ -268,7 +268,7 @@ describe('the model of the store', () => {
             : { session: random.integer(1, 20), sequence: random.integer(1, 40), acknowledged: random.integer(0, 20) };
         const kind = random.integer(0, 12);
         const value = `v${index}`;
-        const current = random.next() < 0.6 ? (machine.get(key)?.value ?? null) : 'other';
+        const current = random.next() < 0.6 ? (machine.get(key)?.value.toString() ?? null) : 'other';
         const data =
           kind === 0
             ? encodeKvCommand({ type: 'open-session' })

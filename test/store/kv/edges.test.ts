@@ -4,7 +4,7 @@ import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText, maxJsonBytesOf, measureByteText, writeBytesAsJson } from '../../../src/base/byte-text.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
-import { MAX_COPIED_BYTES, storedValue, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
+import { MAX_COPIED_BYTES, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
 import { maxJsonStringBytes } from '../../../src/store/kv/range.ts';
 import { estimateReplyUtf16Units } from '../../../src/store/kv/sessions.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
@@ -103,7 +103,7 @@ describe.each([
     const { machine } = store;
     machine.limitHistory({ changes: 100, units: 1e9, loose: 0 });
     store.put(['a', 'b'], unit.repeat(10_000));
-    const stored = storedValue(machine.get('a') ?? { value: '' });
+    const stored = machine.get('a')?.value;
     using decode = vi.spyOn(ValueBytes.prototype, 'toString');
     const keys = { ...ALL_KEYS, keysOnly: true };
     machine.range(keys);
@@ -118,7 +118,7 @@ describe.each([
     expect([machine.size, machine.rangeAt(keys, asRevision(1)).kvs.length]).toEqual([0, 2]);
     expect(decode).not.toHaveBeenCalled();
     expect(stored).toBeInstanceOf(ValueBytes);
-    expect(storedValue(machine.getAt('a', asRevision(1)) ?? { value: '' })).toBe(stored);
+    expect(machine.getAt('a', asRevision(1))?.value).toBe(stored);
   });
 
   it('is decoded at most once for all swaps that fail on it, and their replies survive a restart', () => {
@@ -141,7 +141,7 @@ describe.each([
     const values = [1, 0, 1, 2, -1, 1].map((more) => unit.repeat(MAX_COPIED_BYTES + more));
     for (const [at, value] of values.entries()) {
       store.put(['a'], value);
-      expect(store.machine.getAt('a', asRevision(at))?.value).toBe(values[at - 1]);
+      expect(store.machine.getAt('a', asRevision(at))?.value.toString()).toBe(values[at - 1]);
       expect(store.machine.hash()).toBe(store.machine.recomputedHash());
       store.restart();
     }

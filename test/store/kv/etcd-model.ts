@@ -95,7 +95,7 @@ export class EtcdModel {
         const { key, value, lease } = operation;
         const old = next.get(key);
         const revisions = { createRevision: old?.createRevision ?? at, modRevision: at, version: (old?.version ?? 0) + 1 };
-        next.set(key, { key, value, ...revisions, ...(lease === null ? {} : { lease }) });
+        next.set(key, { key, value: String(value), ...revisions, ...(lease === null ? {} : { lease }) });
         isChanged = true;
         return { type: 'put' };
       }
@@ -118,7 +118,7 @@ export class EtcdModel {
       lease: kv?.lease ?? 0,
     };
     const order =
-      target === 'value' ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(operand)) : numbers[target] - operand;
+      target === 'value' ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand))) : numbers[target] - operand;
     return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[result];
   }
 }

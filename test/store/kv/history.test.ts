@@ -6,7 +6,6 @@ import { SimReferenceStoreModel } from '../../../src/lab/sim/clients/model.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../../src/store/kv/commands.ts';
 import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
-import type { HistoryResult } from '../../../src/store/kv/key-history.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { DEFAULT_RANGE_LIMITS } from '../../../src/store/kv/range.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
@@ -136,8 +135,8 @@ describe('the past of the store', () => {
           const all = model.versionsOf(key);
           const oldest = all.findIndex(({ since }) => since <= compactedBelow);
           const known = oldest < 0 ? all : all.slice(0, all[oldest]?.kv === null ? oldest : oldest + 1);
-          const listed: { since: number; kv: KeyValue | null }[] = [];
-          let page: HistoryResult;
+          const listed: { since: number; kv: KeyValue<unknown> | null }[] = [];
+          let page: ReturnType<typeof machine.keyHistory>;
           do {
             page = machine.keyHistory({ key, limit, before: (listed.at(-1)?.since as Revision | undefined) ?? null });
             expect([page.compactedBelow, page.revision]).toEqual([compactedBelow, newest]);

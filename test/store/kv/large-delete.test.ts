@@ -1,9 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
-import { asLogIndex } from '../../../src/base/brand.ts';
-import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { PackedKeyChanges } from '../../../src/store/kv/memory/packed-changes.ts';
-import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
+import { AppliedStore } from '../../support/applied-store.ts';
 
 const KEYS = 3_000;
 const REVOKE: KvCommand = { type: 'revoke-lease', lease: 1, request: null };
@@ -26,40 +24,11 @@ function filledStore(changes = 50_000): AppliedStore {
   return store;
 }
 
-/** Returns the number of turns before the one that may apply the command. */
-function prepare({ machine }: AppliedStore, command: KvCommand): number {
-  const data = encodeKvCommand(command);
-  let turns = 0;
-  while (!machine.prepare(data)) turns += 1;
-  return turns;
-}
-
 describe.each([
   ['a revocation', REVOKE],
   ['a delete', deleteFrom('')],
 ])('%s of thousands of keys', (_, command) => {
-  it('is prepared in several turns, with the same state meanwhile and the same result', () => {
-    const [prepared, plain] = [filledStore(), filledStore()];
-    expect(prepare(prepared, command)).toBeGreaterThan(2);
-    expect(prepared.machine.hash()).toBe(plain.machine.hash());
-    expect(prepared.machine.range(ALL_KEYS)).toEqual(plain.machine.range(ALL_KEYS));
-    const apply = ({ machine }: AppliedStore) => machine.apply(asLogIndex(100), encodeKvCommand(command));
-    expect(apply(prepared)).toEqual(apply(plain));
-    expect(prepared.machine.hash()).toBe(plain.machine.hash());
-  });
-
-  it('does not use what was prepared before another command', () => {
-    const [prepared, plain] = [filledStore(), filledStore()];
-    prepare(prepared, command);
-    for (const store of [prepared, plain]) {
-      store.put(['7', 'new'], 'later', 1);
-      store.apply(command);
-    }
-    const { revision } = plain.machine;
-    expect(prepared.machine.history.changesOf(revision)).toEqual(plain.machine.history.changesOf(revision));
-  });
-
-  it('is packed by several writes, and reads the same after each', () => {
+  it('is packed over several writes, and its changes stay the same', () => {
     const store = filledStore();
     using push = vi.spyOn(PackedKeyChanges.prototype, 'push');
     store.apply(command);
@@ -73,7 +42,7 @@ describe.each([
     expect(push.mock.calls.length).toBeGreaterThan(KEYS);
   });
 
-  it('leaves the history while it is partly packed', () => {
+  it('can be dropped from the history while partly packed', () => {
     const store = filledStore(KEYS);
     store.apply(command);
     const { history, revision } = store.machine;
@@ -81,10 +50,4 @@ describe.each([
     expect(history.compactedBelow).toBe(revision);
     for (let round = 1; round <= 300; round += 1) expect(history.keysOf(revision + round)).toEqual([`a${round}`]);
   });
-});
-
-it('a delete of a few keys needs no turn of preparation', () => {
-  const store = filledStore();
-  expect(prepare(store, deleteFrom('99'))).toBe(0);
-  expect(store.apply(deleteFrom('99'))).toMatchObject({ results: [{ deleted: 11 }] });
 });

@@ -41,7 +41,7 @@ function machine() {
 }
 
 const ALL: RangeQuery = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
-const keysOf = ({ kvs }: RangeResult): string[] => kvs.map(({ key }) => key);
+const keysOf = ({ kvs }: RangeResult<unknown>): string[] => kvs.map(({ key }) => key);
 
 const values = fc.constantFrom('', 'x', 'y');
 type PlainWrite = Extract<KvCommand, { type: 'put' | 'delete' | 'cas' }>;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { KeyValue } from '../../../src/store/kv/commands.ts';
+import type { StoredKeyValue } from '../../../src/store/kv/commands.ts';
 import { changingStore } from '../../support/changing-store.ts';
 
 const ALL = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
@@ -16,7 +16,7 @@ it('shows its revision, whatever is written before it opens and between its page
       const { kvs, revision } = machine.range({ ...ALL, ...range });
       for (const change of before) write(...change);
       using view = machine.view(range, revision);
-      const seen: KeyValue[] = [];
+      const seen: StoredKeyValue[] = [];
       for (let start: string | null = ''; start !== null; ) {
         for (const change of during) write(...change);
         const page = view.page(start, { rows, bytes: 16 });

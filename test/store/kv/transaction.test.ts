@@ -177,7 +177,8 @@ describe('a store with transactions, leases and values of any bytes', () => {
               units +=
                 version === null
                   ? 0
-                  : version.key.length + (version.value.isWellFormed() ? version.value : textToBytes(version.value)).length;
+                  : version.key.length +
+                    (String(version.value).isWellFormed() ? String(version.value) : textToBytes(String(version.value))).length;
           }
         }
         expect(history.changesOf(history.compactedBelow)).toEqual([]);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
-import type { KeyValue } from '../../../src/store/kv/commands.ts';
+import type { StoredKeyValue } from '../../../src/store/kv/commands.ts';
 import { type RevisionPin, VersionedKeyStore } from '../../../src/store/kv/versions.ts';
 import { byBytes, fewKeys } from './text-arbitraries.ts';
 
@@ -20,14 +20,14 @@ const steps = fc.array(
   { maxLength: 120 },
 );
 
-function scan(versions: VersionedKeyStore, pin: RevisionPin, from = '', end: string | null = null): KeyValue[] {
+function scan(versions: VersionedKeyStore, pin: RevisionPin, from = '', end: string | null = null): StoredKeyValue[] {
   const next = versions.walkAt(pin);
-  const found: KeyValue[] = [];
+  const found: StoredKeyValue[] = [];
   for (let kv = next(from, end); kv !== null && 'key' in kv; kv = next(`${kv.key}\0`, end)) found.push(kv);
   return found;
 }
 
-function sorted(state: ReadonlyMap<string, KeyValue>): KeyValue[] {
+function sorted(state: ReadonlyMap<string, StoredKeyValue>): StoredKeyValue[] {
   return [...state.values()].toSorted((a, b) => byBytes(a.key, b.key));
 }
 
@@ -36,8 +36,8 @@ describe('versions', () => {
     fc.assert(
       fc.property(steps, (todo) => {
         const versions = new VersionedKeyStore();
-        let state = new Map<string, KeyValue>();
-        let pins: { pin: RevisionPin; state: ReadonlyMap<string, KeyValue> }[] = [];
+        let state = new Map<string, StoredKeyValue>();
+        let pins: { pin: RevisionPin; state: ReadonlyMap<string, StoredKeyValue> }[] = [];
         let now = 0;
         for (const step of todo) {
           if (step.type === 'pin') pins.push({ pin: versions.pin(asRevision(now)), state: new Map(state) });

@@ -4,7 +4,7 @@ import { asLogIndex, asMillis, asTerm, asWallClockTime } from '../../../src/base
 import { UnappliedEntryQueue } from '../../../src/store/replica/backlog.ts';
 
 describe('a backlog', () => {
-  it('gives back what came, in its order, however it is taken', () => {
+  it('returns its entries in the order in which they were added', () => {
     const steps = fc.array(fc.oneof(fc.record({ push: fc.nat(4) }), fc.record({ shift: fc.nat(4) })));
     fc.assert(
       fc.property(steps, (all) => {
@@ -35,23 +35,7 @@ describe('a backlog', () => {
     );
   });
 
-  it('stops before an entry that needs another turn of preparation', () => {
-    const backlog = new UnappliedEntryQueue();
-    const noop = { term: asTerm(1), time: asWallClockTime(0), kind: 'noop', data: '' } as const;
-    backlog.push([1, 2, 3].map((index) => ({ ...noop, index: asLogIndex(index) })));
-    const applied: number[] = [];
-    for (const unprepared of [2, 2, 0]) {
-      backlog.slice(
-        500,
-        { now: () => asMillis(0) },
-        ({ index }) => applied.push(index),
-        ({ index }) => index !== unprepared,
-      );
-      expect(applied).toEqual(unprepared === 2 ? [1] : [1, 2, 3]);
-    }
-  });
-
-  it('is taken in slices that end after ten milliseconds, or so many entries', () => {
+  it('ends a slice after 10 ms or at the limit of entries', () => {
     const backlog = new UnappliedEntryQueue();
     const noop = { term: asTerm(1), time: asWallClockTime(0), kind: 'noop', data: '' } as const;
     backlog.push(Array.from({ length: 1_000 }, (_, i) => ({ ...noop, index: asLogIndex(i + 1) })));

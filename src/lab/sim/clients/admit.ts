@@ -57,13 +57,13 @@ function parse<M extends RpcMethodName>(method: M, params: object): RpcMethodPar
 function comparisonOf(comparison: TransactionKeyComparison): object {
   if (comparison.target !== 'value') return comparison;
   const { operand, ...rest } = comparison;
-  return { ...rest, ...encodeWireValue(operand) };
+  return { ...rest, ...encodeWireValue(String(operand)) };
 }
 
 function operationOf(operation: TransactionOperation): object {
   const { type } = operation;
   if (type === 'put')
-    return { type, key: operation.key, ...encodeWireValue(operation.value), lease: operation.lease ?? undefined };
+    return { type, key: operation.key, ...encodeWireValue(String(operation.value)), lease: operation.lease ?? undefined };
   const { start, end } = type === 'range' ? operation.query : operation;
   return { type, start, end: end ?? undefined };
 }

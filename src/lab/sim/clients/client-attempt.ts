@@ -1,7 +1,7 @@
 /** Types for an operation that a simulated client has in progress, and for the result of each attempt. */
 import type { NodeId } from '../../../base/brand.ts';
 import type { ErrorKind } from '../../../base/errors.ts';
-import type { KvCommand, KvCommandReply, RangeResult, SessionRequestId } from '../../../store/kv/commands.ts';
+import type { KvCommand, KvCommandReply, SessionRequestId, StoredRange } from '../../../store/kv/commands.ts';
 import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import type { LinearizableReadMode } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
@@ -37,7 +37,7 @@ export type SimClientAttemptResult =
   | {
       readonly type: 'read';
       readonly result: Extract<SimOperationResult, { type: 'get' | 'range' | 'transaction' }>;
-      readonly range: RangeResult | null;
+      readonly range: StoredRange | null;
     }
   /** Response to a simulated client's lease keep-alive. `ttlMs` is null if the lease has ended. */
   | { readonly type: 'kept-alive'; readonly ttlMs: number | null; readonly calledAt: number }

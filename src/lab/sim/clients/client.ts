@@ -317,7 +317,7 @@ export class SimClient {
       referee.checkHappened(action.value, reply.revision);
       this.#known.set(action.key, action.value);
     } else if (reply.type === 'cas' && action.type === 'cas') {
-      this.#known.set(action.key, reply.current);
+      this.#known.set(action.key, reply.current?.toString() ?? null);
     }
     this.#end(current, { outcome: 'ok', ...reply });
   }
@@ -361,9 +361,9 @@ export class SimClient {
     for (const [place, operation] of operations.entries()) {
       const result = results[place];
       if (operation.type === 'put') {
-        this.#parts.referee.checkHappened(operation.value, revision);
-        this.#known.set(operation.key, operation.value);
-      } else if (result?.type === 'range') for (const { key, value } of result.kvs) this.#known.set(key, value);
+        this.#parts.referee.checkHappened(String(operation.value), revision);
+        this.#known.set(operation.key, String(operation.value));
+      } else if (result?.type === 'range') for (const { key, value } of result.kvs) this.#known.set(key, String(value));
     }
   }
 
@@ -383,7 +383,7 @@ export class SimClient {
     if (range !== null) referee.range(range, floor);
     else if (result.type === 'get' && action?.type === 'get') {
       referee.read(action.key, result.revision, result.kv, floor);
-      this.#known.set(action.key, result.kv?.value ?? null);
+      this.#known.set(action.key, result.kv?.value.toString() ?? null);
     }
     this.#end(current, result);
   }

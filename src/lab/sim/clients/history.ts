@@ -4,13 +4,14 @@ import type { Revision } from '../../../base/brand.ts';
 import type { RecordedOperation as CheckedOperation, RecordedOperationArgsAndResult } from '../../../check/history.ts';
 import type {
   EtcdTransaction,
-  KeyValue,
   RangeQuery,
   SessionRequestId,
+  StoredKeyValue,
   TransactionKeyComparison,
   TransactionOperation,
   TransactionOperationResult,
 } from '../../../store/kv/commands.ts';
+import type { StoredValue } from '../../../store/kv/memory/value-bytes.ts';
 import type { SimExpiredLease } from '../lease-monitor.ts';
 import { convertToRecordedTransaction } from './recorded-transaction.ts';
 
@@ -51,11 +52,11 @@ export type SimOperationResult =
       readonly outcome: 'ok';
       readonly type: 'cas';
       readonly swapped: boolean;
-      readonly current: string | null;
+      readonly current: StoredValue | null;
       readonly revision: number;
     }
-  | { readonly outcome: 'ok'; readonly type: 'get'; readonly kv: KeyValue | null; readonly revision: number }
-  | { readonly outcome: 'ok'; readonly type: 'range'; readonly kvs: readonly KeyValue[]; readonly revision: number }
+  | { readonly outcome: 'ok'; readonly type: 'get'; readonly kv: StoredKeyValue | null; readonly revision: number }
+  | { readonly outcome: 'ok'; readonly type: 'range'; readonly kvs: readonly StoredKeyValue[]; readonly revision: number }
   | {
       readonly outcome: 'ok';
       readonly type: 'transaction';
@@ -150,16 +151,20 @@ function recordedAction(
     case 'put':
       return { op: 'put', key: action.key, value: action.value };
     case 'get':
-      return { op: 'get', key: action.key, result: answer?.type === 'get' ? { value: answer.kv?.value ?? null } : null };
+      return {
+        op: 'get',
+        key: action.key,
+        result: answer?.type === 'get' ? { value: answer.kv?.value.toString() ?? null } : null,
+      };
     case 'delete':
       return { op: 'delete', key: action.key, result: answer?.type === 'delete' ? { deleted: answer.deleted } : null };
     case 'cas': {
-      const found = answer?.type === 'cas' ? { swapped: answer.swapped, current: answer.current } : null;
+      const found = answer?.type === 'cas' ? { swapped: answer.swapped, current: answer.current?.toString() ?? null } : null;
       return { op: 'cas', key: action.key, expect: action.expect, value: action.value, result: found };
     }
     case 'range': {
-      const found = answer?.type === 'range' ? { kvs: answer.kvs, count: answer.kvs.length, more: false } : null;
-      return { op: 'range', range: SIM_ALL_KEYS_QUERY, result: found };
+      const kvs = answer?.type === 'range' ? answer.kvs.map((kv) => ({ ...kv, value: String(kv.value) })) : null;
+      return { op: 'range', range: SIM_ALL_KEYS_QUERY, result: kvs && { kvs, count: kvs.length, more: false } };
     }
     case 'transaction':
       return convertToRecordedTransaction(action, answer?.type === 'transaction' ? answer : null, keys);

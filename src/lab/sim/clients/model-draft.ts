@@ -104,7 +104,7 @@ export class SimReferenceTransactionDraft {
       put.publicLease === undefined ? put.lease : ([...publicIds].find(([, id]) => id === put.publicLease)?.[0] ?? -1);
     const lease = put.keepsLease === true ? (old?.lease ?? null) : named;
     if (lease !== null && !this.#leases.has(lease)) return 'lease-not-found';
-    this.put(put.key, put.keepsValue === true ? (old?.value ?? '') : put.value, lease);
+    this.put(put.key, put.keepsValue === true ? (old?.value ?? '') : String(put.value), lease);
     return null;
   }
 
@@ -144,7 +144,7 @@ function numbersOf(kv: KeyValue | null) {
 
 /** Simulated reads stay well below or above the limit. */
 function readBytes(results: readonly TransactionOperationResult[], bytesOf: (value: string) => number): number {
-  const values = results.flatMap((result) => (result.type === 'range' ? result.kvs.map(({ value }) => value) : []));
+  const values = results.flatMap((result) => (result.type === 'range' ? result.kvs.map(({ value }) => String(value)) : []));
   return values.reduce((sum, value) => sum + bytesOf(value), 0);
 }
 
@@ -180,7 +180,7 @@ function holds(
   if (target === 'value' && kv === null) return false;
   const order =
     target === 'value'
-      ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(operand))
+      ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)))
       : target === 'public-lease'
         ? Number(BigInt(publicIds.get(kv?.lease ?? 0) ?? 0) - BigInt(operand))
         : numbersOf(kv)[target] - operand;

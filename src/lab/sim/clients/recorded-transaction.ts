@@ -58,7 +58,8 @@ function comparisonsOf({ key, operand, result, target }: TransactionKeyCompariso
   if (target === 'value') {
     // The store's comparison of a value never holds for a missing key. So "not equal" also requires in the recorded transaction
     // that the key exists.
-    return result === 'equal' ? [{ key, value: operand, equal: true }] : [exists, { key, value: operand, equal: false }];
+    const comparison = { key, value: String(operand), equal: result === 'equal' };
+    return comparison.equal ? [comparison] : [exists, comparison];
   }
   return [result === 'equal' ? { key, value: null, equal: true } : exists];
 }
@@ -75,7 +76,7 @@ function stepsOf(
 ): readonly AnsweredStep[] {
   if (operation.type === 'put') {
     const { key, lease, value } = operation;
-    return [{ step: { op: 'put', key, value, ...(lease === null ? {} : { lease: String(lease) }) }, result: {} }];
+    return [{ step: { op: 'put', key, value: String(value), ...(lease === null ? {} : { lease: String(lease) }) }, result: {} }];
   }
   const { end, start } = operation.type === 'range' ? operation.query : operation;
   const meant = [...keys].filter((key) => key >= start && (end === null || key < end));
@@ -89,7 +90,7 @@ function stepsOf(
       return { step: { op: 'delete', key }, result: isTold ? { deleted } : {} };
     });
   }
-  const found = result?.type === 'range' ? new Map(result.kvs.map((kv) => [kv.key, kv.value])) : null;
+  const found = result?.type === 'range' ? new Map(result.kvs.map((kv) => [kv.key, String(kv.value)])) : null;
   for (const key of found === null ? [] : meant) read.set(key, found?.get(key) ?? null);
   return meant.map((key) => ({ step: { op: 'get', key }, result: found === null ? {} : { value: found.get(key) ?? null } }));
 }

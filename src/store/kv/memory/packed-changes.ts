@@ -22,8 +22,8 @@ import {
   writeTextToPackedRecord,
 } from '../../../base/byte-rows.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../change.ts';
-import { createKeyValue, type KeyValue } from '../commands.ts';
-import { type StoredValue, storedValue } from './value-bytes.ts';
+import { createKeyValue, type StoredKeyValue } from '../commands.ts';
+import type { StoredValue } from './value-bytes.ts';
 
 const TIME_AT = 8;
 const SESSION_AT = 16;
@@ -60,7 +60,7 @@ export class PackedKeyChanges {
   push(change: KeyChange): void {
     const [kv, key] = change.type === 'put' ? [change.kv, change.kv.key] : [null, change.key];
     const { origin, previous } = change;
-    const values = [kv === null ? '' : storedValue(kv), previous === null ? '' : storedValue(previous)] as const;
+    const values = [kv === null ? '' : kv.value, previous === null ? '' : previous.value] as const;
     const isShared = typeof values[0] !== 'string' || typeof values[1] !== 'string';
     if (isShared) this.#values.set(this.#dropped + this.length, values);
     const value = isShared ? '' : values[0].toString();
@@ -189,7 +189,7 @@ function formerOf(spot: PackedRecordLocation): string {
   return readPackedRecordText(spot, at + TEXTS_AT + before, view.getUint32(at + FORMER_SIZE_AT, true));
 }
 
-function previousOf(spot: PackedRecordLocation, key: string, value: StoredValue): KeyValue | null {
+function previousOf(spot: PackedRecordLocation, key: string, value: StoredValue): StoredKeyValue | null {
   const { view, at } = spot;
   const createRevision = view.getFloat64(at + PREVIOUS_CREATED_AT, true);
   if (createRevision === NULL) return null;

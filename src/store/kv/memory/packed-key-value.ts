@@ -1,5 +1,5 @@
-import type { KeyValue } from '../commands.ts';
-import { bytesOf, isBinary, storedValue } from './value-bytes.ts';
+import type { StoredKeyValue } from '../commands.ts';
+import { bytesOf, isBinary } from './value-bytes.ts';
 
 /** Metadata of a key, and the offset and length of its value in a buffer, such as a snapshot's chunk. */
 export interface PackedValueMetadata {
@@ -20,9 +20,9 @@ export interface PackedKeyValue extends PackedValueMetadata {
   readonly bytes: Buffer;
 }
 
-export function packKeyValue(kv: KeyValue): PackedKeyValue {
+export function packKeyValue(kv: StoredKeyValue): PackedKeyValue {
   const { key, createRevision, modRevision, version, lease = 0 } = kv;
-  const value = storedValue(kv);
+  const value = kv.value;
   const bytes = bytesOf(value);
   const place = { bytes, valueAt: 0, valueBytes: bytes.length, isText: !isBinary(value) };
   return { key, createRevision, modRevision, version, lease, ...place };

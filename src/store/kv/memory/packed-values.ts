@@ -11,7 +11,7 @@
  */
 
 import { asRevision } from '../../../base/brand.ts';
-import { createKeyValue, type KeyValue } from '../commands.ts';
+import { createKeyValue, type StoredKeyValue } from '../commands.ts';
 import type { SnapshotKeyRecord } from '../snapshot-records.ts';
 import type { StateHasher, StateHashSum } from '../state-hash.ts';
 import { type HashedKeyMetadata, hashKeyWithPackedValue, hashPackedKeyValue } from '../state-parts.ts';
@@ -19,7 +19,7 @@ import { createMemoryPageFromBuffer, OffHeapBlockAllocator, type OffHeapMemoryPa
 import { growArrayBuffer } from './growing.ts';
 import type { PackedKeyValue } from './packed-key-value.ts';
 import type { SkipListPayloadStore } from './payloads.ts';
-import { MAX_COPIED_BYTES, type StoredValue, storedValue, toStoredValue, ValueBytes } from './value-bytes.ts';
+import { MAX_COPIED_BYTES, type StoredValue, toStoredValue, ValueBytes } from './value-bytes.ts';
 
 const BYTES_AT = 4;
 const CREATE_AT = 8;
@@ -37,7 +37,7 @@ const MAX_SLOTS = 2 ** 27;
 /** Marks a key's slot that has no block of memory, and thus no value. */
 const NO_ROW = 0;
 
-export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
+export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
   readonly #blocks = new OffHeapBlockAllocator((slot, place) => {
     this.#where[2 * slot + 1] = place;
   });
@@ -48,8 +48,6 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
   #where: Int32Array = new Int32Array(2 * FIRST_SLOTS);
   readonly #sum: StateHashSum;
   readonly #shared = new Map<number, ValueBytes>();
-  /** Keys that were read ahead of their deletion, by slot. */
-  readonly #ahead = new Map<number, KeyValue>();
   #valueBytes = 0;
 
   /**
@@ -71,9 +69,7 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
   }
 
   /** With `keysOnly` the value is not read, and is empty in the result. */
-  get(slot: number, key: string, keysOnly = false): KeyValue {
-    const known = this.#ahead.size === 0 || keysOnly ? undefined : this.#ahead.get(slot);
-    if (known !== undefined) return known;
+  get(slot: number, key: string, keysOnly = false): StoredKeyValue {
     const { bytes, view } = this.#page(slot);
     const at = this.#offset(slot);
     const size = view.getUint32(at + BYTES_AT, true);
@@ -87,18 +83,9 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
     );
   }
 
-  /** Copies a key out of its block, so that `get` need not. The copy is kept until the slot is written, or `dropReadAhead`. */
-  readAhead(slot: number, key: string): void {
-    this.#ahead.set(slot, this.get(slot, key));
-  }
-
-  dropReadAhead(): void {
-    if (this.#ahead.size > 0) this.#ahead.clear();
-  }
-
-  set(slot: number, kv: KeyValue): void {
+  set(slot: number, kv: StoredKeyValue): void {
     const { key, createRevision, modRevision, version, lease = 0 } = kv;
-    const value = toStoredValue(storedValue(kv));
+    const value = toStoredValue(kv.value);
     const isString = typeof value === 'string';
     const valueBytes = isString ? Buffer.byteLength(value) : value.bytes.length;
     const { bytes, view } = this.#renew(slot, valueBytes, lease);
@@ -171,7 +158,6 @@ export class PackedValueStore implements SkipListPayloadStore<KeyValue> {
    */
   #renew(slot: number, valueBytes: number, lease: number): OffHeapMemoryPage {
     if (2 * slot >= this.#where.length) this.#grow(slot);
-    if (this.#ahead.size > 0) this.#ahead.delete(slot);
     const row = offHeapBlockSizeClass(
       VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes),
     );

@@ -1,7 +1,6 @@
 /**
- * Large and binary values stay bytes inside the store. Keys, history, snapshots and replies share one immutable copy, and the
- * `value` of such a key is a getter that decodes it on first use. Code that needs no text calls `storedValue`, and does not
- * spread the object.
+ * Large and binary values stay bytes inside the store. Keys, history, snapshots and replies share one immutable copy. The APIs
+ * convert a value when they build a response.
  */
 import {
   type ByteTextSize,
@@ -15,6 +14,7 @@ import {
 /** A larger value is shared, a smaller one copied. So a revision copies at most `changesPerRevision` times this much. */
 export const MAX_COPIED_BYTES = 2_048;
 
+/** `toString()` returns the text of either form. Do not compare stored values with `===`. */
 export type StoredValue = string | ValueBytes;
 
 export class ValueBytes {
@@ -49,6 +49,10 @@ export class ValueBytes {
     this.#units = text.length;
     return text;
   }
+
+  toJSON(): string {
+    return this.toString();
+  }
 }
 
 /** The form in which the store keeps a value: a string only for short text. */
@@ -73,43 +77,4 @@ export function bytesOf(value: StoredValue): Buffer {
 
 export function unitsOf(value: StoredValue): number {
   return typeof value === 'string' ? value.length : value.units;
-}
-
-const LAZY = Symbol('lazy value');
-
-interface Holder {
-  readonly [LAZY]?: { readonly value: ValueBytes; text: string | null };
-}
-
-const GETTER: PropertyDescriptor = {
-  enumerable: true,
-  get(this: Required<Holder>): string {
-    this[LAZY].text ??= this[LAZY].value.toString();
-    return this[LAZY].text;
-  },
-};
-
-/** Adds a text field to a new object, without decoding the value. An object can have one such field. */
-export function withValue<const Fields extends object, Name extends 'value' | 'operand' | 'current'>(
-  fields: Fields,
-  name: Name,
-  value: StoredValue,
-): Fields & Record<Name, string> {
-  const holder = fields as Record<Name, string>;
-  if (typeof value === 'string') holder[name] = value;
-  else Object.defineProperty(Object.defineProperty(holder, name, GETTER), LAZY, { value: { value, text: null } });
-  return holder as Fields & Record<Name, string>;
-}
-
-export function storedValue(holder: Holder & { readonly value: string }): StoredValue {
-  return holder[LAZY]?.value ?? holder.value;
-}
-
-export function storedOperand(holder: Holder & { readonly operand: string }): StoredValue {
-  return holder[LAZY]?.value ?? holder.operand;
-}
-
-/** The value in a reply to `cas`; null if the key does not exist. */
-export function storedCurrent(holder: Holder & { readonly current: string | null }): StoredValue | null {
-  return holder[LAZY]?.value ?? holder.current;
 }

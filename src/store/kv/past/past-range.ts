@@ -3,7 +3,7 @@
  * follows from the ranks of its bounds, so a page does not visit the changes of other keys.
  */
 import type { Revision } from '../../../base/brand.ts';
-import type { KeyValue, RangeQuery, RangeResult } from '../commands.ts';
+import type { RangeQuery, StoredKeyValue, StoredRange } from '../commands.ts';
 import type { ReadonlyRevisionHistory } from '../history.ts';
 import { bisect, compareKeys, rankIn, smallestKeyAfter } from '../key-order.ts';
 import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from '../range.ts';
@@ -31,7 +31,7 @@ export function readRangeAtRevision(
   query: RangeQuery,
   limits: RangeLimits,
   at: Revision,
-): RangeResult {
+): StoredRange {
   const list = versions.newest;
   const { start, end } = resolveKeyRange(query);
   const { created, deleted } = history.keysSince(at);
@@ -60,7 +60,7 @@ export function readRangeAtRevision(
   );
   const maxRows = maxRangeRows(count, query, limits);
   const readPast = history.readerAt(at, query.keysOnly);
-  const rows: KeyValue[] = [];
+  const rows: StoredKeyValue[] = [];
   for (let misses = 0; rows.length < maxRows; ) {
     const found = scan.next();
     if (found === null) break;

@@ -2,9 +2,8 @@
  * Converts values between the store, where a string represents any bytes (base/byte-text.ts), and JSON-RPC, where bytes
  * that are not UTF-8 are base64.
  */
-import type { KeyValue } from '../../kv/commands.ts';
-import { replaceValue } from '../../kv/commands.ts';
-import { bytesOf, isBinary, type StoredValue, storedValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
+import type { KeyValue, StoredKeyValue } from '../../kv/commands.ts';
+import { bytesOf, isBinary, type StoredValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
 
 export interface EncodedResponseKeyValue extends KeyValue {
   readonly base64?: string;
@@ -21,10 +20,8 @@ export function decodeRequestValue({
   return base64 === undefined ? value : new ValueBytes(Buffer.from(base64, 'base64'));
 }
 
-export function encodeResponseKeyValue(kv: KeyValue): EncodedResponseKeyValue {
-  const value = storedValue(kv);
-  if (isBinary(value)) return { ...replaceValue(kv, ''), base64: toBase64(value) };
-  return typeof value === 'string' ? kv : replaceValue(kv, value.toString());
+export function encodeResponseKeyValue(kv: StoredKeyValue): EncodedResponseKeyValue {
+  return isBinary(kv.value) ? { ...kv, value: '', base64: toBase64(kv.value) } : { ...kv, value: kv.value.toString() };
 }
 
 /** Encodes a key's current value for the response to `kv.cas`: as text, or as base64 if it is not UTF-8. */

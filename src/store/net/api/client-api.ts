@@ -7,7 +7,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KvCommandReply } from '../../kv/commands.ts';
 import type { KeyVersion } from '../../kv/history.ts';
-import { storedCurrent } from '../../kv/memory/value-bytes.ts';
+import type { StoredValue } from '../../kv/memory/value-bytes.ts';
 import { rangeQueryOf } from '../../kv/range.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
@@ -146,7 +146,7 @@ function readMethods(
   };
 }
 
-function encodeVersion(version: KeyVersion): KeyVersion {
+function encodeVersion(version: KeyVersion<StoredValue>): KeyVersion {
   return version.type === 'put' ? { ...version, kv: encodeResponseKeyValue(version.kv) } : version;
 }
 
@@ -182,9 +182,8 @@ function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner): Pick
 }
 
 function encodeSwap(reply: KvCommandReply): RpcMethodResult<'kv.cas'> {
-  const swap = expectStoreReplyType(reply, 'cas');
-  const current = storedCurrent(swap);
-  return { swapped: swap.swapped, ...(current === null ? { current } : encodeCasCurrentValue(current)), revision: swap.revision };
+  const { swapped, current, revision } = expectStoreReplyType(reply, 'cas');
+  return { swapped, ...(current === null ? { current } : encodeCasCurrentValue(current)), revision };
 }
 
 function nameSession(service: NodeKvService, reply: KvCommandReply, name: string | null): RpcMethodResult<'session.open'> {

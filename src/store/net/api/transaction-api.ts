@@ -10,7 +10,7 @@ import {
   type TransactionOperationResult,
 } from '../../kv/commands.ts';
 import { singleKeyRange } from '../../kv/key-order.ts';
-import { isBinary, withValue } from '../../kv/memory/value-bytes.ts';
+import { isBinary } from '../../kv/memory/value-bytes.ts';
 import { resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
@@ -58,7 +58,7 @@ export function createReplicatedPutCommand(params: RpcMethodParams<'kv.put'>): P
   return {
     type: 'transaction',
     compares: [],
-    success: [withValue({ type: 'put', key, lease }, 'value', value)],
+    success: [{ type: 'put', key, lease, value }],
     failure: [],
     request,
   };
@@ -78,14 +78,14 @@ export function createReplicatedTransactionCommand(params: TransactionParams): T
 function comparisonOf(comparison: TransactionParams['compare'][number]): TransactionKeyComparison {
   const { key, result } = comparison;
   return comparison.target === 'value'
-    ? withValue({ key, result, target: 'value' }, 'operand', decodeRequestValue(comparison))
+    ? { key, result, target: 'value', operand: decodeRequestValue(comparison) }
     : { key, result, target: comparison.target, operand: comparison.operand };
 }
 
 function operationOf(operation: TransactionParams['success'][number]): TransactionOperation {
   if (operation.type === 'put') {
     const { key, lease = null } = operation;
-    return withValue({ type: 'put', key, lease }, 'value', decodeRequestValue(operation));
+    return { type: 'put', key, lease, value: decodeRequestValue(operation) };
   }
   const { key, start = '', end = null, prefix = null } = operation;
   const range = key === undefined ? { start, end, prefix } : { ...singleKeyRange(key), prefix: null };

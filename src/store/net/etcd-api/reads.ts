@@ -3,9 +3,8 @@ import { asRevision } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
-import { type EtcdStep, type EtcdTransaction, type KeyValue, type RangeResult, replaceValue } from '../../kv/commands.ts';
+import type { EtcdStep, EtcdTransaction, StoredKeyValue, StoredRange } from '../../kv/commands.ts';
 import { smallestKeyAfter } from '../../kv/key-order.ts';
-import { storedValue } from '../../kv/memory/value-bytes.ts';
 import { isSelected, sortRows } from '../../kv/row-selection.ts';
 import type { ReadableStore } from '../api/service.ts';
 import { etcdError, ownError, refusalError } from './errors.ts';
@@ -32,7 +31,7 @@ export class Reading {
   async range(request: RangeRequest, operation: RangeOperation): Promise<Init<RangeResponse>> {
     const { kvs, count, more, revision } = await this.#gather(operation, clamp(request.revision), null);
     const { leaseIds } = this.#store();
-    const convert = (rows: readonly KeyValue[]) => rows.map((kv) => keyValueOf(kv, leaseIds));
+    const convert = (rows: readonly StoredKeyValue[]) => rows.map((kv) => keyValueOf(kv, leaseIds));
     const converted = kvs.length <= 1 ? convert(kvs) : (await mapSlices(kvs, sizeOf, this.#pace, convert)).flat();
     return { header: { revision }, kvs: converted, count, more };
   }
@@ -51,12 +50,12 @@ export class Reading {
   }
 
   /** `asked` is 0 for the newest revision. `seen` is that revision, if the call has seen it already. */
-  async #gather({ query, selection }: RangeOperation, asked: number, seen: number | null): Promise<RangeResult> {
+  async #gather({ query, selection }: RangeOperation, asked: number, seen: number | null): Promise<StoredRange> {
     const limit = query.limit || Number.POSITIVE_INFINITY;
     const keysOnly = query.keysOnly && selection?.sortBy !== 'value';
     let scan = selection === undefined ? query : { ...query, limit: 0, reverse: false, keysOnly };
     let newest = seen;
-    let rows: KeyValue[] = [];
+    let rows: StoredKeyValue[] = [];
     let count: number | null = null;
     let found = 0;
     let isDone = false;
@@ -83,11 +82,11 @@ export class Reading {
     };
     while (!isDone) await this.#pace(step);
     const more = !query.countOnly && rows.length < (selection === undefined ? (count ?? 0) : found);
-    const kvs = keysOnly === query.keysOnly ? rows : rows.map((kv) => replaceValue(kv, ''));
+    const kvs = keysOnly === query.keysOnly ? rows : rows.map((kv) => ({ ...kv, value: '' }));
     return { kvs, count: count ?? 0, more, revision: asRevision(newest ?? 0) };
   }
 
-  #add(rows: readonly KeyValue[], sign: 1 | -1): void {
+  #add(rows: readonly StoredKeyValue[], sign: 1 | -1): void {
     this.#rows += sign * rows.length;
     for (const kv of rows) this.#bytes += sign * sizeOf(kv);
   }
@@ -103,7 +102,7 @@ export class Reading {
   }
 }
 
-const sizeOf = (kv: KeyValue): number => kv.key.length + storedValue(kv).length;
+const sizeOf = (kv: StoredKeyValue): number => kv.key.length + kv.value.length;
 
 function withoutOperations({ compares, success, failure }: EtcdTransaction): EtcdTransaction {
   const nested = (step: EtcdStep): EtcdStep[] => (step.type === 'nested' ? [{ type: 'nested', ...withoutOperations(step) }] : []);

@@ -21,7 +21,7 @@ import {
   type RowSelection,
 } from '../../kv/commands.ts';
 import { smallestKeyAfter } from '../../kv/key-order.ts';
-import { type StoredValue, storedValue, ValueBytes, withValue } from '../../kv/memory/value-bytes.ts';
+import { type StoredValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
 import { isInRange, type KeyRangeBounds, rangeQueryOf } from '../../kv/range.ts';
 import { etcdError, ownError } from './errors.ts';
 import { boundsOf } from './key-bounds.ts';
@@ -83,8 +83,7 @@ export function commandOf(request: TxnRequest): KvCommand {
   const [only] = success;
   if (compares.length + failure.length === 0 && success.length === 1) {
     if (only?.type === 'put' && !('publicLease' in only || 'keepsValue' in only || 'keepsLease' in only)) {
-      const value = storedValue(only);
-      if (typeof value === 'string') return { type: 'put', key: only.key, value, request: null };
+      if (typeof only.value === 'string') return { type: 'put', key: only.key, value: only.value, request: null };
       return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
     }
     if (only?.type === 'delete') return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
@@ -164,13 +163,15 @@ function putOf({ key, value, lease, ignore_value, ignore_lease }: PutRequest): E
   if (value.length > LIMITS.etcdValueBytes) throw etcdError('tooLarge');
   if (key.length > LIMITS.keyBytes) throw ownError('invalid', `a key has at most ${LIMITS.keyBytes} bytes`);
   if (!isUtf8(key)) throw ownError('invalid', 'a key must be UTF-8; values may be any bytes');
-  const put = {
-    ...({ type: 'put', key: key.toString(), lease: null } as const),
+  return {
+    type: 'put',
+    key: key.toString(),
+    value: storedValueOf(value),
+    lease: null,
     ...(lease !== 0 && { publicLease: String(lease) }),
     ...(ignore_value && { keepsValue: true }),
     ...(ignore_lease && { keepsLease: true }),
   };
-  return withValue(put, 'value', storedValueOf(value));
 }
 
 function storedValueOf(bytes: Buffer): StoredValue {
@@ -182,8 +183,7 @@ function comparisonOf(compare: Compare): EtcdComparison {
   const keys = end === smallestKeyAfter(key) ? { key } : { key, end };
   const result = meaningOf('result', RESULTS, compare.result);
   const field = meaningOf('target', TARGETS, compare.target);
-  if (field === 'value')
-    return withValue({ ...keys, result, target: field }, 'operand', storedValueOf(compare.value ?? Buffer.of()));
+  if (field === 'value') return { ...keys, result, target: field, operand: storedValueOf(compare.value ?? Buffer.of()) };
   const operand = compare[field] ?? 0;
   if (field === 'lease') return { ...keys, result, target: 'public-lease', operand: String(operand) };
   const target = NUMBER_TARGETS[field];

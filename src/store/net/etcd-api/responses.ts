@@ -2,17 +2,17 @@
 import { assert } from '../../../base/assert.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
-import type { KeyValue, TransactionOperationResult } from '../../kv/commands.ts';
+import type { StoredKeyValue, TransactionOperationResult } from '../../kv/commands.ts';
 import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
-import { bytesOf, storedValue } from '../../kv/memory/value-bytes.ts';
+import { bytesOf } from '../../kv/memory/value-bytes.ts';
 
-export function keyValueOf(kv: KeyValue, leases: ReadonlyLeaseTable): etcd.KeyValue {
+export function keyValueOf(kv: StoredKeyValue, leases: ReadonlyLeaseTable): etcd.KeyValue {
   return {
     key: Buffer.from(kv.key),
     create_revision: kv.createRevision,
     mod_revision: kv.modRevision,
     version: kv.version,
-    value: bytesOf(storedValue(kv)),
+    value: bytesOf(kv.value),
     lease: kv.lease === undefined ? 0 : leaseIdOf(kv.lease, leases),
   };
 }

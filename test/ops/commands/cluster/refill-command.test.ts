@@ -37,8 +37,11 @@ function clusterOf(leader: KvStateMachine, odd: KvStateMachine, divergence: Stat
     if (options.node !== undefined) asked.push(options.diverged ?? false);
     const whole = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false, ...query };
     const limits = { rows: 3, bytes: 1e6 } as never;
-    if (options.revision === undefined) return machine.range(whole, limits);
-    return machine.rangeAt(whole, asRevision(options.revision), limits);
+    const page =
+      options.revision === undefined
+        ? machine.range(whole, limits)
+        : machine.rangeAt(whole, asRevision(options.revision), limits);
+    return { ...page, kvs: page.kvs.map((kv) => ({ ...kv, value: String(kv.value) })) };
   };
   const driver = fakeCluster({ ...status, nodes }, url ? [] : undefined);
   return { asked, driver: Object.assign(driver, { kv: withMethods(driver.kv, { range }) }) };
