@@ -37,6 +37,7 @@ export const FINDING_KINDS = [
   'fragmented',
   'clock',
   'old-disk',
+  'etcd-client',
   'settings',
   'versions',
   'even-voters',

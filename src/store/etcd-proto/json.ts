@@ -60,7 +60,7 @@ function fromJson(name: MessageName, json: unknown, depth: number): Fields {
   if (depth > MAX_DEPTH) throw new MalformedJsonError(`messages are nested more than ${MAX_DEPTH} deep`);
   const message: Fields = {};
   for (const field of schemaOf(name).fields) {
-    const value = (json as Fields)[field.name] ?? (json as Fields)[camelCase(field.name)] ?? null;
+    const value = (json as Fields)[camelCase(field.name)] ?? (json as Fields)[field.name] ?? null;
     if (value === null) {
       if (field.absent !== undefined) message[field.name] = field.absent;
     } else if (!field.isRepeated) message[field.name] = valueFromJson(field, value, depth);
@@ -82,6 +82,7 @@ function valueFromJson(field: Field, value: unknown, depth: number): unknown {
       throw malformed(field, 'a string');
     case 'bytes':
       if (typeof value === 'string' && isBase64(value)) return Buffer.from(value, 'base64');
+      if (Array.isArray(value) && value.every(isByte)) return Buffer.from(value);
       throw malformed(field, 'base64');
     case 'enum':
       if (Number.isInteger(value)) return field.enumNames[value as number] ?? value;
@@ -89,14 +90,18 @@ function valueFromJson(field: Field, value: unknown, depth: number): unknown {
       throw malformed(field, `one of ${Object.values(field.enumNames).join(', ')}`);
     default: {
       const [min, limit] = BOUNDS[field.kind];
-      const isInteger = (typeof value === 'number' || typeof value === 'string') && /^-?\d{1,20}$/.test(String(value));
+      const isInteger = (typeof value === 'number' || typeof value === 'string') && /^\s*-?\d{1,20}\s*$/.test(String(value));
       if (isInteger && BigInt(value) >= min && BigInt(value) < limit) return toInt64(BigInt(value));
       throw malformed(field, `an integer from ${min} to ${limit - 1n}`);
     }
   }
 }
 
-function isBase64(text: string): boolean {
+const isByte = (value: number): boolean => Number.isInteger(value) && value >= 0 && value < 256;
+
+/** Line breaks are ignored, as in Go: the `base64` command adds one after every 76 characters. */
+function isBase64(lines: string): boolean {
+  const text = lines.replace(/[\r\n]/g, '');
   return text.length % 4 === 0 && /^[\w+/-]*={0,2}$/.test(text);
 }
 

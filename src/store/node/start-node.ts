@@ -271,6 +271,12 @@ class NodeParts implements RunningNode {
     this.readFaultPlan();
     await this.#guard.start();
     const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, systemClock);
+    const pages = createNodeHttpStatusPages({
+      version: readProgramVersion(),
+      status: this.#readStatus,
+      metrics: () => this.#metrics.load(),
+      openMetrics: config.openMetrics === true,
+    });
     this.#server = await startWebSocketServer({
       ...config.listen,
       tls,
@@ -284,12 +290,7 @@ class NodeParts implements RunningNode {
       leases: config.leaseReads === true,
       tokens: accessTokens,
       log: this.#wireLog,
-      pages: createNodeHttpStatusPages({
-        version: readProgramVersion(),
-        status: this.#readStatus,
-        metrics: () => this.#metrics.load(),
-        openMetrics: config.openMetrics === true,
-      }),
+      pages,
       onConnection: (socket, identity) => {
         if (identity.role === 'peer') this.#peers.accept(identity.node, socket, identity.route);
         else {
@@ -305,7 +306,7 @@ class NodeParts implements RunningNode {
         }
       },
     });
-    if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, admission);
+    if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, { admission, pages });
     this.#peers.start();
     void this.#metrics.load().then((metrics) => this.#opened.observeSyncs((ms) => metrics.observeSync(ms)));
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
@@ -316,14 +317,14 @@ class NodeParts implements RunningNode {
   async #openEtcdPort(
     { port, url, noLogin = false }: NonNullable<LoadedNodeConfig['config']['etcdApi']>,
     { authenticator }: NodeWebSocketServer,
-    admission: CallAdmissionController,
+    shared: Pick<EtcdPortOptions, 'admission' | 'pages'>,
   ): Promise<void> {
     const { config, configuredMembers = config.members, etcdTls: tls = this.#loaded.tls } = this.#loaded;
     const { hostname } = new URL(configuredMembers.find(({ id }) => id === this.id)?.url ?? '');
     const { EtcdPort } = await import('../net/etcd-api/port.ts');
     const etcd = new EtcdPort({
       ...this.#api,
-      ...{ host: config.listen.host, port, tls, needsLogin: !noLogin, authenticator, admission },
+      ...{ host: config.listen.host, port, tls, needsLogin: !noLogin, authenticator, ...shared },
       url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
       term: () => this.#replica.term,
       measure: this.#metrics.measureCall,

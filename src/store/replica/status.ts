@@ -42,6 +42,8 @@ export interface EtcdApiStatus {
   readonly watches: number;
   /** Calls since the start, by method. */
   readonly calls: Readonly<Record<string, number>>;
+  /** The address of a client whose calls HTTP/2 has refused in the last ten minutes. */
+  readonly refusedClient?: string | undefined;
 }
 
 /** The settings in a node's node.json that all members should share. One that is absent has its default. */

@@ -125,6 +125,7 @@ const etcdApiStatus = () =>
     connections: nonNegativeIntSchema,
     watches: nonNegativeIntSchema,
     calls: z.record(shortTextSchema, nonNegativeIntSchema).describe('Since the start, by method.'),
+    refusedClient: shortTextSchema.optional().describe('The address of a client whose calls HTTP/2 has refused lately.'),
   });
 
 /** Schema of the settings that all members should share. */

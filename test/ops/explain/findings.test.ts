@@ -51,6 +51,17 @@ describe('the doctor', () => {
       /SIGHUP/,
     ],
     ['clock', withNode(fakeClusterStatus(5), 'n2', {}, { wallTime: FAKE_NOW - 4_000 }), /clock of n2 is 4.0 s behind/, /NTP/],
+    [
+      'etcd-client',
+      withNode(
+        fakeClusterStatus(3),
+        'n2',
+        {},
+        { etcdApi: { url: '', connections: 1, watches: 0, calls: {}, refusedClient: 'a:1' } },
+      ),
+      /gets PROTOCOL_ERROR/,
+      /3\.5\.1 or newer/,
+    ],
     ['even-voters', fakeClusterStatus(4), /4 voters survive no more failures than 3/, /member/],
     ['versions', withNode(fakeClusterStatus(3), 'n2', {}, { version: '9.9.9' }), /n2 9\.9\.9/, /update/],
     [

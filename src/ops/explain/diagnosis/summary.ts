@@ -22,6 +22,7 @@ const ADVICE: readonly FindingKind[] = [
   'settings',
   'versions',
   'even-voters',
+  'etcd-client',
   'faults',
 ];
 

@@ -34,6 +34,7 @@ export function findUpkeep(context: DiagnosisContext): readonly Finding[] {
     findEvenVoters,
     findUnevenVersions,
     findFailedReloads,
+    findRefusedClients,
     findActiveFaults,
   ];
   return checks.flatMap((check) => check(context, nodes));
@@ -119,6 +120,18 @@ function findFailedReloads({ status: cluster }: DiagnosisContext, nodes: readonl
     const remedy = [onMachines(cluster, [id], `correct that file, then send SIGHUP to ${id}`)];
     return [{ ...WARNING, kind: 'reload', nodes: [id], text, evidence: [reloadFailure], remedy }];
   });
+}
+
+function findRefusedClients(_: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
+  const refusing = nodes.filter(({ status }) => status.etcdApi?.refusedClient !== undefined);
+  if (refusing.length === 0) return [];
+  const text = "A client of etcd's API gets PROTOCOL_ERROR for every call, probably because it sends an invalid :authority.";
+  const evidence = refusing.map(({ id, status }) => `${id} refused the calls from ${status.etcdApi?.refusedClient}.`);
+  const remedy = [
+    { ...byHand('use a build with client 3.5.1 or newer'), when: "if the program has etcd's Go client 3.5.0" },
+    { ...byHand('write its endpoints as host:port, without http://'), when: 'if it is etcdctl 3.4' },
+  ];
+  return [{ ...WARNING, kind: 'etcd-client', nodes: refusing.map(({ id }) => id), text, evidence, remedy }];
 }
 
 function findActiveFaults({ status: { faults } }: DiagnosisContext): readonly Finding[] {

@@ -118,7 +118,7 @@ export class EtcdCluster {
   }
 }
 
-function alarmsOf({ fullDisk, shortage, divergence }: Report): readonly ('NOSPACE' | 'CORRUPT')[] {
+export function alarmsOf({ fullDisk, shortage, divergence }: Report): readonly ('NOSPACE' | 'CORRUPT')[] {
   return [
     ...(fullDisk !== undefined || shortage?.refusesWrites === true ? (['NOSPACE'] as const) : []),
     ...(divergence?.stopped === true ? (['CORRUPT'] as const) : []),

@@ -5,10 +5,13 @@ import { METHODS } from '../../etcd-proto/generated/methods.ts';
 import { MalformedJsonError, messageFromJson, messageToJson, parseExactJson } from '../../etcd-proto/json.ts';
 import { type MethodName, methodOfGatewayPath, type RequestOf } from '../../etcd-proto/services.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
+import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
 import { ETCD_VERSION } from './cluster.ts';
 import type { EtcdConnection } from './connection.ts';
 import { CODES, etcdError, ownError } from './errors.ts';
+import { ObjectScanner, splitObjects } from './json-objects.ts';
+import { answerProbe, type ProbedNode } from './probes.ts';
 
 const HTTP_STATUS: Readonly<Record<number, number>> = {
   3: 400,
@@ -27,7 +30,9 @@ const MAX_BODY_BYTES = (4 / 3) * LIMITS.recordBytes + LIMITS.syntaxBytes;
 
 export interface GatewayParts {
   readonly api: EtcdApi;
-  readonly pages: Pick<HandshakeAuthenticator, 'judgePage'>;
+  readonly authenticator: Pick<HandshakeAuthenticator, 'judgePage'>;
+  readonly pages: HttpPageHandler;
+  readonly node: ProbedNode;
 }
 
 export async function serveGateway(
@@ -47,6 +52,7 @@ export async function serveGateway(
   try {
     const answer = await route(parts, connection, request, response);
     if (answer === null) response.end();
+    else if ('contentType' in answer) sendHttpPage(response, answer);
     else send(...answer);
   } catch (error) {
     if (response.destroyed) return;
@@ -59,25 +65,27 @@ export async function serveGateway(
   request.resume();
 }
 
-/** Resolves with the status and body of the response; with null after a stream. */
+/** Resolves with a page, or with the status and JSON of the response; with null after a stream. */
 async function route(
-  { api, pages }: GatewayParts,
+  { api, authenticator, node, pages }: GatewayParts,
   connection: EtcdConnection,
   request: IncomingMessage,
   response: ServerResponse,
-): Promise<readonly [number, object] | null> {
-  const access = pages.judgePage(request);
+): Promise<HttpPage | readonly [number, object] | null> {
+  const access = authenticator.judgePage(request);
   if (!access.ok) throw ownError('denied', access.hint);
-  const [path = ''] = (request.url ?? '').split('?');
+  const [path = '', query] = (request.url ?? '').split('?');
   if (path === '/version') return [200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION.replace(/\d+$/, '0') }];
-  if (path === '/health') return (await api.isHealthy()) ? [200, { health: 'true' }] : [503, { health: 'false' }];
+  if (path === '/metrics') return readMetrics(pages, connection, request.headers.authorization);
+  const probe = await answerProbe(node, path, new URLSearchParams(query));
+  if (probe !== null) return probe;
   const method = methodOf(path);
   if (request.method !== 'POST') {
     const message = `raftkv-tui: ${path} takes a POST with a JSON body${request.headers.upgrade === undefined ? '' : ', not a WebSocket'}`;
     return [405, { error: message, message, code: CODES.unimplemented }];
   }
   if (method === 'Authenticate') {
-    const { password } = decode(method, await readBody(request));
+    const { password } = decode(method, await readJson(request));
     return [200, messageToJson('AuthenticateResponse', { header: api.header(), token: connection.authenticate(password) })];
   }
   const { authorization, host, 'grpc-metadata-hasleader': hasLeader } = request.headers;
@@ -87,10 +95,20 @@ async function route(
   const caller = connection.login(authorization);
   const call = { connection, caller, deadlineMs: LIMITS.requestDeadlineMs, needsLeader: hasLeader === 'true' };
   if (method === 'Watch' || method === 'LeaseKeepAlive') return serveStream(api, method, call, request, response);
-  const body = await readBody(request);
+  const body = await readJson(request);
   const encode = (part: object): Buffer => toBytes(messageToJson(METHODS[method].response, part));
   const run = async () => api.encode(await api.unary(method, decode(method, body), call), connection, encode);
   return [200, joinParts(await connection.admit(body.length, run))];
+}
+
+/** The metrics need the login of this port, unless `openMetrics` is set. */
+async function readMetrics(
+  pages: HttpPageHandler,
+  connection: EtcdConnection,
+  token: string | undefined,
+): Promise<HttpPage | null> {
+  const open = await pages('/metrics', null);
+  return open?.status === 200 ? open : pages('/metrics', connection.login(token).role);
 }
 
 const toBytes = (json: object): Buffer => Buffer.from(JSON.stringify(json));
@@ -143,7 +161,8 @@ async function serveStream(
 }
 
 function decode<M extends MethodName>(method: M, body: Buffer): RequestOf<M> {
-  return messageFromJson(METHODS[method].request, body.length === 0 ? {} : parseExactJson(body.toString())) as RequestOf<M>;
+  const text = body.toString();
+  return messageFromJson(METHODS[method].request, (text.trim() === '' ? null : parseExactJson(text)) ?? {}) as RequestOf<M>;
 }
 
 async function* chunksOf(request: IncomingMessage): AsyncIterable<Buffer> {
@@ -152,6 +171,12 @@ async function* chunksOf(request: IncomingMessage): AsyncIterable<Buffer> {
   } catch {
     throw ownError('invalid', 'the connection closed within the request');
   }
+}
+
+/** Returns the body up to the end of its first JSON object. etcd ignores the rest, such as one brace too many. */
+async function readJson(request: IncomingMessage): Promise<Buffer> {
+  const body = await readBody(request);
+  return body.subarray(0, new ObjectScanner().findEnd(body) ?? body.length);
 }
 
 async function readBody(request: IncomingMessage): Promise<Buffer> {
@@ -164,25 +189,4 @@ async function readBody(request: IncomingMessage): Promise<Buffer> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
-}
-
-/** Splits the body of a stream into its JSON objects. */
-async function* splitObjects(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-  let text = '';
-  let [depth, isInString, isEscaped] = [0, false, false];
-  for await (const chunk of chunks) {
-    for (const character of chunk.toString('latin1')) {
-      if (depth === 0 && /\s/.test(character)) continue;
-      if (depth === 0 && character !== '{') throw new MalformedJsonError('the body is not a series of JSON objects');
-      text += character;
-      if (isInString) [isInString, isEscaped] = [isEscaped || character !== '"', !isEscaped && character === '\\'];
-      else if (character === '"') isInString = true;
-      else depth += character === '{' ? 1 : character === '}' ? -1 : 0;
-      if (depth > 0) continue;
-      yield Buffer.from(text, 'latin1');
-      text = '';
-    }
-    if (text.length > LIMITS.syntaxBytes) throw etcdError('tooLarge');
-  }
-  if (text !== '') throw new MalformedJsonError('the body ends within a JSON object');
 }

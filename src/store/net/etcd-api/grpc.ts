@@ -5,6 +5,7 @@ import { grpcMethod, METHOD_NAMES, type MethodName, type RequestOf } from '../..
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
 import type { EtcdConnection } from './connection.ts';
 import { etcdError, ownError } from './errors.ts';
+import { addHealthService } from './grpc-health.ts';
 
 type GrpcCall = Pick<grpc.ServerUnaryCall<Buffer, Buffer>, 'metadata' | 'getDeadline'>;
 type Duplex = grpc.ServerDuplexStream<Buffer, Buffer>;
@@ -17,9 +18,18 @@ const OTHER_SERVICES = {
   'v3electionpb.Election': ['Campaign', 'Proclaim', 'Leader', 'Observe', 'Resign'],
 };
 
-/** `connectionOf` finds a connection by its remote `address:port`. */
-export function createGrpcServer(api: EtcdApi, connectionOf: (peer: string) => EtcdConnection | undefined): grpc.Server {
+/** `connectionOf` finds a connection by its remote `address:port`. `onCall` gets that address before a call's body is read. */
+export function createGrpcServer(
+  api: EtcdApi,
+  connectionOf: (peer: string) => EtcdConnection | undefined,
+  onCall: (peer: string) => void,
+): grpc.Server {
+  const noteCall: grpc.ServerInterceptor = (_, call) => {
+    onCall(call.getPeer());
+    return new grpc.ServerInterceptingCall(call);
+  };
   const server = new grpc.Server({
+    interceptors: [noteCall],
     'grpc.enable_channelz': 0,
     'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
     'grpc.max_concurrent_streams': LIMITS.watchesPerConnection,
@@ -57,6 +67,7 @@ export function createGrpcServer(api: EtcdApi, connectionOf: (peer: string) => E
   }
   for (const [service, methods] of Object.entries(OTHER_SERVICES))
     for (const method of methods) addUnary(`/${service}/${method}`, () => Promise.reject(unimplemented(method)));
+  addHealthService(server);
   return server;
 }
 

@@ -6,13 +6,16 @@ import { ServerCredentials } from '@grpc/grpc-js';
 import { LIMITS } from '../../../base/limits.ts';
 import type { EtcdApiStatus } from '../../replica/status.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
+import type { HttpPageHandler } from '../http-pages.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
 import type { TlsCredentials } from '../server.ts';
 import { isLoopbackHost } from '../ws-limits.ts';
 import { EtcdApi, type EtcdApiParts } from './api.ts';
+import { alarmsOf } from './cluster.ts';
 import { EtcdConnection } from './connection.ts';
-import { serveGateway } from './gateway.ts';
+import { type GatewayParts, serveGateway } from './gateway.ts';
 import { createGrpcServer, MAX_MESSAGE_BYTES } from './grpc.ts';
+import { RefusedClients } from './refused-clients.ts';
 
 export interface EtcdPortOptions extends EtcdApiParts {
   readonly host: string;
@@ -23,6 +26,8 @@ export interface EtcdPortOptions extends EtcdApiParts {
   readonly needsLogin: boolean;
   readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'judgePage'>;
   readonly admission: CallAdmissionController;
+  /** The pages of the node's first port. This port serves their `/metrics`. */
+  readonly pages: HttpPageHandler;
 }
 
 /** Limits of connections without a login. kube-apiserver opens about 60 at once, and clients keep idle ones to other members. */
@@ -44,6 +49,7 @@ export class EtcdPort {
   readonly #connections = new Map<string, EtcdConnection>();
   /** When each connection without a login arrived, oldest first. */
   readonly #strangers = new Map<Socket, number>();
+  readonly #refused: RefusedClients;
   readonly #closed = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
@@ -51,13 +57,25 @@ export class EtcdPort {
     this.#options = options;
     const api = new EtcdApi(options);
     this.#api = api;
-    this.#grpc = createGrpcServer(api, (peer) => this.#connections.get(peer));
+    this.#refused = new RefusedClients(options.log);
+    this.#grpc = createGrpcServer(
+      api,
+      (peer) => this.#connections.get(peer),
+      (peer) => this.#refused.noteCall(peer),
+    );
     this.#injector = this.#grpc.createConnectionInjector(ServerCredentials.createInsecure());
     this.#http = process.getBuiltinModule('node:http').createServer({ maxHeaderSize: LIMITS.headerBytes, keepAliveTimeout: 0 });
+    const { authenticator, pages, service } = options;
+    const node = {
+      alarms: () => alarmsOf(service.status()),
+      hasLeader: () => service.leader() !== null,
+      canRead: () => api.isHealthy(),
+    };
+    const gateway: GatewayParts = { api, authenticator, pages, node };
     this.#http.on('request', (request, response) => {
       const connection = this.#connections.get(peerOf(request.socket));
       if (connection === undefined) response.destroy();
-      else void serveGateway({ api, pages: options.authenticator }, connection, request, response);
+      else void serveGateway(gateway, connection, request, response);
     });
     // A client that offers both is no gRPC client, and the gateway speaks HTTP/1 only.
     const choice = { ALPNProtocols: ['http/1.1', 'h2'], requestCert: true, rejectUnauthorized: false };
@@ -71,7 +89,10 @@ export class EtcdPort {
     const { host, port, log } = this.#options;
     await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port }), 'listening');
     this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
-    this.#timer = setInterval(() => this.#dropStrangers(), STRANGERS.checkMs);
+    this.#timer = setInterval(() => {
+      this.#dropStrangers();
+      this.#refused.checkAll();
+    }, STRANGERS.checkMs);
     void this.#api.learnMembers(this.#closed.signal);
   }
 
@@ -81,7 +102,13 @@ export class EtcdPort {
 
   status(): EtcdApiStatus {
     const { watches, calls } = this.#api;
-    return { url: this.#options.url, connections: this.#connections.size, watches, calls: { ...calls } };
+    return {
+      url: this.#options.url,
+      connections: this.#connections.size,
+      watches,
+      calls: { ...calls },
+      ...this.#refused.status(),
+    };
   }
 
   /** Call it after the authenticator has the new tokens. */
@@ -136,8 +163,10 @@ export class EtcdPort {
   }
 
   #serve(socket: Socket, isGrpc: boolean): void {
-    if (isGrpc) this.#injector.injectConnection(socket);
-    else this.#http.emit('connection', socket);
+    if (isGrpc) {
+      this.#refused.observe(peerOf(socket), socket);
+      this.#injector.injectConnection(socket);
+    } else this.#http.emit('connection', socket);
   }
 
   #dropStrangers(): void {

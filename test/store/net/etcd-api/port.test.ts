@@ -96,7 +96,7 @@ describe('the gateway', () => {
   it('tells a stranger only the version, the health and its own address', async () => {
     await using nodes = await new EtcdNodes().start(1);
     expect(await post(nodes, '/version', null, {})).toEqual({ status: 200, etcdserver: '3.5.13', etcdcluster: '3.5.0' });
-    expect(await post(nodes, '/health', null, {})).toEqual({ status: 200, health: 'true' });
+    expect(await post(nodes, '/health', null, {})).toEqual({ status: 200, health: 'true', reason: '' });
     const members = [{ clientURLs: [`http://${nodes.endpoints[0]}`] }];
     expect(await post(nodes, '/v3/cluster/member/list', '{}', {})).toEqual({ status: 200, members });
     for (const path of ['kv/range', 'watch', 'maintenance/status'])
@@ -121,10 +121,26 @@ describe('the gateway', () => {
     }
   });
 
+  it("accepts the bodies that etcd's gateway accepts", async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    await nodes.client().call('Put', KEY);
+    for (const body of [
+      '{"key":"aw==\\n"}',
+      '{"key":"a\\r\\nw=\\n="}',
+      '{"key":[107]}',
+      '{"key":"aw==","limit":" 1"}',
+      '{"key":"aw==","note":"\\\\"}}',
+      ' {"key":"aw=="}{"key":"bb=="}',
+    ])
+      expect(await post(nodes, '/v3/kv/range', body), body).toMatchObject({ status: 200, kvs: [{ key: 'aw==' }] });
+    for (const body of ['null', ' \n']) expect(await post(nodes, '/v3/maintenance/status', body)).toMatchObject({ status: 200 });
+    expect(await post(nodes, '/v3/kv/range', '{"key":[256]}')).toMatchObject({ status: 400 });
+  });
+
   it('streams a line for each message, and frees the watches of a client that has left', async () => {
     await using nodes = await new EtcdNodes().start(1);
     const create = '{"create_request":{"key":"aw==","note":"}\\"{"}}';
-    const response = await open(nodes, '/v3/watch', `${create}\n${create}`, LOGIN);
+    const response = await open(nodes, '/v3/watch', `${create}\n${create}}`, LOGIN);
     const lines = createInterface({ input: response.on('error', () => {}) })[Symbol.asyncIterator]();
     const next = async () => JSON.parse((await lines.next()).value ?? '').result;
     expect([await next(), await next()]).toMatchObject([{ created: true }, { created: true, watch_id: '1' }]);
