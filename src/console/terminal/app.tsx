@@ -1,11 +1,12 @@
-/** Draws the screen with Ink: one text element for each row. `frame.ts` computes the rows. */
+/** Draws the screen with Ink. `frame.ts` computes the rows. */
 
-import { memo, type ReactElement, useEffect, useSyncExternalStore } from 'react';
+import { type ReactElement, useEffect, useState, useSyncExternalStore } from 'react';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import type { Size } from '../drawing/layout.ts';
 import type { Store } from '../frame/store.ts';
 import { parseKeyPresses } from '../input/key-input.ts';
 import { Box, type Key, Text, Transform, useApp, useCursor, useInput, usePaste, useWindowSize } from './ink.ts';
+import { RowMarks } from './row-marks.ts';
 
 export interface ConsoleAppProps {
   readonly store: Store;
@@ -19,25 +20,28 @@ export interface MountedConsoleApp {
   readonly suspend: (during: () => Promise<void>) => Promise<void>;
 }
 
-interface RowProps {
-  readonly line: string;
-  readonly columns: number;
+interface RowsProps {
+  readonly lines: readonly string[];
 }
 
 /**
- * Ink measures and parses the content of every `Text` in every frame, and then parses the result again. A row already has its
- * size, so Ink lays out blanks, and gets the row as their transform. That halves the cost of a frame.
+ * Ink measures and parses the content of every `Text` in every frame, and then parses the result again. The rows already have
+ * their size, so Ink lays out one blank for each row, and gets the rows as their transform. That halves the cost of a frame.
  */
-const FittedRow = memo(
-  ({ line, columns }: RowProps): ReactElement => (
-    <Transform transform={() => line} accessibilityLabel={line}>
-      <Text>{' '.repeat(columns)}</Text>
-    </Transform>
-  ),
+const FittedRows = ({ lines }: RowsProps): ReactElement => (
+  <Transform transform={(_, y) => lines[y] ?? ''} accessibilityLabel={lines.join('\n')}>
+    <Text>{lines.map(() => ' ').join('\n')}</Text>
+  </Transform>
 );
 
 /** For the frame after the terminal has become narrower, whose rows still have the former width. */
-const TruncatedRow = ({ line }: RowProps): ReactElement => <Text wrap="truncate">{line || ' '}</Text>;
+const TruncatedRows = ({ lines }: RowsProps): ReactElement[] =>
+  lines.map((line, y) => (
+    // biome-ignore lint/suspicious/noArrayIndexKey: a row is its place on the screen
+    <Text key={y} wrap="truncate">
+      {line || ' '}
+    </Text>
+  ));
 
 export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps): ReactElement {
   const { columns, rows } = useWindowSize();
@@ -49,13 +53,11 @@ export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps
   useInput((input: string, key: Key) => onKeys(parseKeyPresses(input, key)));
   usePaste((text: string) => onKeys([{ type: 'paste', text }]));
   setCursorPosition(screen.cursor ?? undefined);
-  const Line = store.state.size.columns > columns ? TruncatedRow : FittedRow;
+  const [marks] = useState(() => new RowMarks());
+  const Rows = store.state.size.columns > columns ? TruncatedRows : FittedRows;
   return (
     <Box width={columns} flexDirection="column">
-      {screen.lines.slice(0, rows).map((line, y) => (
-        // biome-ignore lint/suspicious/noArrayIndexKey: a row is its place on the screen
-        <Line key={y} line={line} columns={columns} />
-      ))}
+      <Rows lines={marks.add(screen.lines.slice(0, rows))} />
     </Box>
   );
 }

@@ -5,6 +5,7 @@
 import { Writable } from 'node:stream';
 import stringWidth from 'string-width';
 import { isSingleWidthText, splitByWidthCertainty } from '../../base/text/cell-width.ts';
+import { removeMarks } from './row-marks.ts';
 
 export type TerminalOutput = NodeJS.WritableStream & {
   readonly isTTY?: boolean;
@@ -51,7 +52,7 @@ export class ConsoleOutputStream extends Writable {
   }
 
   override _write(chunk: string | Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
-    const text = placeUncertainText(String(chunk));
+    const text = placeUncertainText(removeMarks(String(chunk)));
     // Ink writes an empty chunk to learn when all earlier output is written. Other chunks are reported as written at
     // once, because an exiting process cannot wait.
     if (text === '') this.#terminal.write(text, () => done());
@@ -113,6 +114,6 @@ function placeText(text: string, start: number): string {
 }
 
 const leadingBlanks = (text: string): number => text.length - text.trimStart().length;
-/** The control sequence OSC 52, by which a terminal puts text on the clipboard of the machine where it runs, also over ssh. */
+
 /** OSC 52 puts text on the clipboard of the machine on which the terminal runs, also over ssh. */
 export const formatClipboardSequence = (text: string): string => `\x1b]52;c;${Buffer.from(text).toString('base64')}\x07`;
