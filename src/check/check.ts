@@ -64,7 +64,7 @@ const SLICE = 20_000;
  */
 const MAX_WORDS = 134_217_728;
 /** Maximum number of configurations (search states) visited only to draw a linearizability violation that is already proven. */
-const PICTURE_BUDGET = 200_000;
+const TIMELINE_BUDGET = 200_000;
 
 /** Checks one recorded history for linearizability, in short steps between which the program can do other work. */
 export class LinearizabilityChecker {
@@ -146,7 +146,7 @@ export class LinearizabilityChecker {
     this.#done = true;
     if (group === undefined) return;
     const search = new LinearizationSearch(group);
-    const found = search.run(Math.min(this.#budget, PICTURE_BUDGET));
+    const found = search.run(Math.min(this.#budget, TIMELINE_BUDGET));
     this.#states += search.visited;
     assert(found !== 'linearizable', 'the quick rules and the search disagree', () => violation.text);
     this.#culprit = { group, order: longestOrder(group, search.best()) };
@@ -165,7 +165,7 @@ export class LinearizabilityChecker {
     this.#states += visited;
     this.#budget -= visited;
     this.#turnLeft -= visited;
-    if (found === 'not-linearizable') this.#convict(task.group, longestOrder(task.group, task.search.best()));
+    if (found === 'not-linearizable') this.#recordViolation(task.group, longestOrder(task.group, task.search.best()));
     else if (found !== 'open') this.#settle(task, found === 'full');
     else if (this.#budget <= 0) this.#giveUpAll();
     else if (this.#turnLeft <= 0) this.#postpone(task);
@@ -202,7 +202,7 @@ export class LinearizabilityChecker {
     this.#done = true;
   }
 
-  #convict(group: KeyGroup, order: PartialLinearization): void {
+  #recordViolation(group: KeyGroup, order: PartialLinearization): void {
     this.#culprit = { group, order };
     this.#violations.unshift(noOrder(group, order));
     this.#done = true;
@@ -225,8 +225,8 @@ export function checkLinearizability(
  */
 function longestOrder(group: KeyGroup, found: PartialLinearization): PartialLinearization {
   if (found.blocked === null) return found;
-  const search = new LinearizationSearch(group, { patient: false });
-  search.run(PICTURE_BUDGET);
+  const search = new LinearizationSearch(group, { prunes: false });
+  search.run(TIMELINE_BUDGET);
   const other = search.best();
   return other.placed.length >= found.placed.length ? other : found;
 }

@@ -116,8 +116,8 @@ function withoutUnseen(
   const seen = new Map<string, Seen>(keys.map((key) => [key, { values: new Set(), partly: false }]));
   const touched = new Map<string, readonly string[]>();
   for (const operation of operations) {
-    if (operation.op === 'range') lookAtRange(operation, remembered(touched, keys, operation.range), seen);
-    else if (operation.op === 'txn') lookAtTransaction(operation, seen);
+    if (operation.op === 'range') scanRange(operation, remembered(touched, keys, operation.range), seen);
+    else if (operation.op === 'txn') scanTransaction(operation, seen);
     else if (operation.op !== 'revoke') observe(operation, seen.get(operation.key));
     else if ((operation.result?.deleted ?? null) !== null)
       for (const key of leases.get(operation.lease) ?? []) (seen.get(key) ?? { partly: false }).partly = true;
@@ -149,7 +149,7 @@ function observe(operation: SingleKeyOperation, seen: Seen | undefined): void {
  * Records which values a transaction in the history observed. A comparison proves a value only if it tests for equality and the
  * transaction succeeded.
  */
-function lookAtTransaction(operation: RecordedOperation & { op: 'txn' }, seen: ReadonlyMap<string, Seen>): void {
+function scanTransaction(operation: RecordedOperation & { op: 'txn' }, seen: ReadonlyMap<string, Seen>): void {
   const { compare, result } = operation;
   for (const { equal, key, value } of compare) {
     const of = seen.get(key);
@@ -159,15 +159,15 @@ function lookAtTransaction(operation: RecordedOperation & { op: 'txn' }, seen: R
   }
   for (const [place, { key, op }] of possibleSteps(operation).entries()) {
     const of = seen.get(key);
-    const told = result?.results[place];
-    if (of === undefined || told === undefined || op === 'put') continue;
-    if (told.value !== undefined) of.values.add(told.value);
-    if (told.deleted === false) of.values.add(null);
-    if (told.deleted === true) of.partly = true;
+    const reported = result?.results[place];
+    if (of === undefined || reported === undefined || op === 'put') continue;
+    if (reported.value !== undefined) of.values.add(reported.value);
+    if (reported.deleted === false) of.values.add(null);
+    if (reported.deleted === true) of.partly = true;
   }
 }
 
-function lookAtRange(
+function scanRange(
   operation: RecordedOperation & { op: 'range' },
   keys: readonly string[],
   seen: ReadonlyMap<string, Seen>,

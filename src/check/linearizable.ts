@@ -35,7 +35,7 @@ const HEAD = 0;
 export class LinearizationSearch {
   readonly #model: SequentialKvModel;
   readonly #operations: readonly RecordedOperation[];
-  readonly #unending: readonly boolean[];
+  readonly #isOpenEnded: readonly boolean[];
   /**
    * Calls and returns by time, as a circular linked list of the operations that the search has not placed. Node 0 is the head;
    * node 1 + i is the call of operation i, and node 1 + count + i its return.
@@ -43,8 +43,8 @@ export class LinearizationSearch {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #placed: LinearizedOperationSet;
-  readonly #outlook: UnlinearizedOperations;
-  readonly #patient: boolean;
+  readonly #remaining: UnlinearizedOperations;
+  readonly #prunes: boolean;
   readonly #cache = new VisitedStates();
   /**
    * Operations in the order in which the search has placed them. For each branch of the search, `#branchAt` is its start in this
@@ -66,22 +66,22 @@ export class LinearizationSearch {
    * Prepares the linearizability search of a key group. `patient: false` overwrites values although an operation must still
    * observe them. This is slower, but the search ends at a contradiction that is easier to understand.
    */
-  constructor(group: KeyGroup, options: { readonly patient?: boolean } = {}) {
+  constructor(group: KeyGroup, options: { readonly prunes?: boolean } = {}) {
     const { operations } = group;
     const count = operations.length;
     this.#operations = operations;
     this.#model = createSequentialKvModel(group);
-    this.#unending = operations.map((operation) => latestEffectMicros(operation) === Number.POSITIVE_INFINITY);
-    this.#placed = new LinearizedOperationSet(this.#unending);
-    this.#outlook = new UnlinearizedOperations(this.#model, count);
-    this.#patient = options.patient !== false;
+    this.#isOpenEnded = operations.map((operation) => latestEffectMicros(operation) === Number.POSITIVE_INFINITY);
+    this.#placed = new LinearizedOperationSet(this.#isOpenEnded);
+    this.#remaining = new UnlinearizedOperations(this.#model, count);
+    this.#prunes = options.prunes !== false;
     this.#next = new Int32Array(2 * count + 1);
     this.#previous = new Int32Array(2 * count + 1);
     this.#order = new Int32Array(count);
     this.#branchAt = new Int32Array(count);
     this.#branchState = new Int32Array(count);
     this.#state = this.#model.initial;
-    this.#left = this.#unending.filter((unending) => !unending).length;
+    this.#left = this.#isOpenEnded.filter((isOpenEnded) => !isOpenEnded).length;
     this.#best = { placed: new Int32Array(0), known: -1, blocked: null, state: this.#state };
     this.#link();
     this.#sweep();
@@ -149,7 +149,7 @@ export class LinearizationSearch {
   #tryCall(operation: number): void {
     // The search has already placed all reads that match the current state, so a read that is left does not match it.
     const next = this.#model.isRead(operation) ? NO_TRANSITION : this.#model.step(this.#state, operation);
-    if (next === NO_TRANSITION || this.#isInVain(operation, next)) {
+    if (next === NO_TRANSITION || this.#isDeadEnd(operation, next)) {
       this.#node = this.#after(this.#node);
       return;
     }
@@ -169,12 +169,12 @@ export class LinearizationSearch {
    * Whether it is useless to place `operation` next in the order: its outcome is unknown and no other operation could observe its
    * effect, or it overwrites a value that another operation must still observe.
    */
-  #isInVain(operation: number, next: number): boolean {
-    if (next === this.#state) return this.#unending[operation] === true;
-    if (!this.#patient) return false;
-    if (this.#unending[operation] === true && !this.#isAwaited(operation)) return true;
-    const buried = this.#model.valueIn(this.#state, operation);
-    return buried !== null && this.#outlook.strands(buried, operation);
+  #isDeadEnd(operation: number, next: number): boolean {
+    if (next === this.#state) return this.#isOpenEnded[operation] === true;
+    if (!this.#prunes) return false;
+    if (this.#isOpenEnded[operation] === true && !this.#isAwaited(operation)) return true;
+    const overwritten = this.#model.valueIn(this.#state, operation);
+    return overwritten !== null && this.#remaining.wouldStrandReader(overwritten, operation);
   }
 
   /**
@@ -225,9 +225,9 @@ export class LinearizationSearch {
     this.#order[this.#length] = operation;
     this.#length += 1;
     this.#placed.add(operation);
-    this.#outlook.place(operation);
+    this.#remaining.place(operation);
     this.#unlink(1 + operation);
-    if (this.#unending[operation] === true) return;
+    if (this.#isOpenEnded[operation] === true) return;
     this.#left -= 1;
     this.#unlink(1 + this.#operations.length + operation);
   }
@@ -236,8 +236,8 @@ export class LinearizationSearch {
     this.#length -= 1;
     const operation = this.#order[this.#length] ?? 0;
     this.#placed.remove(operation);
-    this.#outlook.unplace(operation);
-    if (this.#unending[operation] !== true) {
+    this.#remaining.unplace(operation);
+    if (this.#isOpenEnded[operation] !== true) {
       this.#left += 1;
       this.#relink(1 + this.#operations.length + operation);
     }

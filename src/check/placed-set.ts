@@ -25,20 +25,20 @@ export class LinearizedOperationSet {
    * Creates an empty set of operations, which are numbered in call order. `unending[i]` is true if the end of operation i is
    * unknown.
    */
-  constructor(unending: readonly boolean[]) {
-    const known = unending.filter((each) => !each).length;
+  constructor(openEnded: readonly boolean[]) {
+    const known = openEnded.filter((each) => !each).length;
     this.#knownWords = Math.ceil(known / 32);
-    this.#words = new Int32Array(this.#knownWords + Math.ceil((unending.length - known) / 32));
-    const random = createSeededRandom(unending.length);
+    this.#words = new Int32Array(this.#knownWords + Math.ceil((openEnded.length - known) / 32));
+    const random = createSeededRandom(openEnded.length);
     let nextKnown = 0;
-    let nextUnending = this.#knownWords * 32;
-    this.#bits = new Int32Array(unending.length);
-    for (const [at, isUnending] of unending.entries()) {
-      this.#bits[at] = isUnending ? nextUnending : nextKnown;
-      if (isUnending) nextUnending += 1;
+    let nextOpenEnded = this.#knownWords * 32;
+    this.#bits = new Int32Array(openEnded.length);
+    for (const [at, isOpenEnded] of openEnded.entries()) {
+      this.#bits[at] = isOpenEnded ? nextOpenEnded : nextKnown;
+      if (isOpenEnded) nextOpenEnded += 1;
       else nextKnown += 1;
     }
-    this.#hashes = Int32Array.from(unending, () => random.integer(0, 4_294_967_296) | 0);
+    this.#hashes = Int32Array.from(openEnded, () => random.integer(0, 4_294_967_296) | 0);
   }
 
   get hash(): number {

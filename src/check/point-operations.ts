@@ -103,8 +103,8 @@ export class SingleKeyOperationColumns {
       case CAS_UNKNOWN:
         return value === this.#expected[operation];
       case CAS_REFUSED: {
-        const told = this.#values[operation] ?? UNREPORTED_VALUE;
-        return told === UNREPORTED_VALUE ? value !== this.#expected[operation] : told === value;
+        const reported = this.#values[operation] ?? UNREPORTED_VALUE;
+        return reported === UNREPORTED_VALUE ? value !== this.#expected[operation] : reported === value;
       }
       default:
         return this.valueSeen(operation) === value;

@@ -26,7 +26,7 @@ export interface RangeConstraint {
    * What the response of a range read proves for each key slot: a value, UNREPORTED_VALUE if it proves none, or UNTOUCHED if the
    * key is outside of the range.
    */
-  readonly told: Int32Array;
+  readonly reported: Int32Array;
 }
 
 const UNTOUCHED = -3;
@@ -44,11 +44,11 @@ export function createRangeConstraint(
     range.keysOnly ? UNREPORTED_VALUE : values.numberOf(slotOf.get(key) ?? 0, value),
   );
   const whole = result !== null && result.more !== true && range.limit === 0 && !range.countOnly;
-  const told = new Int32Array(keys.length).fill(UNTOUCHED);
+  const reported = new Int32Array(keys.length).fill(UNTOUCHED);
   // A complete response proves that the keys it does not return are absent. As a value, the number of a slot means that its key
   // is absent.
-  for (const slot of slots) told[slot] = whole ? slot : UNREPORTED_VALUE;
-  for (const [row, slot] of rowSlots.entries()) told[slot] = rowValues[row] ?? UNREPORTED_VALUE;
+  for (const slot of slots) reported[slot] = whole ? slot : UNREPORTED_VALUE;
+  for (const [row, slot] of rowSlots.entries()) reported[slot] = rowValues[row] ?? UNREPORTED_VALUE;
   return {
     slots,
     rowSlots,
@@ -57,16 +57,17 @@ export function createRangeConstraint(
     limit: range.limit === 0 ? Number.POSITIVE_INFINITY : range.limit,
     more: result?.more ?? null,
     rows: !range.countOnly,
-    told,
+    reported,
   };
 }
 
 /** Values that a range read certainly observed according to its response. */
-export const valuesReadByRange = ({ told }: RangeConstraint): readonly number[] => [...told].filter((value) => value >= 0);
+export const valuesReadByRange = ({ reported }: RangeConstraint): readonly number[] =>
+  [...reported].filter((value) => value >= 0);
 
 /** Whether the result of a range read could depend on the key in `slot` having `value`. */
-export function canRangeObserve({ told }: RangeConstraint, slot: number, value: number): boolean {
-  return told[slot] === UNREPORTED_VALUE || told[slot] === value;
+export function canRangeObserve({ reported }: RangeConstraint, slot: number, value: number): boolean {
+  return reported[slot] === UNREPORTED_VALUE || reported[slot] === value;
 }
 
 /**
@@ -82,8 +83,8 @@ export function satisfiesRange(
     const value = tuple[slot] ?? slot;
     if (value === slot) continue;
     if (present < rowSlots.length) {
-      const told = rowValues[present] ?? UNREPORTED_VALUE;
-      if (rowSlots[present] !== slot || (told !== UNREPORTED_VALUE && told !== value)) return false;
+      const reported = rowValues[present] ?? UNREPORTED_VALUE;
+      if (rowSlots[present] !== slot || (reported !== UNREPORTED_VALUE && reported !== value)) return false;
     }
     present += 1;
   }

@@ -44,12 +44,12 @@ export function renderTimelineHtml(report: LinearizabilityReport, { title, lines
 <ul>
 ${lines.map((line) => `<li>${escaped(line)}</li>`).join('\n')}
 </ul>
-${report.violations.length === 0 ? '' : picture(report)}</body>
+${report.violations.length === 0 ? '' : renderChart(report)}</body>
 </html>
 `;
 }
 
-function picture(report: LinearizabilityReport): string {
+function renderChart(report: LinearizabilityReport): string {
   const layout = layoutTimeline(report, MAX_COLUMNS, MAX_BARS);
   const marks = labelBars(layout.bars);
   const violations = report.violations.map(({ rule, text }) => `<li>${escaped(rule)}: ${escaped(text)}</li>`).join('\n');
@@ -87,7 +87,7 @@ function barShape(bar: TimelineBar, mark: string, width: number): string {
   const x = NAMES + bar.from * PITCH;
   const end = bar.to === null ? width : NAMES + bar.to * PITCH;
   const y = bar.lane * LANE + LANE;
-  const kind = bar.guilty ? 'guilty' : bar.place === null ? 'left' : 'placed';
+  const kind = bar.isViolating ? 'guilty' : bar.place === null ? 'left' : 'placed';
   const words = `${mark}  ${describeCall(bar.operation)}`;
   const room = Math.max(mark.length, Math.floor((end - x - 8) / 8));
   const label = words.length > room ? words.slice(0, room).trimEnd() : words;
@@ -99,10 +99,10 @@ function tooltip({ operation }: TimelineBar): string {
   return `${describeOperation(operation)}\ncalled ${operation.call} µs, ${end}`;
 }
 
-function tableRow({ operation, guilty }: TimelineBar, mark: string): string {
+function tableRow({ operation, isViolating }: TimelineBar, mark: string): string {
   const times = `${operation.call} to ${operation.return ?? '?'} µs`;
   const cells = [mark, operation.process, describeCall(operation), times].map((text) => `<td>${escaped(text)}</td>`);
-  return `<tr${guilty ? ' class="guilty"' : ''}>${cells.join('')}</tr>`;
+  return `<tr${isViolating ? ' class="guilty"' : ''}>${cells.join('')}</tr>`;
 }
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };

@@ -16,7 +16,7 @@ export interface TimelineBar {
   /** Position of the operation in the longest valid order, from 1; null if that order does not contain it. */
   readonly place: number | null;
   /** Whether the operation is part of the contradiction that the timeline shows. */
-  readonly guilty: boolean;
+  readonly isViolating: boolean;
 }
 
 export interface TimelineLayout {
@@ -43,17 +43,17 @@ export interface TimelineLayout {
  * not matter.
  */
 export function layoutTimeline(report: LinearizabilityReport, maxColumns: number, maxBars: number): TimelineLayout {
-  const guilty = guiltyOf(report);
+  const violating = violatingOperations(report);
   const places = placesOf(report);
-  const keys = keysOf(guilty);
+  const keys = keysOf(violating);
   const concerned = (operation: RecordedOperation): boolean => keys === null || concerns(operation, keys);
-  const others = [...leftOver(report, guilty), ...[...places.keys()].reverse()].filter(concerned);
-  const wanted = [...new Set([...guilty, ...others])];
+  const others = [...leftOver(report, violating), ...[...places.keys()].reverse()].filter(concerned);
+  const wanted = [...new Set([...violating, ...others])];
   const shown: RecordedOperation[] = [];
   for (const operation of wanted) {
     if (shown.length >= maxBars) break;
     shown.push(operation);
-    if (shown.length > guilty.length && columnsOf(shown).count > maxColumns) shown.pop();
+    if (shown.length > violating.length && columnsOf(shown).count > maxColumns) shown.pop();
   }
   const columns = columnsOf(shown);
   const lanes = lanesOf(shown);
@@ -63,7 +63,7 @@ export function layoutTimeline(report: LinearizabilityReport, maxColumns: number
     from: columns.from.get(operation) ?? 0,
     to: columns.to.get(operation) ?? null,
     place: places.get(operation) ?? null,
-    guilty: guilty.includes(operation),
+    isViolating: violating.includes(operation),
   }));
   return {
     lanes: lanes.names,
@@ -78,9 +78,9 @@ export function layoutTimeline(report: LinearizabilityReport, maxColumns: number
  * Keys of the operations that contradict each other. Null if one of them acts on several keys: the timeline then shows all
  * operations of the group.
  */
-function keysOf(guilty: readonly RecordedOperation[]): ReadonlySet<string> | null {
-  const keys = guilty.flatMap((operation) => (isSingleKeyOperation(operation) ? [operation.key] : []));
-  return keys.length === guilty.length ? new Set(keys) : null;
+function keysOf(violating: readonly RecordedOperation[]): ReadonlySet<string> | null {
+  const keys = violating.flatMap((operation) => (isSingleKeyOperation(operation) ? [operation.key] : []));
+  return keys.length === violating.length ? new Set(keys) : null;
 }
 
 function concerns(operation: RecordedOperation, keys: ReadonlySet<string>): boolean {
@@ -92,7 +92,7 @@ function concerns(operation: RecordedOperation, keys: ReadonlySet<string>): bool
  * Operations that contradict each other: the one at which the longest valid order ends, and those that a violated rule names
  * together with it.
  */
-function guiltyOf({ violations, culprit }: LinearizabilityReport): readonly RecordedOperation[] {
+function violatingOperations({ violations, culprit }: LinearizabilityReport): readonly RecordedOperation[] {
   const blocked = culprit?.order.blocked ?? null;
   const operation = blocked === null ? undefined : culprit?.group.operations[blocked];
   if (operation === undefined) return violations[0]?.operations ?? [];
@@ -111,11 +111,11 @@ function placesOf({ culprit }: LinearizabilityReport): ReadonlyMap<RecordedOpera
 }
 
 /** Successful operations that are not in the longest valid order and overlap the operations of the contradiction in time. */
-function leftOver({ culprit }: LinearizabilityReport, guilty: readonly RecordedOperation[]): readonly RecordedOperation[] {
+function leftOver({ culprit }: LinearizabilityReport, violating: readonly RecordedOperation[]): readonly RecordedOperation[] {
   if (culprit === null) return [];
   const placed = new Set(culprit.order.placed);
-  const from = Math.min(...guilty.map(({ call }) => call));
-  const to = Math.max(...guilty.map((operation) => operation.return ?? operation.call));
+  const from = Math.min(...violating.map(({ call }) => call));
+  const to = Math.max(...violating.map((operation) => operation.return ?? operation.call));
   return culprit.group.operations.filter(
     (operation, at) =>
       !placed.has(at) && operation.call <= to && latestEffectMicros(operation) >= from && operation.outcome === 'ok',
@@ -128,7 +128,7 @@ function total({ culprit, violations }: LinearizabilityReport, concerned: (opera
 
 function byPlace(a: TimelineBar, b: TimelineBar): number {
   if (a.place !== null || b.place !== null) return (a.place ?? Number.MAX_VALUE) - (b.place ?? Number.MAX_VALUE);
-  return Number(b.guilty) - Number(a.guilty) || a.operation.call - b.operation.call;
+  return Number(b.isViolating) - Number(a.isViolating) || a.operation.call - b.operation.call;
 }
 
 interface Columns {

@@ -19,13 +19,13 @@ interface Glyphs {
   readonly call: string;
   readonly end: string;
   readonly line: string;
-  readonly guiltyLine: string;
+  readonly violatingLine: string;
   readonly open: string;
   readonly cut: string;
 }
 
-const DRAWN: Glyphs = { call: '├', end: '┤', line: '─', guiltyLine: '═', open: '┄', cut: '…' };
-const ASCII: Glyphs = { call: '|', end: '|', line: '-', guiltyLine: '=', open: '.', cut: '~' };
+const DRAWN: Glyphs = { call: '├', end: '┤', line: '─', violatingLine: '═', open: '┄', cut: '…' };
+const ASCII: Glyphs = { call: '|', end: '|', line: '-', violatingLine: '=', open: '.', cut: '~' };
 
 const MIN_WIDTH = 24;
 const MAX_NAME = 14;
@@ -64,14 +64,14 @@ function rows({ lanes, bars, columns }: TimelineLayout, marks: readonly string[]
   });
 }
 
-function draw(row: string[], { from, to, guilty }: TimelineBar, mark: string, pitch: number, glyphs: Glyphs): void {
+function draw(row: string[], { from, to, isViolating }: TimelineBar, mark: string, pitch: number, glyphs: Glyphs): void {
   const first = from * pitch;
   const last = to === null ? row.length - 1 : Math.min(row.length - 1, to * pitch);
-  const line = guilty ? glyphs.guiltyLine : glyphs.line;
+  const line = isViolating ? glyphs.violatingLine : glyphs.line;
   for (let cell = first; cell <= last; cell += 1) row[cell] = to === null && cell > first + pitch ? glyphs.open : line;
   row[first] = glyphs.call;
   if (to !== null) row[last] = glyphs.end;
-  const label = guilty && mark.length < last - first - 1 ? `!${mark}` : mark;
+  const label = isViolating && mark.length < last - first - 1 ? `!${mark}` : mark;
   const middle = to === null ? first + 1 : Math.max(first + 1, Math.floor((first + last - label.length + 1) / 2));
   for (const [at, character] of [...label].entries()) {
     if (middle + at < Math.max(last, first + 2)) row[middle + at] = character;
@@ -82,9 +82,9 @@ function legend(report: LinearizabilityReport, { bars, hidden, state }: Timeline
   const markCells = Math.max(...marks.map((mark) => mark.length));
   const lines: string[] = [];
   const { culprit } = report;
-  const line = (at: number, { operation, guilty }: TimelineBar): string =>
+  const line = (at: number, { operation, isViolating }: TimelineBar): string =>
     escapeForTerminal(
-      `${guilty ? '!' : ' '} ${(marks[at] ?? '').padStart(markCells)}  ${operation.process} ${describeCall(operation)}`,
+      `${isViolating ? '!' : ' '} ${(marks[at] ?? '').padStart(markCells)}  ${operation.process} ${describeCall(operation)}`,
     );
   const placed = bars.flatMap((bar, at) => (bar.place === null ? [] : [line(at, bar)]));
   const others = bars.flatMap((bar, at) => (bar.place === null ? [line(at, bar)] : []));

@@ -104,7 +104,7 @@ export class TransactionModel implements SequentialKvModel {
 
   valuesSeen(operation: number): readonly number[] {
     const compiled = this.#operations[operation];
-    if (compiled !== undefined && 'told' in compiled) return valuesReadByRange(compiled);
+    if (compiled !== undefined && 'reported' in compiled) return valuesReadByRange(compiled);
     // An operation with an unknown outcome has no response that proves a value.
     if (compiled === undefined || !('compares' in compiled) || compiled.succeeded === null) return [];
     return [...this.#footprint(operation).observed.values()].filter((value) => value !== ANY_VALUE);
@@ -145,14 +145,14 @@ export class TransactionModel implements SequentialKvModel {
 
   #touches(operation: number, slot: number): boolean {
     const compiled = this.#operations[operation];
-    if (compiled !== undefined && 'told' in compiled) return compiled.slots.includes(slot);
+    if (compiled !== undefined && 'reported' in compiled) return compiled.slots.includes(slot);
     const { observed, writtenSlots } = this.#footprint(operation);
     return observed.has(slot) || writtenSlots.has(slot);
   }
 
   #needs(operation: number, slot: number, value: number): boolean {
     const compiled = this.#operations[operation];
-    if (compiled !== undefined && 'told' in compiled) return canRangeObserve(compiled, slot, value);
+    if (compiled !== undefined && 'reported' in compiled) return canRangeObserve(compiled, slot, value);
     const needed = this.#footprint(operation).observed.get(slot);
     return needed === ANY_VALUE || needed === value;
   }
@@ -161,7 +161,7 @@ export class TransactionModel implements SequentialKvModel {
   #carryOut(state: Int32Array, operation: number): Int32Array | null {
     const compiled = this.#operations[operation];
     assert(compiled !== undefined, 'an operation is one of the group');
-    if ('told' in compiled) return satisfiesRange(state, compiled) ? state : null;
+    if ('reported' in compiled) return satisfiesRange(state, compiled) ? state : null;
     return 'compares' in compiled ? this.#transact(state, compiled) : this.#revoke(state, compiled);
   }
 
@@ -221,7 +221,7 @@ export class TransactionModel implements SequentialKvModel {
       }
       case 'cas': {
         const { expect, key, result, value } = operation;
-        const told = result?.current === undefined ? {} : { value: result.current };
+        const reported = result?.current === undefined ? {} : { value: result.current };
         // The response to a successful compare-and-swap reports the new value as the current one, so the get follows the put.
         const success: RecordedTransactionStep[] = [
           { op: 'put', key, value },
@@ -229,8 +229,8 @@ export class TransactionModel implements SequentialKvModel {
         ];
         return {
           compares: [this.#comparison({ key, value: expect, equal: true })],
-          success: this.#stepsOf(success, [{}, told]),
-          failure: this.#stepsOf([{ op: 'get', key }], [told]),
+          success: this.#stepsOf(success, [{}, reported]),
+          failure: this.#stepsOf([{ op: 'get', key }], [reported]),
           succeeded: result?.swapped ?? null,
         };
       }
@@ -254,8 +254,8 @@ export class TransactionModel implements SequentialKvModel {
   #stepsOf(steps: readonly RecordedTransactionStep[], results: readonly RecordedTransactionStepResult[]): readonly Step[] {
     return steps.map((step, place) => {
       const slot = this.#slot(step.key);
-      const told = step.op === 'put' ? step.value : results[place]?.value;
-      const value = told === undefined ? UNREPORTED_VALUE : this.#values.numberOf(slot, told);
+      const reported = step.op === 'put' ? step.value : results[place]?.value;
+      const value = reported === undefined ? UNREPORTED_VALUE : this.#values.numberOf(slot, reported);
       const lease = step.op === 'put' && step.lease !== undefined ? this.#leaseNumber(step.lease) : NO_LEASE;
       return { op: step.op, slot, value, lease, deleted: results[place]?.deleted ?? null };
     });
@@ -279,7 +279,7 @@ export class TransactionModel implements SequentialKvModel {
 }
 
 function footprintOf(compiled: Program | Revocation | RangeConstraint): Footprint {
-  if ('told' in compiled) return { observed: new Map(), written: [], writtenSlots: new Set(), isRead: true };
+  if ('reported' in compiled) return { observed: new Map(), written: [], writtenSlots: new Set(), isRead: true };
   if ('compares' in compiled) return footprintOfProgram(compiled);
   const { slots } = compiled;
   const observed = new Map(slots.map((slot) => [slot, ANY_VALUE]));

@@ -46,7 +46,7 @@ export class UnlinearizedOperations {
    * Whether another unplaced operation must still observe `value`, but never could once `operation` has replaced it. The
    * linearizability search then does not place `operation` yet.
    */
-  strands(value: number, operation: number): boolean {
+  wouldStrandReader(value: number, operation: number): boolean {
     if (this.#writers[value] !== 0) return false;
     const from = this.#seenFrom[operation] ?? 0;
     const itself = from < (this.#seenFrom[operation + 1] ?? 0) && this.#seen[from] === value ? 1 : 0;

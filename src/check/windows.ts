@@ -38,9 +38,9 @@ export interface HistoryWindow {
  */
 export function splitHistoryIntoWindows(operations: readonly RecordedOperation[]): readonly HistoryWindow[] {
   const answered = operations.filter((operation): operation is Answered => {
-    const told = operation.op !== 'delete' || (operation.result?.deleted ?? null) !== null;
+    const hasResult = operation.op !== 'delete' || (operation.result?.deleted ?? null) !== null;
     const isOfWindows = isSingleKeyOperation(operation) || operation.op === 'range';
-    return isOfWindows && operation.outcome === 'ok' && operation.revision !== null && !operation.stale && told;
+    return isOfWindows && operation.outcome === 'ok' && operation.revision !== null && !operation.stale && hasResult;
   });
   const ours = new Set(answered.filter(isChange).map(({ revision }) => revision));
   const firsts = new Map<number, number>();
