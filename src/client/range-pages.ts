@@ -15,10 +15,10 @@ export function toKeyBounds(query: Partial<RangeQuery>): {
   const prefix = query.prefix ?? null;
   if (prefix === null || prefix === '') return { start, end };
   const last = prefixRangeEnd(prefix);
-  return { start: compareKeys(start, prefix) > 0 ? start : prefix, end: lesser(end, last) };
+  return { start: compareKeys(start, prefix) > 0 ? start : prefix, end: minBound(end, last) };
 }
 
-function lesser(a: string | null, b: string | null): string | null {
+function minBound(a: string | null, b: string | null): string | null {
   if (a === null) return b;
   if (b === null) return a;
   return compareKeys(a, b) <= 0 ? a : b;
