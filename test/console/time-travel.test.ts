@@ -8,7 +8,7 @@ import { asNodeId, asTerm, asWallClockTime } from '../../src/base/brand.ts';
 import { keyList } from '../../src/console/panes/keys/pages.ts';
 import { NO_METRICS } from '../../src/console/state/metrics.ts';
 import { type Moment, Traveller } from '../../src/console/state/recording-navigator.ts';
-import { NO_TRIALS } from '../../src/console/state/trials.ts';
+import { NO_PREDICTIONS } from '../../src/console/state/trials.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../src/ops/cluster/recording/past-driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
@@ -247,7 +247,7 @@ describe('the past on the screen', () => {
       const end = replay.span?.to ?? 0;
       const past = new RecordedClusterDriver(replay.statusAt(replay.frameAt(end)), []);
       const again = new ConsoleBench(past, 120, 40, {
-        replay: { recording: replay, metrics: NO_METRICS, trials: NO_TRIALS },
+        replay: { recording: replay, metrics: NO_METRICS, predictions: NO_PREDICTIONS },
       });
       await again.output.until(has('REPLAY', 'n2 leads'));
       await again.type('9', has('1 invariant VIOLATED', 'n1 voted twice', 'linearizable'));

@@ -1,6 +1,6 @@
 /** The whole console on a terminal without a window: keys in as bytes, screens out as text. */
 
-import type { Clockwork } from '../../src/console/state/pane.ts';
+import type { Timers } from '../../src/console/state/pane.ts';
 import type { ConsoleExitResult, ConsoleOptions } from '../../src/console/terminal/options.ts';
 import { runConsole } from '../../src/console/terminal/run.tsx';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
@@ -8,7 +8,7 @@ import { FAKE_NOW } from './fake-picture.ts';
 import { FakeInput, FakeOutput } from './screen.ts';
 
 /** Timers run, time stands: ages on the screen stay what they are. */
-export class StandingClock implements Clockwork {
+export class StandingClock implements Timers {
   #now = 0;
   #passed = 0;
   now(): number {
@@ -46,7 +46,7 @@ export class ConsoleBench {
       historyFile: null,
       stdin: this.input,
       stdout: this.output,
-      clockwork: this.clock,
+      timers: this.clock,
       ...options,
     });
   }

@@ -22,7 +22,7 @@ import { withTargets } from '../actions/commands.ts';
 import { keyFor } from '../input/keymap.ts';
 import { clientAt, markAsPast } from '../state/key-moment.ts';
 import type { EditorOutcome, Effect, Message, Task } from '../state/messages.ts';
-import type { Clockwork } from '../state/pane.ts';
+import type { Timers } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import type { TimeStep, Traveller } from '../state/recording-navigator.ts';
 import { readOnlyReason, type State } from '../state/state.ts';
@@ -39,7 +39,7 @@ export interface EffectContext {
   suspend(): void;
   redraw(): void;
   openEditor(text: string): Promise<EditorOutcome>;
-  readonly clock: Pick<Clockwork, 'now' | 'wall'>;
+  readonly clock: Pick<Timers, 'now' | 'wall'>;
   copy(text: string): void;
   state(): State;
   readonly traveller: Traveller;
@@ -181,14 +181,14 @@ export class EffectRunner {
   }
 
   async #save(file: string | null): Promise<void> {
-    const told = await this.#world.saveRecording(file).then(
+    const notice = await this.#world.saveRecording(file).then(
       (path) => ({ text: `Saved ${path}. Open it with: raftkv-tui replay`, severity: 'info' as const }),
       (error: unknown) => ({
         text: `Not saved: ${errorMessageOf(error)}`,
         severity: 'error' as const,
       }),
     );
-    this.#world.dispatch({ type: 'flash', ...told });
+    this.#world.dispatch({ type: 'flash', ...notice });
   }
 
   async #complete({ line, cursor }: Effect & { type: 'complete' }): Promise<void> {
@@ -217,9 +217,9 @@ export class EffectRunner {
 
   async #runLine(effect: Effect & { type: 'run-line' }): Promise<void> {
     const { id, line, where } = effect;
-    const telling = new OutputBatcher((lines) => this.#world.dispatch({ type: 'output', id, lines }));
+    const batcher = new OutputBatcher((lines) => this.#world.dispatch({ type: 'output', id, lines }));
     const { moment } = this.#world.state();
-    const context = { ...this.#context(effect.marked, effect.cursor), emit: telling.emit };
+    const context = { ...this.#context(effect.marked, effect.cursor), emit: batcher.emit };
     const prepared = parseShellLineToCommand(line, context, 'console');
     const finish = (result: CommandResult, change: string | null = null): void =>
       this.#world.dispatch({ type: 'finished', id, line, result, where, change });
@@ -232,7 +232,7 @@ export class EffectRunner {
     const changes = prepared.line.effect !== 'reads' && spec?.group !== 'views';
     if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#sayWhere(line);
     const result = await this.#inOrder(action, () => runTypedLine(prepared.line, line, context));
-    telling.flush();
+    batcher.flush();
     finish(
       markAsPast(result, spec, moment),
       changes ? shownCommand(line, this.#world.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
@@ -262,14 +262,14 @@ export class EffectRunner {
   }
 
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {
-    const told = (text: string, severity: 'info' | 'warn'): void =>
+    const notice = (text: string, severity: 'info' | 'warn'): void =>
       later(() => this.#world.dispatch({ type: 'previewed', line, text, severity }));
     const hint = remainingArgumentsHint(line, 'console');
     const prepared = line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor), 'console');
     if (prepared?.ok === true && prepared.line.consequence !== null) {
       const { level, text } = prepared.line.consequence;
-      told(withTargets(line, prepared.line.action, text), level > 0 ? 'warn' : 'info');
-    } else told(hint, 'info');
+      notice(withTargets(line, prepared.line.action, text), level > 0 ? 'warn' : 'info');
+    } else notice(hint, 'info');
   }
 }
 

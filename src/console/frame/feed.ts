@@ -5,7 +5,7 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
-import type { Clockwork } from '../state/pane.ts';
+import type { Timers } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import { isTimeDependent, nextRedrawDelayMs } from './clock.ts';
 import { classifyStatusChange } from './status-change.ts';
@@ -19,7 +19,7 @@ const STEADY_MS = 450;
 /** Busy nodes send their statuses within this time of each other. */
 const STATUS_SPREAD_MS = 110;
 /** For this many milliseconds after an event, the console draws at its normal interval, even if only counters change. */
-const LIVELY_MS = 5_000;
+const ACTIVE_MS = 5_000;
 /** The interval between updates while only measurements change, and between frames in views that show none. */
 const QUIET_MS = 1_000;
 const DRAW_QUIET_MS = 5_000;
@@ -32,7 +32,7 @@ export function frameIntervalMs(frameCostMs: number): number {
 
 const runningInterval = (liveMs: number): number => Math.max(RUNNING_MS, Math.min(5 * FRAME_MS, 2 * liveMs));
 
-export const SYSTEM_CLOCKWORK: Clockwork = {
+export const SYSTEM_TIMERS: Timers = {
   now: () => performance.now(),
   wall: () => Date.now(),
   after: (delayMs, run) => {
@@ -49,7 +49,7 @@ export const SYSTEM_CLOCKWORK: Clockwork = {
 };
 
 /** Combines several requests to call `run` into one timer, which fires at the earliest requested time. */
-function alarm(clockwork: Clockwork, run: () => void): { readonly by: (due: number) => void; readonly cancel: () => void } {
+function alarm(timers: Timers, run: () => void): { readonly by: (due: number) => void; readonly cancel: () => void } {
   let waiting: { readonly due: number; readonly cancel: () => void } | null = null;
   const cancel = (): void => {
     waiting?.cancel();
@@ -58,7 +58,7 @@ function alarm(clockwork: Clockwork, run: () => void): { readonly by: (due: numb
   const by = (due: number): void => {
     if (waiting !== null && waiting.due <= due) return;
     cancel();
-    const end = clockwork.after(Math.max(0, due - clockwork.now()), () => {
+    const end = timers.after(Math.max(0, due - timers.now()), () => {
       waiting = null;
       run();
     });
@@ -80,33 +80,33 @@ type Record = (
 export function startFeed(
   driver: ClusterDriver,
   store: Store,
-  clockwork: Clockwork,
+  timers: Timers,
   intervalMs: () => number = () => FRAME_MS,
   record: Record = () => {},
 ): () => void {
   const waiting = new WaitingEvents();
-  const clock = startClock(store, clockwork, intervalMs);
+  const clock = startClock(store, timers, intervalMs);
   let flushedAt = Number.NEGATIVE_INFINITY;
   let flushed: ClusterStatus | null = null;
-  let livelyUntil = Number.NEGATIVE_INFINITY;
-  let hasNews = true;
+  let activeUntil = Number.NEGATIVE_INFINITY;
+  let hasChanged = true;
   let drawnAt = Number.NEGATIVE_INFINITY;
 
-  const isLively = (): boolean => clockwork.now() < livelyUntil;
+  const isActive = (): boolean => timers.now() < activeUntil;
   const isWorthDrawing = (status: ClusterStatus, ageMs: number): boolean => {
     const motion = classifyStatusChange(flushed, status);
-    if (hasNews || motion === 'turns') return true;
+    if (hasChanged || motion === 'turns') return true;
     if (motion === 'still') return ageMs >= DRAW_QUIET_MS || isTimeDependent(store.state);
-    return isLively() || !isUnderSteadyLoad(store.state) || ageMs >= 1.5 * STEADY_MS;
+    return isActive() || !isUnderSteadyLoad(store.state) || ageMs >= 1.5 * STEADY_MS;
   };
   const flush = (): void => {
-    const now = clockwork.now();
+    const now = timers.now();
     const { events, dropped } = waiting.take();
-    const [status, checks, wall] = [driver.status(), driver.checks(), clockwork.wall()];
+    const [status, checks, wall] = [driver.status(), driver.checks(), timers.wall()];
     const isDrawn = isWorthDrawing(status, now - drawnAt);
     flushedAt = now;
     flushed = status;
-    hasNews = false;
+    hasChanged = false;
     record(status, events, now, wall, checks);
     const message = { type: 'data', status, ownsNodes: driver.ownsNodes, checks, events, dropped, now, wall } as const;
     if (isDrawn) {
@@ -116,27 +116,27 @@ export function startFeed(
     // New data also set the time that the console shows, so the timer that redraws ages and countdowns starts anew.
     clock.rewind();
   };
-  const next = alarm(clockwork, flush);
+  const next = alarm(timers, flush);
   const soon = (): void => {
-    hasNews = true;
+    hasChanged = true;
     next.by(flushedAt + intervalMs());
   };
-  const atLeisure = (): void => {
-    if (isLively()) next.by(flushedAt + intervalMs());
-    else if (isUnderSteadyLoad(store.state)) next.by(Math.max(flushedAt + STEADY_MS, clockwork.now() + STATUS_SPREAD_MS));
+  const scheduleIdle = (): void => {
+    if (isActive()) next.by(flushedAt + intervalMs());
+    else if (isUnderSteadyLoad(store.state)) next.by(Math.max(flushedAt + STEADY_MS, timers.now() + STATUS_SPREAD_MS));
     else next.by(flushedAt + runningInterval(intervalMs()));
   };
   const observe = (): void => {
     const motion = classifyStatusChange(flushed, driver.status());
     if (motion === 'turns') soon();
-    else if (motion === 'runs') atLeisure();
+    else if (motion === 'runs') scheduleIdle();
     else next.by(flushedAt + QUIET_MS);
   };
   const take = (event: ClusterEvent): void => {
     waiting.add(event);
     // Nodes repeat their past events to a new console.
-    const ageMs = Math.max(0, clockwork.wall() - event.time);
-    livelyUntil = Math.max(livelyUntil, clockwork.now() - ageMs + LIVELY_MS);
+    const ageMs = Math.max(0, timers.wall() - event.time);
+    activeUntil = Math.max(activeUntil, timers.now() - ageMs + ACTIVE_MS);
     soon();
   };
   const stops = [driver.onStatus(observe), driver.onChecks(soon), driver.onEvent(take), clock.stop];
@@ -168,14 +168,14 @@ class WaitingEvents {
 }
 
 /** Redraws ages and countdowns only while some are shown, so that an idle console uses no processor time. */
-function startClock(store: Store, clockwork: Clockwork, intervalMs: () => number): { rewind(): void; stop(): void } {
+function startClock(store: Store, timers: Timers, intervalMs: () => number): { rewind(): void; stop(): void } {
   let cancel: (() => void) | null = null;
   const wind = (): void => {
     const interval = nextRedrawDelayMs(store.state);
     if (interval === null || cancel !== null) return;
-    cancel = clockwork.after(Math.max(interval, intervalMs()), () => {
+    cancel = timers.after(Math.max(interval, intervalMs()), () => {
       cancel = null;
-      store.dispatch({ type: 'clock', now: clockwork.now(), wall: clockwork.wall() });
+      store.dispatch({ type: 'clock', now: timers.now(), wall: timers.wall() });
       wind();
     });
   };

@@ -6,7 +6,7 @@ import { type Binding, type Panes, type Registry, registry, type View } from '..
 import { steadyRoundTrips } from '../state/round-trips.ts';
 import { goTo, type State } from '../state/state.ts';
 import { NO_TRAFFIC } from '../state/traffic-generator.ts';
-import { NO_TRIALS } from '../state/trials.ts';
+import { NO_PREDICTIONS } from '../state/trials.ts';
 import { GENERAL_KEYS } from './general-keys.ts';
 import { inVirtualTime } from './virtual-time.ts';
 
@@ -44,14 +44,14 @@ export interface StateOptions
       State,
       'size' | 'status' | 'capabilities' | 'ownsNodes' | 'replay' | 'writable' | 'theme' | 'history' | 'now' | 'wall'
     >,
-    Partial<Pick<State, 'pinned' | 'torture' | 'keymap' | 'metrics' | 'trials'>> {}
+    Partial<Pick<State, 'pinned' | 'torture' | 'keymap' | 'metrics' | 'predictions'>> {}
 
 export function createState(panes: Registry, start: StateOptions): State {
   const { keymap = panes.keymap, pinned = null } = start;
   const home = panes.views[0]?.id ?? '';
   const state: State = {
     metrics: NO_METRICS,
-    trials: NO_TRIALS,
+    predictions: NO_PREDICTIONS,
     torture: null,
     ...start,
     pinned,

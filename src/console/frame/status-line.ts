@@ -61,8 +61,8 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
   const count = problems.every(({ kind }) => kind === 'faults') ? 0 : problems.length;
   const key =
     count === 0 ? [] : [span(`${keyFor(state.keymap, 'findings')} `, 'key'), dim(`${formatCountWithNoun(count, 'problem')} `)];
-  const said = health.texts.find((text) => measureTextWidth(text) < width) ?? health.texts.at(-1) ?? '';
-  const row = [span(` ${sanitizeUntrustedText(said, width)}`, NOTICE_STYLES[health.severity])];
+  const summary = health.texts.find((text) => measureTextWidth(text) < width) ?? health.texts.at(-1) ?? '';
+  const row = [span(` ${sanitizeUntrustedText(summary, width)}`, NOTICE_STYLES[health.severity])];
   const hasRoom = count > 0 && rowWidth([...row, ...key]) + 2 <= width;
   return hasRoom ? spread(row, key, width, glyphs.ellipsis) : row;
 }

@@ -11,7 +11,7 @@ import { updateRate } from '../state/rate.ts';
 import { RTT_JITTER_MS, RTT_REFRESH_MS, steadyRoundTrips } from '../state/round-trips.ts';
 import { expireNotice, notify, type State } from '../state/state.ts';
 import { reportOutcomes } from '../state/trial-reports.ts';
-import { updateTrials } from '../state/trials.ts';
+import { updatePredictions } from '../state/trials.ts';
 import { setTheme, setWritable } from './general-keys.ts';
 import { takeClick, takeKey } from './input.ts';
 import { takeDebugStatus } from './virtual-time.ts';
@@ -77,7 +77,7 @@ function takeData(before: State, { status, ownsNodes, checks, events, dropped }:
     ...before,
     ownsNodes,
     metrics: addMetricsSample(before.metrics, status, wall),
-    trials: updateTrials(before.trials, status, wall),
+    predictions: updatePredictions(before.predictions, status, wall),
     events: items === before.events.items && dropped === 0 ? before.events : { items, dropped: before.events.dropped + dropped },
   };
   if (live !== null) return { ...state, live: { status, events: addEvents(live.events, events), checks: checks ?? live.checks } };

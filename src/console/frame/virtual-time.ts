@@ -10,12 +10,12 @@ import { leaseData } from '../state/leases.ts';
 import { forgetLogs } from '../state/logs.ts';
 import { NO_METRICS } from '../state/metrics.ts';
 import { isRewound, type State } from '../state/state.ts';
-import { NO_TRIALS } from '../state/trials.ts';
+import { NO_PREDICTIONS } from '../state/trials.ts';
 
 export function takeDebugStatus(before: State, debug: DebuggerStatus, items: readonly ClusterEvent[]): State {
   const state = { ...before, debug, narration: debug.narration, events: { ...before.events, items } };
   if (!isRewound(state, before)) return state;
-  const cleared: State = { ...state, metrics: NO_METRICS, trials: NO_TRIALS, rate: { perSecond: 0, samples: [] } };
+  const cleared: State = { ...state, metrics: NO_METRICS, predictions: NO_PREDICTIONS, rate: { perSecond: 0, samples: [] } };
   return forgetLogs(leaseData.reset(keyDetail.reset(cleared)));
 }
 

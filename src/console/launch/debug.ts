@@ -9,7 +9,7 @@ import { DebugSession } from '../../lab/debug/session.ts';
 import { Timeline } from '../../lab/debug/timeline.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { SYSTEM_CLOCKWORK } from '../frame/feed.ts';
+import { SYSTEM_TIMERS } from '../frame/feed.ts';
 import { hasInteractiveTerminal, preloadConsole, runFullScreenConsole } from './open-console.ts';
 
 export async function runDebugCommand(
@@ -24,9 +24,9 @@ export async function runDebugCommand(
   preloadConsole(invocation);
   const session = new DebugSession(await open());
   const driver = new DebugDriver(session);
-  const clockwork = { ...SYSTEM_CLOCKWORK, wall: () => session.timeline.run.world.now };
+  const timers = { ...SYSTEM_TIMERS, wall: () => session.timeline.run.world.now };
   try {
-    return await runFullScreenConsole(invocation, driver, { clockwork });
+    return await runFullScreenConsole(invocation, driver, { timers });
   } finally {
     await driver.close();
   }

@@ -24,11 +24,11 @@ export async function runLessonInConsole(
     );
     say(error === null ? over[language] : error.message);
   };
-  const desk = new ConsoleLessonController(invocation, driver, { onOver });
+  const controller = new ConsoleLessonController(invocation, driver, { onOver });
   try {
-    await desk.open(lesson.name);
+    await controller.open(lesson.name);
     return await runFullScreenConsole(invocation, driver, {
-      lessons: desk,
+      lessons: controller,
       narration: (show) => {
         say = show;
         return () => {
@@ -37,6 +37,6 @@ export async function runLessonInConsole(
       },
     });
   } finally {
-    await desk.leave();
+    await controller.leave();
   }
 }

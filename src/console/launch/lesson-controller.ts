@@ -125,7 +125,7 @@ export class ConsoleLessonController implements LessonController {
       language,
       progress: this.#invocation.flags.restart ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
       signal: leaving.signal,
-      onShown: (shown) => this.#tell(shown),
+      onShown: (shown) => this.#publish(shown),
       onProgress: (now) => progress.keep(lesson.name, now),
     });
     this.#class = { run, leaving, over: this.#teach(lesson, run, leaving.signal) };
@@ -136,12 +136,12 @@ export class ConsoleLessonController implements LessonController {
       () => null,
       (reason: unknown) => toError(reason),
     );
-    this.#tell(null);
+    this.#publish(null);
     await run.restoreCluster();
     if (!signal.aborted) this.#onOver(lesson, error);
   }
 
-  #tell(shown: LessonPage | null): void {
+  #publish(shown: LessonPage | null): void {
     this.#shown = shown;
     this.#show(shown);
   }

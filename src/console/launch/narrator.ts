@@ -24,7 +24,7 @@ export class ScenarioNarrator {
   }
 
   readonly audience: ScenarioCallbacks = {
-    onSentence: (sentence) => this.#tell(sentence),
+    onSentence: (sentence) => this.#narrate(sentence),
     onOutput: (lines) => {
       for (const line of lines) this.#note(`  ${line}`);
     },
@@ -73,7 +73,7 @@ export class ScenarioNarrator {
     this.#note(first, failure === null ? 'info' : 'error');
   }
 
-  async #tell(sentence: ScenarioLine): Promise<void> {
+  async #narrate(sentence: ScenarioLine): Promise<void> {
     this.#signal.throwIfAborted();
     const { statement, text } = sentence;
     if (statement.type !== 'say') {

@@ -35,7 +35,7 @@ export function preloadConsole(invocation: CliCommandInvocation): void {
 }
 
 /** Milliseconds for which the console waits for the status of all nodes before it opens without the missing ones. */
-const FIRST_LOOK_MS = 150;
+const FIRST_STATUS_MS = 150;
 
 export async function waitForInitialClusterStatus(driver: ClusterDriver): Promise<void> {
   await new Promise<void>((resolve) => {
@@ -44,16 +44,16 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
       stop();
       resolve();
     };
-    const timer = setTimeout(settle, FIRST_LOOK_MS);
+    const timer = setTimeout(settle, FIRST_STATUS_MS);
     const stop = driver.onStatus(() => {
-      if (hasTold(driver)) settle();
+      if (hasStatus(driver)) settle();
     });
-    if (hasTold(driver)) settle();
+    if (hasStatus(driver)) settle();
   });
 }
 
 /** Whether the first cluster status is complete enough for the console to open: every node that may run has reported. */
-function hasTold(driver: ClusterDriver): boolean {
+function hasStatus(driver: ClusterDriver): boolean {
   const { nodes, dir } = driver.status();
   return nodes.every(
     ({ silence, state, status }) => status !== null || silence !== undefined || (dir !== null && state !== 'up'),
@@ -87,7 +87,7 @@ export async function showClusterUntilExit(
   }
 }
 
-type Special = Pick<ConsoleOptions, 'writable' | 'startsTraffic' | 'replay' | 'narration' | 'torture' | 'lessons' | 'clockwork'>;
+type Special = Pick<ConsoleOptions, 'writable' | 'startsTraffic' | 'replay' | 'narration' | 'torture' | 'lessons' | 'timers'>;
 
 /** Shows the console with lessons and scenarios. Heals the faults that these have injected before the cluster driver closes. */
 async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: Special): Promise<number> {

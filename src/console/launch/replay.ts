@@ -7,7 +7,7 @@ import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts'
 import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
 import { addMetricsSample, NO_METRICS } from '../state/metrics.ts';
-import { NO_TRIALS, updateTrials } from '../state/trials.ts';
+import { NO_PREDICTIONS, updatePredictions } from '../state/trials.ts';
 import { formatEventLine } from './event-stream.ts';
 import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
 
@@ -15,10 +15,10 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   const { io, globals, args, flags } = invocation;
   const file = args[0] ?? '';
   let metrics = NO_METRICS;
-  let trials = NO_TRIALS;
+  let predictions = NO_PREDICTIONS;
   const recording = await readable(file, (status, time) => {
     metrics = addMetricsSample(metrics, status, time);
-    trials = updateTrials(trials, status, time);
+    predictions = updatePredictions(predictions, status, time);
   });
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {
@@ -27,7 +27,7 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   }
   const end = recording.span?.to ?? 0;
   const driver = new RecordedClusterDriver(recording.statusAt(recording.frameAt(end)), events);
-  return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, trials } });
+  return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, predictions } });
 }
 
 async function readable(file: string, onStatus: (status: ClusterStatus, time: number) => void): Promise<ClusterRecording> {

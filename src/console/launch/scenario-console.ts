@@ -21,10 +21,10 @@ export interface ConsoleScenarioOptions {
 export async function runScenarioInConsole(
   invocation: CliCommandInvocation,
   script: ScenarioScript,
-  telling: ConsoleScenarioOptions,
+  options: ConsoleScenarioOptions,
 ): Promise<ScenarioResult> {
   const { io } = invocation;
-  const { open, speed, leaving } = telling;
+  const { open, speed, leaving } = options;
   io.err.write(`starting ${formatCountWithNoun(script.shape.nodes, 'node')}\n`);
   const world = await open(script.shape);
   const narrator = new ScenarioNarrator(speed, leaving.signal);
@@ -33,14 +33,14 @@ export async function runScenarioInConsole(
   const capabilities = new Set([...world.driver.capabilities].filter((each) => each !== 'detach'));
   const driver = createDriverWithReplacedMethods(world.driver, { capabilities, onEvent: narrator.eventsOf(world.driver) });
   try {
-    const told = runScenarioScript(script, () => Promise.resolve(world), { audience: narrator.audience, keepsWorld: true });
-    told.then(
+    const playing = runScenarioScript(script, () => Promise.resolve(world), { audience: narrator.audience, keepsWorld: true });
+    playing.then(
       ({ failure }) => narrator.end(failure),
       (error: unknown) => narrator.end(toError(error)),
     );
     await runFullScreenConsole(invocation, driver, { narration: narrator.narration });
     leaving.abort();
-    const result = await told.catch((error: unknown): ScenarioResult => {
+    const result = await playing.catch((error: unknown): ScenarioResult => {
       if (error instanceof Error && error.name === 'AbortError') return { outputs: [], failure: null };
       throw error;
     });

@@ -25,16 +25,16 @@ import { hasInteractiveTerminal } from './open-console.ts';
 import { runScenarioInConsole } from './scenario-console.ts';
 
 const BROKEN = 5;
-const MISWRITTEN = 2;
+const SCRIPT_ERROR_EXIT = 2;
 const INTERRUPTED = 130;
 
-interface Told {
+interface ScenarioRun {
   readonly script: ScenarioScript;
   readonly result: ScenarioResult;
   readonly tookMs: number;
 }
 
-interface Stagecraft {
+interface Playback {
   readonly open: ScenarioEnvironmentFactory;
   readonly pace: NarrationPacer;
   readonly signal: AbortSignal;
@@ -55,7 +55,7 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
     }
     const open = await openerOf(invocation, interrupt.signal);
     const pace = stepping?.pace ?? paceOf(invocation);
-    return await tellAll(invocation, { open, pace, signal: interrupt.signal });
+    return await playAll(invocation, { open, pace, signal: interrupt.signal });
   } catch (error) {
     if (interrupt.signal.aborted) return INTERRUPTED;
     throw error;
@@ -65,22 +65,22 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
   }
 }
 
-async function tellAll(invocation: CliCommandInvocation<'scenario'>, craft: Stagecraft): Promise<number> {
+async function playAll(invocation: CliCommandInvocation<'scenario'>, playback: Playback): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const update = flags.update;
   const read = args.map((name) => readScenarioScript(resolveScenarioPath(name), flags.nodes));
-  const told: Told[] = [];
+  const runs: ScenarioRun[] = [];
   for (const { script, text } of read) {
     const startedAt = performance.now();
     const prints = read.length === 1 && !globals.json;
-    const result = await runScenarioScript(script, craft.open, { audience: audienceOf(invocation, craft, prints), update });
+    const result = await runScenarioScript(script, playback.open, { audience: audienceOf(invocation, playback, prints), update });
     const one = { script, result, tookMs: performance.now() - startedAt };
-    told.push(one);
+    runs.push(one);
     if (update && result.failure === null) writeFileSync(script.file, replaceExpectedOutputs(script, text, result.outputs));
     if (!globals.json) await printLinesOrJson(io, globals, summaryOf(one), null);
   }
-  if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: told.map(toldJson) });
-  return exitCodeOf(told);
+  if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: runs.map(runJson) });
+  return exitCodeOf(runs);
 }
 
 /** Whether to play the scenario in the console: one scenario with --live, on a terminal, without an option for text output. */
@@ -109,7 +109,7 @@ function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): NarrationPacer
 
 function audienceOf(
   { io, globals }: CliCommandInvocation<'scenario'>,
-  { pace, signal }: Stagecraft,
+  { pace, signal }: Playback,
   prints: boolean,
 ): ScenarioCallbacks {
   return {
@@ -136,12 +136,12 @@ async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<
   return 0;
 }
 
-function summaryOf({ script, result: { failure }, tookMs }: Told): readonly string[] {
+function summaryOf({ script, result: { failure }, tookMs }: ScenarioRun): readonly string[] {
   if (failure !== null) return failure.message.split('\n');
   return [`ok  ${scenarioNameFromPath(script.file)}  ${formatElapsedTime(tookMs)}`];
 }
 
-function toldJson({ script, result: { failure }, tookMs }: Told): object {
+function runJson({ script, result: { failure }, tookMs }: ScenarioRun): object {
   const { file, title, shape } = script;
   const problem =
     failure === null ? null : { line: failure.line, problem: failure.problem, seen: 'seen' in failure ? failure.seen : [] };
@@ -156,8 +156,8 @@ function toldJson({ script, result: { failure }, tookMs }: Told): object {
   };
 }
 
-function exitCodeOf(told: readonly Pick<Told, 'result'>[]): number {
-  const failures = told.map(({ result: { failure } }) => failure);
-  if (failures.some((failure) => failure instanceof ScenarioScriptError)) return MISWRITTEN;
+function exitCodeOf(runs: readonly Pick<ScenarioRun, 'result'>[]): number {
+  const failures = runs.map(({ result: { failure } }) => failure);
+  if (failures.some((failure) => failure instanceof ScenarioScriptError)) return SCRIPT_ERROR_EXIT;
   return failures.some((failure) => failure !== null) ? BROKEN : 0;
 }

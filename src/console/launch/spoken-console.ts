@@ -38,7 +38,7 @@ export class ScreenReaderAnnouncer {
   readonly #stops: (() => void)[] = [];
   readonly #predictions: PredictionAnnouncer;
   #pending: ClusterEvent[] = [];
-  #said = '';
+  #lastSpoken = '';
   #timer: NodeJS.Timeout | null = null;
 
   constructor(driver: ClusterDriver, say: (text: string) => void, wall: () => number = Date.now) {
@@ -75,7 +75,7 @@ export class ScreenReaderAnnouncer {
   }
 
   #settle(): void {
-    if (this.#timer !== null || (this.#pending.length === 0 && this.#diagnosis() === this.#said)) return;
+    if (this.#timer !== null || (this.#pending.length === 0 && this.#diagnosis() === this.#lastSpoken)) return;
     this.#timer = setTimeout(() => {
       this.#timer = null;
       this.#announce();
@@ -98,8 +98,8 @@ export class ScreenReaderAnnouncer {
 
   #sayState(): void {
     const text = this.#diagnosis();
-    if (text === this.#said) return;
-    this.#said = text;
+    if (text === this.#lastSpoken) return;
+    this.#lastSpoken = text;
     this.#say(text);
   }
 }

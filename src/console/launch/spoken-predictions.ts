@@ -2,12 +2,12 @@
 
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
-import { evaluateTrial, formatOutcome } from '../state/outcome.ts';
+import { evaluatePrediction, formatOutcome } from '../state/outcome.ts';
 import { canOutcomeChange, markReported, unreportedOutcomes } from '../state/trial-reports.ts';
-import { NO_TRIALS, updateTrials } from '../state/trials.ts';
+import { NO_PREDICTIONS, updatePredictions } from '../state/trials.ts';
 
 /** Forecasts are also checked without an event, since the outcome may be that nothing changed. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const MAX_EVENTS = 1_024;
 
 export interface PredictionAnnouncer {
@@ -30,39 +30,43 @@ interface MeasuredPeriod {
 const CLOCK_TOLERANCE_MS = 1_000;
 
 export function createPredictionAnnouncer(say: (text: string) => void, wall: () => number = Date.now): PredictionAnnouncer {
-  let trials = NO_TRIALS;
+  let predictions = NO_PREDICTIONS;
   let events: readonly ClusterEvent[] = [];
   let timer: NodeJS.Timeout | null = null;
   const periods = new Map<number, MeasuredPeriod>();
 
   const closePeriods = (): void => {
-    for (const trial of trials.list) {
-      const period = periods.get(trial.fault.id);
+    for (const prediction of predictions.list) {
+      const period = periods.get(prediction.fault.id);
       if (period === undefined || period.to !== null) continue;
-      const isOpen = canOutcomeChange(trial, wall()) && evaluateTrial(trial, events, wall()).verdict === 'open';
-      if (trial.told !== null || !isOpen) periods.set(trial.fault.id, { ...period, to: wall() });
+      const isOpen = canOutcomeChange(prediction, wall()) && evaluatePrediction(prediction, events, wall()).verdict === 'open';
+      if (prediction.reported !== null || !isOpen) periods.set(prediction.fault.id, { ...period, to: wall() });
     }
   };
   const observe = (): void => {
-    for (const { trial, outcome, verdict } of unreportedOutcomes(trials, events, wall())) {
-      trials = markReported(trials, trial, verdict);
-      say(`${formatOutcome(trial, outcome)}.`);
+    for (const { prediction, outcome, verdict } of unreportedOutcomes(predictions, events, wall())) {
+      predictions = markReported(predictions, prediction, verdict);
+      say(`${formatOutcome(prediction, outcome)}.`);
     }
     closePeriods();
-    if (timer !== null || !trials.list.some((trial) => trial.told === null && canOutcomeChange(trial, wall()))) return;
+    if (
+      timer !== null ||
+      !predictions.list.some((prediction) => prediction.reported === null && canOutcomeChange(prediction, wall()))
+    )
+      return;
     timer = setTimeout(() => {
       timer = null;
       observe();
-    }, LOOK_MS);
+    }, POLL_MS);
     timer.unref();
   };
 
   return {
     status: (status) => {
-      const before = trials.list;
-      trials = updateTrials(trials, status, wall());
-      for (const { fault, forecast } of trials.list) {
-        if (before.some((trial) => trial.fault.id === fault.id)) continue;
+      const before = predictions.list;
+      predictions = updatePredictions(predictions, status, wall());
+      for (const { fault, forecast } of predictions.list) {
+        if (before.some((prediction) => prediction.fault.id === fault.id)) continue;
         periods.set(fault.id, { from: fault.since - CLOCK_TOLERANCE_MS, to: null });
         say(`Expected of ${fault.command}: ${formatFaultForecast(forecast)}.`);
       }

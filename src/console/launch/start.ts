@@ -25,7 +25,7 @@ import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
 import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/write-access.ts';
 
 const INTERRUPTED = 130;
-const ANSWER_PATIENCE_MS = 3_000;
+const RESPONSE_TIMEOUT_MS = 3_000;
 const ANSWER_RETRY_MS = 20;
 
 export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
@@ -43,7 +43,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   try {
     started = await startCluster(
       { ...wanted, detach, signal: interrupt.signal, beforeChange: () => assertClusterNotReadOnly(io.env, globals.cluster) },
-      progressTeller(line, () => void preload(invocation, detach).catch(() => {})),
+      progressReporter(line, () => void preload(invocation, detach).catch(() => {})),
     );
   } catch (error) {
     if (!interrupt.signal.aborted) throw error;
@@ -58,7 +58,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
   const [{ openAnyLocalCluster: openCluster }, { waitForInitialClusterStatus: firstPoll, showClusterUntilExit: watchCluster }] =
-    await looking();
+    await importConsole();
   const opened = await openCluster(started.file.name, { ...home(globals), ...started.hold });
   const driver = protectWrites(opened, { env: io.env, isOpen: true });
   await firstPoll(driver);
@@ -66,10 +66,10 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */
-const looking = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('./open-console.ts')]);
+const importConsole = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('./open-console.ts')]);
 
 async function preload(invocation: CliCommandInvocation<'start'>, detach: boolean): Promise<void> {
-  if (!detach) (await looking())[1].preloadConsole(invocation);
+  if (!detach) (await importConsole())[1].preloadConsole(invocation);
   else if (invocation.globals.json) await import('../../ops/cluster/open-driver.ts');
 }
 
@@ -105,7 +105,7 @@ function home(globals: CliCommandInvocation['globals']): { readonly home?: strin
 }
 
 /** Returns a callback that prints the progress of a cluster start. It calls `onSpawned` once all nodes are launched. */
-function progressTeller(line: StderrStatusLine, onSpawned: () => void): (progress: ClusterStartProgress) => void {
+function progressReporter(line: StderrStatusLine, onSpawned: () => void): (progress: ClusterStartProgress) => void {
   let total = 0;
   let spawned = 0;
   const loading = new Map<string, string>();
@@ -158,7 +158,7 @@ async function summarise(invocation: CliCommandInvocation<'start'>, started: Sta
 
 /** Waits up to 3 s until every running node has answered: a majority may serve requests before the others do. */
 async function refreshAll(driver: ClusterDriver): Promise<void> {
-  const giveUpAt = performance.now() + ANSWER_PATIENCE_MS;
+  const giveUpAt = performance.now() + RESPONSE_TIMEOUT_MS;
   for (;;) {
     await driver.refresh(1_000);
     const isOpen = driver.status().nodes.some(({ state, status }) => state === 'up' && status === null);

@@ -20,7 +20,7 @@ export type RunTortureTestFunction = (
 ) => Promise<CompletedTortureRun>;
 
 const INTERRUPTED = 130;
-const TELL_EVERY_MS = 450;
+const REPORT_EVERY_MS = 450;
 
 /** Resolves when the user leaves the console, which ends the run. Rejects if the run cannot start or be recorded. */
 export async function runTortureInConsole(
@@ -30,21 +30,21 @@ export async function runTortureInConsole(
   interrupt: AbortSignal,
 ): Promise<{ readonly done: CompletedTortureRun; readonly exit: number }> {
   const leaving = new AbortController();
-  const telling = new Telling();
-  const running = run((progress) => telling.progress(progress), AbortSignal.any([interrupt, leaving.signal]));
+  const reporter = new ProgressReporter();
+  const running = run((progress) => reporter.progress(progress), AbortSignal.any([interrupt, leaving.signal]));
   let isOver = false;
   running.then(
     (done) => {
       isOver = true;
-      telling.end(endOf(done));
+      reporter.end(endOf(done));
     },
-    (error: unknown) => telling.end(failureOf(error)),
+    (error: unknown) => reporter.end(failureOf(error)),
   );
   let left = 0;
   try {
     // The console's commands are disabled: only the torture run may change the cluster.
     left = await runFullScreenConsole(invocation, createDriverWithReplacedMethods(driver, { capabilities: new Set() }), {
-      torture: telling.show,
+      torture: reporter.show,
     });
   } finally {
     if (!isOver) invocation.io.err.write('ending the run: healing all faults and checking the results\n');
@@ -67,33 +67,33 @@ function failureOf(error: unknown): TortureRunOutcome {
 }
 
 /** Passes important changes to the console at once, and others a few times a second. */
-class Telling {
-  #told: TortureRunState = { progress: null, end: null };
-  #toldAt = Number.NEGATIVE_INFINITY;
-  #show: (told: TortureRunState) => void = () => {};
+class ProgressReporter {
+  #state: TortureRunState = { progress: null, end: null };
+  #reportedAt = Number.NEGATIVE_INFINITY;
+  #show: (state: TortureRunState) => void = () => {};
 
-  readonly show = (show: (told: TortureRunState) => void): (() => void) => {
+  readonly show = (show: (state: TortureRunState) => void): (() => void) => {
     this.#show = show;
-    show(this.#told);
+    show(this.#state);
     return () => {
       this.#show = () => {};
     };
   };
 
   progress(progress: TortureProgress): void {
-    const before = this.#told.progress;
+    const before = this.#state.progress;
     const isNews = before?.phase !== progress.phase || before.violations.length !== progress.violations.length;
-    if (!isNews && performance.now() - this.#toldAt < TELL_EVERY_MS) return;
-    this.#tell({ ...this.#told, progress });
+    if (!isNews && performance.now() - this.#reportedAt < REPORT_EVERY_MS) return;
+    this.#report({ ...this.#state, progress });
   }
 
   end(end: TortureRunOutcome): void {
-    this.#tell({ ...this.#told, end });
+    this.#report({ ...this.#state, end });
   }
 
-  #tell(told: TortureRunState): void {
-    this.#told = told;
-    this.#toldAt = performance.now();
-    this.#show(told);
+  #report(state: TortureRunState): void {
+    this.#state = state;
+    this.#reportedAt = performance.now();
+    this.#show(state);
   }
 }

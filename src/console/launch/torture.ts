@@ -64,7 +64,7 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
         line.end();
         ({ done, exit } = await runTortureInConsole(invocation, cluster.driver, run, interrupt.signal));
       } else {
-        done = await run(teller(line), interrupt.signal);
+        done = await run(progressReporter(line), interrupt.signal);
         exit = done.report.exit;
       }
     } finally {
@@ -84,11 +84,11 @@ async function runRecorded(
   wanted: Wanted,
   { driver, clients, connect }: TortureCluster,
   folder: string,
-  looker: Pick<TortureRunContext, 'onProgress' | 'signal'>,
+  observer: Pick<TortureRunContext, 'onProgress' | 'signal'>,
 ): Promise<CompletedTortureRun> {
   const records = await TortureResultWriter.open(folder);
   const onOperation = (operation: RecordedOperation): void => records.add(operation);
-  const result = await new TortureRunner({ driver, clients, connect, options: wanted, onOperation, ...looker }).run();
+  const result = await new TortureRunner({ driver, clients, connect, options: wanted, onOperation, ...observer }).run();
   const report = createTortureReport(result);
   const lines = reportLines(report, result, wanted, folder);
   await records.finish(result, report, lines);
@@ -120,12 +120,12 @@ function kindsOf(text: string | null): readonly TortureFaultKind[] {
   });
 }
 
-function teller(line: StderrStatusLine): (progress: TortureProgress) => void {
-  let told = 0;
+function progressReporter(line: StderrStatusLine): (progress: TortureProgress) => void {
+  let reportedAt = 0;
   return (progress) => {
     const now = performance.now();
-    if (!line.isLive && now - told < PLAIN_EVERY_MS) return;
-    told = now;
+    if (!line.isLive && now - reportedAt < PLAIN_EVERY_MS) return;
+    reportedAt = now;
     line.show(progressLine(progress));
   };
 }
@@ -148,12 +148,12 @@ function progressLine(progress: TortureProgress): string {
 function reportLines(report: TortureReport, result: TortureResult, wanted: Wanted, folder: string): readonly string[] {
   const problems = [...report.broken, ...report.failed];
   const more = problems.length > SHOWN_PROBLEMS ? [`  and ${problems.length - SHOWN_PROBLEMS} more`] : [];
-  const picture = result.pictures[0]?.picture ?? [];
+  const timeline = result.pictures[0]?.picture ?? [];
   return [
     ...alignTextColumns(tortureReportRows(report)),
     ...problems.slice(0, SHOWN_PROBLEMS).map((text) => `  ${text}`),
     ...more,
-    ...(picture.length === 0 ? [] : ['', ...picture]),
+    ...(timeline.length === 0 ? [] : ['', ...timeline]),
     '',
     `report, history and events: ${folder}`,
     `the same faults again: ${replayOf(wanted)}${wanted.etcdApi ? ' --etcd-api' : ''} (not the same timing)`,

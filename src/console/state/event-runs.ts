@@ -83,12 +83,12 @@ export function collapsePreVotes(events: readonly ClusterEvent[]): readonly Clus
 
 function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const hidden = new Set<number>();
-  const told = new Map<number, ClusterEvent>();
+  const summaries = new Map<number, ClusterEvent>();
   const open = new Map<NodeId, Run>();
   const close = (run: Run): void => {
     if (run.asked.length === 0 || run.places.length < 2) return;
     for (const place of run.places) hidden.add(place);
-    told.set(run.at, summary(run));
+    summaries.set(run.at, summary(run));
   };
   events.forEach((event, place) => {
     const ballot = ballotOf(event);
@@ -102,8 +102,8 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
     open.set(ballot.node, extended(run?.term === ballot.term ? run : null, ballot, event, place));
   });
   for (const run of open.values()) close(run);
-  if (told.size === 0) return events;
-  return events.flatMap((event, place) => told.get(place) ?? (hidden.has(place) ? [] : event));
+  if (summaries.size === 0) return events;
+  return events.flatMap((event, place) => summaries.get(place) ?? (hidden.has(place) ? [] : event));
 }
 
 interface Ballot {

@@ -33,12 +33,12 @@ function linkOf(
   cuts: ReadonlySet<string>,
   rttMs: number | null,
 ): LinkSummary {
-  const told = from.status?.links.find(({ peer }) => peer === to.id);
+  const reported = from.status?.links.find(({ peer }) => peer === to.id);
   const view = (state: LinkState): LinkSummary => ({
     state,
     rttMs,
-    queuedBytes: told?.queuedBytes ?? 0,
-    failure: told?.refusal ?? told?.failure ?? null,
+    queuedBytes: reported?.queuedBytes ?? 0,
+    failure: reported?.refusal ?? reported?.failure ?? null,
   });
   if (from.id === to.id) return view('self');
   if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined)) return view('down');

@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
-import { type CommitSample, FAULT_OBSERVATION_MS, type Trial } from './trials.ts';
+import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './trials.ts';
 
 /**
  * For this many milliseconds after a fault, commits do not contradict the forecast that writes stop: they may be proposals from
@@ -22,7 +22,7 @@ const SETTLED_MS = 2_500;
  */
 const STEADY_GAP_MS = 400;
 
-export interface TrialOutcome {
+export interface PredictionOutcome {
   /**
    * Whether the forecast of a fault's effects was right (`kept`) or wrong (`broken`). `open`: too early to say. `cut short`:
    * another action on the cluster came first.
@@ -36,7 +36,7 @@ export interface TrialOutcome {
 
 /** What was observed of a fault's effects until the time `end`. */
 interface Seen {
-  readonly trial: Trial;
+  readonly prediction: Prediction;
   readonly end: number;
   readonly elected: readonly { readonly node: NodeId; readonly at: number; readonly term: number }[];
   /** Times at which the cluster's commit index grew, beginning one second before the fault. */
@@ -55,29 +55,30 @@ interface Seen {
  * Compares the effects of a fault with its forecast. `events`: sorted by time, at least all since the fault began.
  * `wall`: time of the evaluation.
  */
-export function evaluateTrial(trial: Trial, events: readonly ClusterEvent[], wall: number): TrialOutcome {
-  const seen = seenOf(trial, events, wall);
+export function evaluatePrediction(prediction: Prediction, events: readonly ClusterEvent[], wall: number): PredictionOutcome {
+  const seen = seenOf(prediction, events, wall);
   const wrong = contradictions(seen);
-  const predicted = formatFaultForecast(trial.forecast);
+  const predicted = formatFaultForecast(prediction.forecast);
   return { verdict: verdictOf(seen, wrong, wall), predicted, observed: observedText(seen), wrong };
 }
 
-function seenOf(trial: Trial, events: readonly ClusterEvent[], wall: number): Seen {
-  const { since } = trial.fault;
+function seenOf(prediction: Prediction, events: readonly ClusterEvent[], wall: number): Seen {
+  const { since } = prediction.fault;
   const after = events.slice(events.findLastIndex(({ time }) => time < since) + 1);
-  const meddled = after.find((event) => event.time > since && meddles(event, trial))?.time ?? Number.POSITIVE_INFINITY;
-  const end = Math.min(wall, since + FAULT_OBSERVATION_MS, trial.over?.at ?? Number.POSITIVE_INFINITY, meddled);
+  const interferedAt =
+    after.find((event) => event.time > since && interferes(event, prediction))?.time ?? Number.POSITIVE_INFINITY;
+  const end = Math.min(wall, since + FAULT_OBSERVATION_MS, prediction.over?.at ?? Number.POSITIVE_INFINITY, interferedAt);
   const elected = after.flatMap((event) =>
     isRaftEventOfType(event, 'role') && event.raft.role === 'leader' && event.time >= since && event.time <= end
       ? [{ node: event.node, at: event.time, term: event.raft.term }]
       : [],
   );
-  const samples = trial.samples.filter(({ at }) => at <= end);
+  const samples = prediction.samples.filter(({ at }) => at <= end);
   const grown = growths(samples, 'commit');
   const written = growths(samples, 'revision');
   const steady = grown.filter((at) => at <= since && at > since - GRACE_MS).length >= 3;
   const waitsSince = samples[samples.findLastIndex(({ waits }) => !waits) + 1]?.at ?? end;
-  return { trial, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, waitsSince, steady };
+  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, waitsSince, steady };
 }
 
 function growths(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
@@ -88,7 +89,7 @@ function growths(samples: readonly CommitSample[], of: 'commit' | 'revision'): r
  * Whether an event is another action on the cluster and no effect of the observed fault. The observation then ends, since later
  * effects may have other causes.
  */
-function meddles(event: ClusterEvent, { fault }: Trial): boolean {
+function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   if (isRaftEventOfType(event, 'transfer')) return true;
   if (event.kind === 'process') return event.node !== null && !fault.nodes.includes(event.node);
   return (
@@ -97,37 +98,37 @@ function meddles(event: ClusterEvent, { fault }: Trial): boolean {
 }
 
 function contradictions(seen: Seen): readonly string[] {
-  const { trial, elected, end } = seen;
-  const { forecast, fault } = trial;
+  const { prediction, elected, end } = seen;
+  const { forecast, fault } = prediction;
   const [first] = elected;
   const lasted = end - fault.since;
-  const told: string[] = [];
-  if (forecast.election === false && first !== undefined) told.push(`${first.node} was elected`);
+  const deviations: string[] = [];
+  if (forecast.election === false && first !== undefined) deviations.push(`${first.node} was elected`);
   if (forecast.election === true) {
-    if (first === undefined && lasted > forecast.withinMs + GRACE_MS) told.push('no leader within the predicted time');
-    if (first !== undefined && first.at - fault.since > forecast.withinMs) told.push('the election took longer');
+    if (first === undefined && lasted > forecast.withinMs + GRACE_MS) deviations.push('no leader within the predicted time');
+    if (first !== undefined && first.at - fault.since > forecast.withinMs) deviations.push('the election took longer');
   }
   if (forecast.writes === 'pause' && first !== undefined && !forecast.winners.includes(first.node))
-    told.push(`${first.node} was not expected to win`);
+    deviations.push(`${first.node} was not expected to win`);
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
-  if (stops && seen.grown.some((at) => at > fault.since + GRACE_MS)) told.push('writes continued');
-  if (!stops && stoppedSince(seen) !== null) told.push('writes stopped');
-  return told;
+  if (stops && seen.grown.some((at) => at > fault.since + GRACE_MS)) deviations.push('writes continued');
+  if (!stops && stoppedSince(seen) !== null) deviations.push('writes stopped');
+  return deviations;
 }
 
 /**
  * Returns the time since which entries wait without any commit, if that is long enough to count writes as stopped; null
  * otherwise.
  */
-function stoppedSince({ trial, grown, waits, waitsSince, end }: Seen): number | null {
-  const from = Math.max(grown.at(-1) ?? 0, waitsSince, trial.fault.since);
-  return waits && end - from > Math.max(SETTLED_MS, trial.forecast.withinMs + GRACE_MS) ? from : null;
+function stoppedSince({ prediction, grown, waits, waitsSince, end }: Seen): number | null {
+  const from = Math.max(grown.at(-1) ?? 0, waitsSince, prediction.fault.since);
+  return waits && end - from > Math.max(SETTLED_MS, prediction.forecast.withinMs + GRACE_MS) ? from : null;
 }
 
-function verdictOf(seen: Seen, wrong: readonly string[], wall: number): TrialOutcome['verdict'] {
+function verdictOf(seen: Seen, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
   if (wrong.length > 0) return 'broken';
-  const { trial, end, elected, grown, waits } = seen;
-  const { fault, forecast } = trial;
+  const { prediction, end, elected, grown, waits } = seen;
+  const { fault, forecast } = prediction;
   const [first] = elected;
   const goesOn = first !== undefined && (!waits || grown.some((at) => at > first.at));
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
@@ -145,21 +146,21 @@ function observedText(seen: Seen): string {
   return [electedText(seen), commitsText(seen)].filter((part) => part !== '').join(', ');
 }
 
-function electedText({ trial, elected, end }: Seen): string {
-  const { since } = trial.fault;
+function electedText({ prediction, elected, end }: Seen): string {
+  const { since } = prediction.fault;
   const [first, ...others] = elected;
-  if (first === undefined) return end - since < SETTLED_MS && trial.forecast.election !== false ? '' : 'no election';
+  if (first === undefined) return end - since < SETTLED_MS && prediction.forecast.election !== false ? '' : 'no election';
   const more = others.length === 0 ? '' : `, then ${others.length} more`;
   return `${first.node} leads term ${first.term} after ${formatTimeBetween(since, first.at)}${more}`;
 }
 
 function commitsText(seen: Seen): string {
-  const { trial, grown, end, steady, written } = seen;
-  const { since } = trial.fault;
+  const { prediction, grown, end, steady, written } = seen;
+  const { since } = prediction.fault;
   const after = grown.filter((at) => at > since + GRACE_MS);
   const stopped = stoppedSince(seen);
   if (stopped !== null) return `no commit for ${formatTimeBetween(stopped, end)}, entries are waiting`;
-  if (trial.forecast.writes === 'stop' || trial.forecast.writes === 'stay stopped') {
+  if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped') {
     if (after.length > 0) return 'commits continued';
     return `no commit for ${formatTimeBetween(Math.max(since, grown.at(-1) ?? since), end)}`;
   }
@@ -175,7 +176,7 @@ function longestGap(grown: readonly number[], since: number): number {
 }
 
 /** Formats for the event list whether a fault had the predicted effects. */
-export function formatOutcome({ fault }: Trial, { verdict, predicted, observed, wrong }: TrialOutcome): string {
+export function formatOutcome({ fault }: Prediction, { verdict, predicted, observed, wrong }: PredictionOutcome): string {
   if (verdict === 'kept') return `${fault.command}: as predicted: ${observed}`;
   return `${fault.command}: not as predicted: ${wrong.join(', ')}; predicted: ${predicted}; observed: ${observed}`;
 }

@@ -98,7 +98,7 @@ export interface Sink {
 }
 
 /** The console's clock and timers. Tests replace them to avoid waiting. */
-export interface Clockwork {
+export interface Timers {
   now(): number;
   wall(): number;
   /** Calls `run` after a delay; returns a function that cancels the call. */
@@ -112,7 +112,7 @@ export interface Pane {
   /** Called after each message, also while the pane is not shown. */
   update?(state: State, message: Message, before: State): State;
   /** Starts a source of messages, and returns a function that stops it. */
-  feed?(driver: ClusterDriver, sink: Sink, clockwork: Clockwork, recording: ClusterRecording): () => void;
+  feed?(driver: ClusterDriver, sink: Sink, timers: Timers, recording: ClusterRecording): () => void;
   help?(state: State): readonly HelpEntry[];
 }
 

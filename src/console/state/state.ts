@@ -12,7 +12,7 @@ import { type Keymap, keyFor } from '../input/keymap.ts';
 import type { MetricsHistory } from './metrics.ts';
 import type { Moment } from './recording-navigator.ts';
 import type { TrafficReport } from './traffic-generator.ts';
-import type { Trials } from './trials.ts';
+import type { Predictions } from './trials.ts';
 
 export type Severity = 'info' | 'warn' | 'error';
 
@@ -75,7 +75,7 @@ export interface State {
   readonly settledAt: number;
   readonly metrics: MetricsHistory;
   /** Forecasts and outcomes of faults. They describe the present, even while a past moment is shown. */
-  readonly trials: Trials;
+  readonly predictions: Predictions;
   readonly events: { readonly items: readonly ClusterEvent[]; readonly dropped: number };
   readonly checks: SafetyChecks | null;
   /** Null unless the cluster runs in virtual time. */

@@ -8,7 +8,7 @@ export const FAULT_OBSERVATION_MS = 30_000;
 /** A fault is noticed up to half a second late, and its forecast needs the status from before it. */
 const STATUSES_MS = 3_000;
 const SEEN_LATE_MS = 600;
-const MAX_TRIALS = 32;
+const MAX_PREDICTIONS = 32;
 
 /** A sample is stored when the commit index changes, or whether entries wait. */
 export interface CommitSample {
@@ -19,7 +19,7 @@ export interface CommitSample {
   readonly waits: boolean;
 }
 
-export interface Trial {
+export interface Prediction {
   readonly fault: ActiveFault;
   readonly forecast: FaultForecast;
   /** When and why the observation of the fault ended early: the fault was healed, or another fault began. Null until then. */
@@ -27,27 +27,27 @@ export interface Trial {
   /** Samples of the commit index from one second before the fault until the end of its observation. */
   readonly samples: readonly CommitSample[];
   /** The verdict that the event list last reported. */
-  readonly told: 'kept' | 'broken' | null;
+  readonly reported: 'kept' | 'broken' | null;
 }
 
-export interface Trials {
-  readonly list: readonly Trial[];
+export interface Predictions {
+  readonly list: readonly Prediction[];
   readonly samples: readonly CommitSample[];
   readonly statuses: readonly { readonly at: number; readonly status: ClusterStatus }[];
 }
 
-export const NO_TRIALS: Trials = { list: [], samples: [], statuses: [] };
+export const NO_PREDICTIONS: Predictions = { list: [], samples: [], statuses: [] };
 
 /** A fault older than this console is not observed, because its forecast needs the status from before it. */
-export function updateTrials(trials: Trials, status: ClusterStatus, wall: number): Trials {
-  const samples = withCommit(trials.samples, status, wall);
-  const last = trials.statuses.at(-1)?.status ?? null;
-  const kept = trials.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
-  const statuses = last === status ? trials.statuses : [...kept, { at: wall, status }];
-  const open = trials.list.map((trial) => watched(trial, samples, status, wall));
-  const begun = last === null || last.faults === status.faults ? [] : begin({ ...trials, samples }, last, status);
-  const changed = begun.length > 0 || open.some((trial, i) => trial !== trials.list[i]);
-  return { list: changed ? [...open, ...begun].slice(-MAX_TRIALS) : trials.list, samples, statuses };
+export function updatePredictions(predictions: Predictions, status: ClusterStatus, wall: number): Predictions {
+  const samples = withCommit(predictions.samples, status, wall);
+  const last = predictions.statuses.at(-1)?.status ?? null;
+  const kept = predictions.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
+  const statuses = last === status ? predictions.statuses : [...kept, { at: wall, status }];
+  const open = predictions.list.map((prediction) => watched(prediction, samples, status, wall));
+  const begun = last === null || last.faults === status.faults ? [] : begin({ ...predictions, samples }, last, status);
+  const changed = begun.length > 0 || open.some((prediction, i) => prediction !== predictions.list[i]);
+  return { list: changed ? [...open, ...begun].slice(-MAX_PREDICTIONS) : predictions.list, samples, statuses };
 }
 
 function withCommit(samples: readonly CommitSample[], cluster: ClusterStatus, wall: number): readonly CommitSample[] {
@@ -60,15 +60,15 @@ function withCommit(samples: readonly CommitSample[], cluster: ClusterStatus, wa
   return [...samples.filter(({ at }) => wall - at <= FAULT_OBSERVATION_MS), { at: wall, commit, revision, waits }];
 }
 
-function watched(trial: Trial, samples: readonly CommitSample[], { faults }: ClusterStatus, wall: number): Trial {
-  const { fault, over } = trial;
-  if (over !== null || wall > fault.since + FAULT_OBSERVATION_MS) return trial;
+function watched(prediction: Prediction, samples: readonly CommitSample[], { faults }: ClusterStatus, wall: number): Prediction {
+  const { fault, over } = prediction;
+  if (over !== null || wall > fault.since + FAULT_OBSERVATION_MS) return prediction;
   const ended = endOf(fault, faults, wall);
-  const seen = samples.at(-1) === trial.samples.at(-1) ? trial.samples : samplesSince(samples, fault.since);
-  return ended === null && seen === trial.samples ? trial : { ...trial, over: ended, samples: seen };
+  const seen = samples.at(-1) === prediction.samples.at(-1) ? prediction.samples : samplesSince(samples, fault.since);
+  return ended === null && seen === prediction.samples ? prediction : { ...prediction, over: ended, samples: seen };
 }
 
-function endOf(fault: ActiveFault, faults: readonly ActiveFault[], wall: number): Trial['over'] {
+function endOf(fault: ActiveFault, faults: readonly ActiveFault[], wall: number): Prediction['over'] {
   if (!faults.some(({ id, command }) => id === fault.id && command === fault.command)) {
     const due = fault.until !== null && fault.until <= wall;
     return { at: Math.max(fault.since, due ? fault.until : wall - SEEN_LATE_MS), by: 'healed' };
@@ -81,11 +81,11 @@ const samplesSince = (samples: readonly CommitSample[], since: number): readonly
   samples.filter(({ at }, i) => at >= since - 1_000 || (samples[i + 1]?.at ?? Number.POSITIVE_INFINITY) >= since - 1_000);
 
 /** Starts to observe new faults, each with a forecast from the cluster status before it. */
-function begin({ list, samples, statuses }: Trials, last: ClusterStatus, status: ClusterStatus): readonly Trial[] {
+function begin({ list, samples, statuses }: Predictions, last: ClusterStatus, status: ClusterStatus): readonly Prediction[] {
   const fresh = status.faults.filter(
-    ({ id }) => !last.faults.some((each) => each.id === id) && !list.some((trial) => trial.fault.id === id),
+    ({ id }) => !last.faults.some((each) => each.id === id) && !list.some((prediction) => prediction.fault.id === id),
   );
-  return fresh.flatMap((fault): readonly Trial[] => {
+  return fresh.flatMap((fault): readonly Prediction[] => {
     const before = statuses.findLast(({ at }) => at <= fault.since)?.status;
     if (before === undefined || before.faults.some(({ id }) => id === fault.id)) return [];
     const others = status.faults.filter(({ id }) => id < fault.id);
@@ -97,7 +97,7 @@ function begin({ list, samples, statuses }: Trials, last: ClusterStatus, status:
         forecast,
         over: endOf(fault, status.faults, fault.since),
         samples: samplesSince(samples, fault.since),
-        told: null,
+        reported: null,
       },
     ];
   });

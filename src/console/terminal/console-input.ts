@@ -108,10 +108,10 @@ export class ConsoleInputStream extends PassThrough {
     this.#held = '';
     if (this.#isLate) this.#takeLate(input.slice(1));
     else this.#split(input);
-    if (this.#held !== '') this.#timer = setTimeout(this.#giveUp, this.#patienceMs());
+    if (this.#held !== '') this.#timer = setTimeout(this.#giveUp, this.#timeoutMs());
   };
 
-  #patienceMs(): number {
+  #timeoutMs(): number {
     if (this.#isLate) return TYPED_MS;
     return isEscapeKey(this.#held) ? ESCAPE_KEY_MS : REST_MS;
   }

@@ -6,8 +6,8 @@ import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts'
 import type { ThemeName } from '../../ops/commands/command.ts';
 import type { Keymap } from '../input/keymap.ts';
 import type { MetricsHistory } from '../state/metrics.ts';
-import type { Clockwork } from '../state/pane.ts';
-import type { Trials } from '../state/trials.ts';
+import type { Timers } from '../state/pane.ts';
+import type { Predictions } from '../state/trials.ts';
 import type { TerminalInputStream } from './console-input.ts';
 import type { TerminalOutput } from './console-output.ts';
 
@@ -28,16 +28,16 @@ export interface ConsoleOptions {
   readonly narration?: (show: (text: string | null) => void) => () => void;
   readonly lessons?: LessonController;
   /** Starts the progress reports of a torture run, which make the console read-only. Returns a function that stops them. */
-  readonly torture?: (show: (told: TortureRunState) => void) => () => void;
+  readonly torture?: (show: (state: TortureRunState) => void) => () => void;
   /** The recording that the console displays instead of live data; the driver then has the cluster's state at its end. */
   readonly replay?: {
     readonly recording: ClusterRecording;
     readonly metrics: MetricsHistory;
-    readonly trials: Trials;
+    readonly predictions: Predictions;
   };
   readonly stdin?: TerminalInputStream;
   readonly stdout?: TerminalOutput;
-  readonly clockwork?: Clockwork;
+  readonly timers?: Timers;
 }
 
 export interface LessonController {

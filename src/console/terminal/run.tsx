@@ -11,13 +11,13 @@ import { ShellCommandHistory } from '../../ops/shell/line-history.ts';
 import type { Size } from '../drawing/layout.ts';
 import { ASCII_GLYPHS, type Background, selectTheme, toAnsi, UTF8_GLYPHS } from '../drawing/theme.ts';
 import { EffectRunner } from '../frame/effects.ts';
-import { frameIntervalMs, SYSTEM_CLOCKWORK, startFeed } from '../frame/feed.ts';
+import { frameIntervalMs, SYSTEM_TIMERS, startFeed } from '../frame/feed.ts';
 import { renderFrame } from '../frame/frame.ts';
 import { createState } from '../frame/registry.ts';
 import { type Screen, Store } from '../frame/store.ts';
 import { PANES } from '../panes/all.ts';
 import type { EditorOutcome } from '../state/messages.ts';
-import type { Clockwork } from '../state/pane.ts';
+import type { Timers } from '../state/pane.ts';
 import { Traveller } from '../state/recording-navigator.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
 import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './background.ts';
@@ -48,14 +48,14 @@ class Session {
   readonly #driver: ClusterDriver;
   readonly #stdin: TerminalInputStream;
   readonly #stdout: TerminalOutput;
-  readonly #clockwork: Clockwork;
+  readonly #timers: Timers;
   readonly #narration: ConsoleOptions['narration'] | null;
   readonly #torture: ConsoleOptions['torture'] | null;
   readonly #lessons: LessonController | null;
   readonly #resolve: (end: ConsoleExitResult) => void;
   readonly #store: Store;
   readonly #recording: ClusterRecording;
-  readonly #traveller: Traveller;
+  readonly #navigator: Traveller;
   readonly #replay: boolean;
   readonly #effects: EffectRunner;
   #app: MountedConsoleApp | null = null;
@@ -83,13 +83,13 @@ class Session {
     this.#stdin = stdin;
     this.#stdout = stdout;
     this.#resolve = resolve;
-    this.#clockwork = options.clockwork ?? SYSTEM_CLOCKWORK;
+    this.#timers = options.timers ?? SYSTEM_TIMERS;
     this.#narration = options.narration ?? null;
     this.#torture = options.torture ?? null;
     this.#lessons = options.lessons ?? null;
     this.#recording = options.replay?.recording ?? new ClusterRecording();
     this.#replay = options.replay !== undefined;
-    this.#traveller = new Traveller(this.#recording);
+    this.#navigator = new Traveller(this.#recording);
     const history = new ShellCommandHistory(options.historyFile);
     this.#effects = this.#createEffectRunner(history);
     const glyphs = options.ascii ? ASCII_GLYPHS : UTF8_GLYPHS;
@@ -111,13 +111,13 @@ class Session {
       torture: options.torture === undefined ? null : { progress: null, end: null },
       theme: options.theme,
       ...(options.keys === undefined ? {} : { keymap: options.keys.keymap }),
-      ...(options.replay === undefined ? {} : { metrics: options.replay.metrics, trials: options.replay.trials }),
+      ...(options.replay === undefined ? {} : { metrics: options.replay.metrics, predictions: options.replay.predictions }),
       history: history.lines,
-      now: this.#clockwork.now(),
-      wall: this.#clockwork.wall(),
+      now: this.#timers.now(),
+      wall: this.#timers.wall(),
     });
     this.#store = new Store(start, draw, (effect) => this.#effects.carryOut(effect));
-    this.#tellKeyProblem(options.keys?.problems[0]);
+    this.#reportKeyProblem(options.keys?.problems[0]);
   }
 
   #createEffectRunner(history: ShellCommandHistory): EffectRunner {
@@ -130,20 +130,20 @@ class Session {
       suspend: () => void this.#suspend(),
       redraw: () => this.#redraw(),
       openEditor: (text) => this.#openEditor(text),
-      clock: this.#clockwork,
+      clock: this.#timers,
       copy: (text) => void this.#stdout.write(formatClipboardSequence(text)),
       lesson: (input) => this.#lesson(input),
       openLesson: (name) => this.#openLesson(name),
       previewPlay: async (kind, name) => (await this.#lessons?.preview(kind, name)) ?? null,
       playScenario: (name) => this.#playScenario(name),
       state: () => this.#store.state,
-      traveller: this.#traveller,
-      record: (event) => this.#recording.append(this.#driver.status(), [event], this.#clockwork.now(), this.#clockwork.wall()),
+      traveller: this.#navigator,
+      record: (event) => this.#recording.append(this.#driver.status(), [event], this.#timers.now(), this.#timers.wall()),
       saveRecording: (file) => this.#saveRecording(file),
     });
   }
 
-  #tellKeyProblem(text: string | undefined): void {
+  #reportKeyProblem(text: string | undefined): void {
     if (text !== undefined) this.#store.dispatch({ type: 'flash', text, severity: 'warn' });
   }
 
@@ -156,7 +156,7 @@ class Session {
     this.#listen();
     // Before the first frame, which must know of virtual time.
     for (const { feed } of this.#replay ? [] : PANES.all)
-      if (feed !== undefined) this.#cleanups.push(feed(this.#driver, this.#store, this.#clockwork, this.#recording));
+      if (feed !== undefined) this.#cleanups.push(feed(this.#driver, this.#store, this.#timers, this.#recording));
     const stdin = new ConsoleInputStream(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
@@ -206,14 +206,14 @@ class Session {
       (error: unknown) => this.#crash(error),
     );
     if (this.#replay) this.#store.take({ type: 'trace', trace: this.#recording.messages });
-    if (this.#replay) this.#store.dispatch({ type: 'moment', move: 'end', moment: this.#traveller.go('end') });
+    if (this.#replay) this.#store.dispatch({ type: 'moment', move: 'end', moment: this.#navigator.go('end') });
     else this.#feed();
   }
 
   #feed(): void {
     const record = this.#recording.append.bind(this.#recording);
     this.#cleanups.push(
-      startFeed(this.#driver, this.#store, this.#clockwork, () => frameIntervalMs(this.#frameCostMs + this.#drawCostMs), record),
+      startFeed(this.#driver, this.#store, this.#timers, () => frameIntervalMs(this.#frameCostMs + this.#drawCostMs), record),
     );
     const ends = [
       this.#narration?.((text) => this.#guarded(() => this.#store.dispatch({ type: 'narration', text }))),
@@ -247,7 +247,7 @@ class Session {
     if (this.#driver.debugger !== undefined)
       throw new UsageError('virtual time is not recorded', { next: 'save-run writes a scenario' });
     const { name } = this.#store.state.status;
-    const wall = this.#clockwork.wall();
+    const wall = this.#timers.wall();
     const stamp = new Date(wall).toISOString().slice(0, 19).replaceAll(':', '-');
     const path = file ?? `raftkv-${name}-${stamp}.ndjson`;
     await saveClusterRecording(this.#recording, path, name, wall);
@@ -255,13 +255,13 @@ class Session {
   }
 
   readonly #takeKeys = (keys: readonly LineEditorInputEvent[]): void => {
-    const now = this.#clockwork.now();
-    const wall = this.#clockwork.wall();
+    const now = this.#timers.now();
+    const wall = this.#timers.wall();
     this.#guarded(() => this.#store.dispatch(...keys.map((key) => ({ type: 'key', key, now, wall }) as const)));
   };
 
   readonly #takeClick = (x: number, y: number): void =>
-    this.#guarded(() => this.#store.dispatch({ type: 'click', x, y, now: this.#clockwork.now(), wall: this.#clockwork.wall() }));
+    this.#guarded(() => this.#store.dispatch({ type: 'click', x, y, now: this.#timers.now(), wall: this.#timers.wall() }));
 
   #takeBackground(background: Background | null): void {
     if (background === null || background === this.#background) return;
@@ -310,14 +310,14 @@ class Session {
 
   async #suspend(): Promise<void> {
     if (this.#app === null) return;
-    const stopped = this.#clockwork.wall();
+    const stopped = this.#timers.wall();
     let wasStopped = false;
     await this.#leaveScreen(async () => {
       wasStopped = await suspendProcessGroup();
     });
     // A change of the terminal size while the process was stopped was not reported, so the signal is repeated.
     process.emit('SIGWINCH', 'SIGWINCH');
-    const seconds = Math.round((this.#clockwork.wall() - stopped) / 1_000);
+    const seconds = Math.round((this.#timers.wall() - stopped) / 1_000);
     const text = wasStopped ? `Back after ${seconds} s. The nodes kept running.` : NO_PARENT_SHELL_MESSAGE;
     this.#guarded(() => this.#store.dispatch({ type: 'flash', text, severity: 'info' }));
   }

@@ -87,8 +87,8 @@ function standing(progress: TortureProgress | null, width: number, glyphs: Glyph
 
 function ending({ verdict, text, problems, folder }: TortureRunOutcome, width: number, glyphs: Glyphs): readonly Row[] {
   const [glyph, style] = marks(verdict, glyphs);
-  const said: Row = [span(` ${glyph} `, style), span(text, style)];
-  const row: Row = problems.length === 0 ? said : [...said, span(': ', style), ...words(problems, width)];
+  const verdictRow: Row = [span(` ${glyph} `, style), span(text, style)];
+  const row: Row = problems.length === 0 ? verdictRow : [...verdictRow, span(': ', style), ...words(problems, width)];
   if (folder === null) return [row];
   return [row, [dim('   report, history and events: '), span(sanitizeUntrustedText(folder, width))]];
 }

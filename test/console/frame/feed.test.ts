@@ -3,14 +3,14 @@ import { asLogIndex, asMillis, asRevision, asTerm } from '../../../src/base/bran
 import { frameIntervalMs, startFeed } from '../../../src/console/frame/feed.ts';
 import { type Screen, Store } from '../../../src/console/frame/store.ts';
 import type { Task } from '../../../src/console/state/messages.ts';
-import type { Clockwork } from '../../../src/console/state/pane.ts';
+import type { Timers } from '../../../src/console/state/pane.ts';
 import type { State } from '../../../src/console/state/state.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 /** Time that a test turns by hand. */
-class FakeClockwork implements Clockwork {
+class FakeClockwork implements Timers {
   #now = 0;
   #timers: { readonly at: number; readonly run: () => void }[] = [];
   now(): number {

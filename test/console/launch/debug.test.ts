@@ -23,7 +23,7 @@ const golden = (text: string, name: string): void =>
 async function open(cluster: string | Timeline, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
   const session = new DebugSession(typeof cluster === 'string' ? await Timeline.open(`cluster ${cluster}`) : cluster);
   const clockwork = Object.assign(new StandingClock(), { wall: () => session.timeline.run.world.now });
-  const bench = new ConsoleBench(new DebugDriver(session), columns, rows, { clockwork, ...options });
+  const bench = new ConsoleBench(new DebugDriver(session), columns, rows, { timers: clockwork, ...options });
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
   onTestFinished(async ({ task }) => {
     if (task.result?.state === 'fail') console.error(bench.output.text);

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import type { Message } from '../../../src/console/state/messages.ts';
-import { evaluateTrial, formatOutcome } from '../../../src/console/state/outcome.ts';
-import { NO_TRIALS, type Trial, type Trials, updateTrials } from '../../../src/console/state/trials.ts';
+import { evaluatePrediction, formatOutcome } from '../../../src/console/state/outcome.ts';
+import { NO_PREDICTIONS, type Prediction, type Predictions, updatePredictions } from '../../../src/console/state/trials.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
 import { parseClusterRecording } from '../../../src/ops/cluster/recording/recording-file.ts';
@@ -50,16 +50,20 @@ const won = (ms: number, node: string, inTerm = 2): ClusterEvent =>
 /** Ten commits a second until the fault. */
 const BUSY: readonly Frame[] = Array.from({ length: 15 }, (_, i) => [(i - 15) * 100, at(100 + i)] as const);
 
-function play(frames: readonly Frame[]): { readonly trials: Trials; readonly events: readonly ClusterEvent[] } {
-  const trials = frames.reduce((sofar, [ms, status]) => updateTrials(sofar, status, FAKE_NOW + ms), NO_TRIALS);
+function play(frames: readonly Frame[]): { readonly trials: Predictions; readonly events: readonly ClusterEvent[] } {
+  const trials = frames.reduce((sofar, [ms, status]) => updatePredictions(sofar, status, FAKE_NOW + ms), NO_PREDICTIONS);
   return { trials, events: frames.flatMap(([, , ...events]) => events) };
 }
 
-function judged(frames: readonly Frame[], ms: number, id = 1): ReturnType<typeof evaluateTrial> & { readonly trial: Trial } {
+function judged(
+  frames: readonly Frame[],
+  ms: number,
+  id = 1,
+): ReturnType<typeof evaluatePrediction> & { readonly trial: Prediction } {
   const { trials, events } = play(frames);
   const trial = trials.list.find(({ fault }) => fault.id === id);
   if (trial === undefined) throw new RangeError(`no trial of fault ${id}`);
-  return { ...evaluateTrial(trial, events, FAKE_NOW + ms), trial };
+  return { ...evaluatePrediction(trial, events, FAKE_NOW + ms), trial };
 }
 
 const killed = [set('kill n1')];
@@ -206,21 +210,21 @@ describe('a fault and what was predicted of it', () => {
     const { trials, events } = play(KILL);
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
-    expect(evaluateTrial(trial, events, FAKE_NOW + 50)).toMatchObject({ verdict: 'open', observed: '' });
+    expect(evaluatePrediction(trial, events, FAKE_NOW + 50)).toMatchObject({ verdict: 'open', observed: '' });
   });
 
   it('comes out the same in a recording', () => {
     const made = new ClusterRecording();
     for (const [ms, status, ...events] of KILL) made.append(status, events, ms, FAKE_NOW + ms);
-    let trials = NO_TRIALS;
+    let trials = NO_PREDICTIONS;
     const text = `${JSON.stringify({ raftkvRecording: 1, cluster: 'demo', saved: 0 })}\n${made.lines().join('\n')}\n`;
     const read = parseClusterRecording(text, (status, time) => {
-      trials = updateTrials(trials, status, time);
+      trials = updatePredictions(trials, status, time);
     });
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
     const events = read.events().map(({ event }) => event);
-    expect(formatOutcome(trial, evaluateTrial(trial, events, FAKE_NOW + 400))).toBe(
+    expect(formatOutcome(trial, evaluatePrediction(trial, events, FAKE_NOW + 400))).toBe(
       'kill n1: as predicted: n3 leads term 2 after 96 ms, no gap in commits',
     );
   });
@@ -272,8 +276,8 @@ describe('the console', () => {
 
 it('predicts nothing while a link fault affects only one kind of message', () => {
   const predicted = (...faults: readonly ActiveFault[]): number => {
-    const before = updateTrials(NO_TRIALS, at(1, faults.slice(0, -1)), FAKE_NOW - 100);
-    return updateTrials(before, at(1, faults), FAKE_NOW + 100).list.length;
+    const before = updatePredictions(NO_PREDICTIONS, at(1, faults.slice(0, -1)), FAKE_NOW - 100);
+    return updatePredictions(before, at(1, faults), FAKE_NOW + 100).list.length;
   };
   const [only, kill] = [set('link n1 n2 --drop 1 --only append'), set('kill n3', { id: 2 })];
   expect([predicted(kill), predicted(only), predicted(only, kill)]).toEqual([1, 0, 0]);

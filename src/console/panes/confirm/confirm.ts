@@ -72,10 +72,10 @@ function fitsOnLine({ question: asked, detail, expected }: Confirmation, width: 
 function questionLine(overlay: Confirmation, width: number, glyphs: Glyphs): StatusLine {
   const { question: asked, detail, expected, typed } = overlay;
   if (expected === null) {
-    const told = fitsOnLine(overlay, width)
+    const shown = fitsOnLine(overlay, width)
       ? styledRow([` ${asked}: `, 'bold'], [detail, 'warn'])
       : styledRow([` ${asked}?`, 'bold']);
-    const row = spread(told, [span(YES_NO, 'active')], width, glyphs.ellipsis);
+    const row = spread(shown, [span(YES_NO, 'active')], width, glyphs.ellipsis);
     return { row, x: null };
   }
   const lead = ` Type ${sanitizeUntrustedText(expected, 20)} to confirm: `;

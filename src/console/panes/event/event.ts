@@ -39,7 +39,7 @@ function eventRows(state: State, seq: number, { width, height }: Area, glyphs: G
   const wrapped = (text: string): readonly string[] =>
     wrapTextByWord(sanitizeUntrustedText(text, width * 6), width - 2, glyphs.ellipsis);
   const context = { status: state.status, events: state.events.items, wall: state.wall, failure: null };
-  const causes = [...describeTrial(state, event.fault), ...explainClusterEventCause(context, event)].flatMap(wrapped);
+  const causes = [...describePrediction(state, event.fault), ...explainClusterEventCause(context, event)].flatMap(wrapped);
   const rows = [
     panelTitle('EVENT', width, glyphs),
     textRow(` ${about}`, 'dim'),
@@ -62,7 +62,7 @@ function eventRows(state: State, seq: number, { width, height }: Area, glyphs: G
   ];
 }
 /** Describes the forecast of a fault and its observed effects, as lines below its event. */
-function describeTrial(state: State, fault: number | null): readonly string[] {
+function describePrediction(state: State, fault: number | null): readonly string[] {
   const outcome = outcomeOfFault(state, fault);
   if (outcome === null) return [];
   const { predicted, observed, wrong, verdict } = outcome;

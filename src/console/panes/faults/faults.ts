@@ -19,7 +19,7 @@ import type { View } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
 import { outcomeOfFault } from '../../state/trial-reports.ts';
-import { renderEndedFaults, renderTrial, renderVerdict } from './predictions.ts';
+import { renderEndedFaults, renderPrediction, renderVerdict } from './predictions.ts';
 
 const selection = slot({ index: 0 });
 
@@ -75,7 +75,7 @@ function renderFaultsView(state: State, { width, height }: Area, glyphs: Glyphs)
     return [title, [], ...nothingBroken(state), [], ...renderEndedFaults(state, width, height - 6, glyphs)];
 
   const chosen = faults[cursorOf(state)];
-  const pane = chosen === undefined || height < 10 ? [] : [[], ...renderTrial(state, chosen, width, glyphs)];
+  const pane = chosen === undefined || height < 10 ? [] : [[], ...renderPrediction(state, chosen, width, glyphs)];
   const rows = listTable(
     faults,
     columnsOf(state, width, glyphs),
@@ -91,8 +91,8 @@ function renderFaultsView(state: State, { width, height }: Area, glyphs: Glyphs)
 /** Draws the faults view without active faults. It explains how to inject faults, unless the console is read-only. */
 function nothingBroken(state: State): readonly Row[] {
   const { keymap } = state;
-  const said: Row = [span(' No active faults.')];
-  return readOnlyReason(state) === null ? [said, ...howToBreak(keymap)] : [said];
+  const none: Row = [span(' No active faults.')];
+  return readOnlyReason(state) === null ? [none, ...howToBreak(keymap)] : [none];
 }
 
 const howToBreak = (keymap: Keymap): readonly Row[] => [
@@ -113,13 +113,13 @@ const howToBreak = (keymap: Keymap): readonly Row[] => [
 ];
 
 function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<ActiveFault> {
-  const hasTrials = state.status.faults.some(({ id }) => outcomeOfFault(state, id) !== null);
+  const hasPredictions = state.status.faults.some(({ id }) => outcomeOfFault(state, id) !== null);
   return [
     rightColumn('  ID', 90, ({ id }) => String(id), { style: 'bold' }),
     column('COMMAND', 100, ({ command }) => sanitizeUntrustedText(command, width), { style: 'warn', shrinkTo: 14 }),
     rightColumn('FOR', 80, ({ since }) => formatAge(state.wall - since)),
     rightColumn('ENDS', 70, ({ until }) => (until === null ? [dim('when healed')] : `in ${formatAge(until - state.wall)}`)),
-    hasTrials && column('RESULT', 65, (fault) => [renderVerdict(state, fault, glyphs)]),
+    hasPredictions && column('RESULT', 65, (fault) => [renderVerdict(state, fault, glyphs)]),
     column('SET BY', 60, ({ owner }) => (owner === 'cli' ? 'cli' : 'console'), DIM),
     column('NODES', 50, ({ nodes }) => nodes.join(' ')),
   ];

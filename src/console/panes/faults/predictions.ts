@@ -6,7 +6,7 @@ import type { ActiveFault } from '../../../ops/cluster/driver.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import type { TrialOutcome } from '../../state/outcome.ts';
+import type { PredictionOutcome } from '../../state/outcome.ts';
 import type { State } from '../../state/state.ts';
 import { outcomeOfFault } from '../../state/trial-reports.ts';
 
@@ -27,7 +27,7 @@ export function renderVerdict(state: State, fault: Pick<ActiveFault, 'id'>, glyp
 }
 
 /** Draws the forecast of a fault and its observed effects, for the pane below the list of faults. */
-export function renderTrial(state: State, fault: ActiveFault, width: number, glyphs: Glyphs): readonly Row[] {
+export function renderPrediction(state: State, fault: ActiveFault, width: number, glyphs: Glyphs): readonly Row[] {
   const outcome = outcomeOfFault(state, fault.id);
   const title = panelTitle(`FAULT ${fault.id}`, width, glyphs, [renderVerdict(state, fault, glyphs)]);
   if (outcome === null)
@@ -35,7 +35,7 @@ export function renderTrial(state: State, fault: ActiveFault, width: number, gly
   return [title, ...outcomeRows(outcome, width, glyphs)];
 }
 
-function outcomeRows({ predicted, observed, wrong }: TrialOutcome, width: number, glyphs: Glyphs): readonly Row[] {
+function outcomeRows({ predicted, observed, wrong }: PredictionOutcome, width: number, glyphs: Glyphs): readonly Row[] {
   const wrapped = (label: string, text: string, style: Span['style']): readonly Row[] =>
     wrapTextByWord(sanitizeUntrustedText(text, width * 4), width - 13, glyphs.ellipsis).map((line, i) => [
       dim(` ${(i === 0 ? label : '').padEnd(11)}`),
@@ -51,15 +51,15 @@ function outcomeRows({ predicted, observed, wrong }: TrialOutcome, width: number
 /** Lists the faults that have ended, the newest first. */
 export function renderEndedFaults(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const active = new Set(state.status.faults.map(({ id }) => id));
-  const ended = state.trials.list.filter(({ fault }) => !active.has(fault.id) && fault.since <= state.wall).toReversed();
+  const ended = state.predictions.list.filter(({ fault }) => !active.has(fault.id) && fault.since <= state.wall).toReversed();
   if (ended.length === 0 || height < 2) return [];
-  const rows = ended.slice(0, height - 1).map((trial): Row => {
-    const observed = outcomeOfFault(state, trial.fault.id)?.observed ?? '';
+  const rows = ended.slice(0, height - 1).map((prediction): Row => {
+    const observed = outcomeOfFault(state, prediction.fault.id)?.observed ?? '';
     return [
-      dim(` ${formatClockTime(trial.fault.since, false)} `),
-      span(sanitizeUntrustedText(trial.fault.command, width)),
+      dim(` ${formatClockTime(prediction.fault.since, false)} `),
+      span(sanitizeUntrustedText(prediction.fault.command, width)),
       span('  '),
-      renderVerdict(state, trial.fault, glyphs),
+      renderVerdict(state, prediction.fault, glyphs),
       dim(observed === '' ? '' : `  ${observed}`),
     ];
   });

@@ -132,8 +132,13 @@ export const keysView: View = {
   filters: [nameFilter('prefix'), SEARCH],
   isLong: true,
   list: (state) => {
-    const { wish, cursor, total } = keyList.get(state);
-    return { cursor: wish ?? cursor, count: total, page: layoutOf(state.size).list - 2, select: (to) => moveToKey(state, to) };
+    const { pendingCursor, cursor, total } = keyList.get(state);
+    return {
+      cursor: pendingCursor ?? cursor,
+      count: total,
+      page: layoutOf(state.size).list - 2,
+      select: (to) => moveToKey(state, to),
+    };
   },
   open: (state) => onKey(state, (kv) => openKey(state, kv)),
   copy: (state) => copiedValue(keyUnderCursor(state)?.value),

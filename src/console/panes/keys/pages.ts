@@ -19,7 +19,7 @@ export interface KeyList extends Loading {
   readonly total: number;
   readonly cursor: number;
   /** Where the cursor moves once the keys there are loaded. */
-  readonly wish: number | null;
+  readonly pendingCursor: number | null;
   /** The key that was deleted under the cursor. The cursor returns to it if it is created again before the user moves. */
   readonly deletedKey: string | null;
   readonly revision: number;
@@ -39,7 +39,7 @@ export const keyList = slot<KeyList>({
   first: 0,
   total: 0,
   cursor: 0,
-  wish: null,
+  pendingCursor: null,
   deletedKey: null,
   revision: 0,
   at: null,
@@ -75,11 +75,11 @@ export function restartList(state: State, change: Partial<KeyList> = {}): State 
 export function moveToKey(state: State, to: number): State {
   const { first, rows, total, prefix, cursor: from } = keyList.get(state);
   const cursor = first + clampIndex(to - first, rows.length);
-  const moved = keyList.set(state, { cursor, wish: cursor === to ? null : to, deletedKey: null });
+  const moved = keyList.set(state, { cursor, pendingCursor: cursor === to ? null : to, deletedKey: null });
   if (cursor === to || to === from) return moved;
   if (to === 0) return restartList(state, { total });
   if (to < total - 1) return moved;
-  return request(keyList.set(moved, { cursor: to, wish: null }), 'end', prefixRangeEnd(prefix) ?? '', pageRows(state));
+  return request(keyList.set(moved, { cursor: to, pendingCursor: null }), 'end', prefixRangeEnd(prefix) ?? '', pageRows(state));
 }
 
 /** Requests what the list lacks: its first page, the next page near the cursor, or a reload after writes. */
@@ -97,7 +97,7 @@ export function loadPage(shown: State): State {
     return isDue && (keys.problem !== null || hasChanged) ? request(state, 'from', keys.prefix, pageRows(state)) : state;
   const end = keys.first + keys.rows.length;
   // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
-  const limit = keys.wish === null ? pageRows(state) : MAX_ROWS / 2;
+  const limit = keys.pendingCursor === null ? pageRows(state) : MAX_ROWS / 2;
   if (end < keys.total && keys.cursor >= end - AHEAD) return request(state, 'after', last.key, limit);
   if (keys.first > 0 && keys.cursor < keys.first + AHEAD) return request(state, 'before', first.key, limit);
   if (!hasChanged || !isDue) return state;
@@ -108,7 +108,7 @@ export function loadPage(shown: State): State {
 /** At another moment the list is loaded again, with the cursor at the same position. */
 function atMoment(state: State): State {
   const [at, keys] = [shownRevisions(state)?.revision ?? null, keyList.get(state)];
-  return keys.at === at ? state : restartList(state, { at, wish: (keys.wish ?? keys.cursor) || null });
+  return keys.at === at ? state : restartList(state, { at, pendingCursor: (keys.pendingCursor ?? keys.cursor) || null });
 }
 
 function request(state: State, kind: PageRequest['kind'], key: string, limit: number): State {
@@ -128,9 +128,10 @@ function loaded(
   const { kvs, count, revision } = result;
   const placed = place(keys, kind, kvs, count);
   const { found, deletedKey } = kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
-  const wanted = found >= 0 ? placed.first + found : (keys.wish ?? keys.cursor);
+  const wanted = found >= 0 ? placed.first + found : (keys.pendingCursor ?? keys.cursor);
   const cursor = Math.max(0, placed.first, Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1));
-  const isOnTheWay = keys.wish !== null && keys.wish !== cursor && keys.wish < placed.total && kvs.length > 0;
+  const isOnTheWay =
+    keys.pendingCursor !== null && keys.pendingCursor !== cursor && keys.pendingCursor < placed.total && kvs.length > 0;
   return {
     ...placed,
     revision,
@@ -138,7 +139,7 @@ function loaded(
     searched: searched ?? null,
     problem: null,
     cursor,
-    wish: isOnTheWay ? keys.wish : null,
+    pendingCursor: isOnTheWay ? keys.pendingCursor : null,
     deletedKey,
   };
 }

@@ -2,22 +2,17 @@
 
 import type { ClusterDriver, ClusterEvent } from '../../../ops/cluster/driver.ts';
 import type { ClusterRecording } from '../../../ops/cluster/recording/recording.ts';
-import type { Clockwork, Sink } from '../../state/pane.ts';
+import type { Sink, Timers } from '../../state/pane.ts';
 import { traceView } from './lines.ts';
 
 const FRAME_MS = 250;
 
 /** Returns a function that stops it. */
-export function startTraceFeed(
-  driver: ClusterDriver,
-  store: Sink,
-  clockwork: Clockwork,
-  recording: ClusterRecording,
-): () => void {
+export function startTraceFeed(driver: ClusterDriver, store: Sink, timers: Timers, recording: ClusterRecording): () => void {
   let cancel: (() => void) | null = null;
   let readAt = 0;
   const soon = (): void => {
-    cancel ??= clockwork.after(FRAME_MS, flush);
+    cancel ??= timers.after(FRAME_MS, flush);
   };
   const feed = driver.followMessages?.(() => (driver.debugger === undefined ? soon() : flush()));
   if (feed === undefined) {
@@ -31,7 +26,7 @@ export function startTraceFeed(
     const trace = feed.read();
     recording.messages = trace;
     if (isKept()) return;
-    const stamp = { now: clockwork.now(), wall: clockwork.wall() };
+    const stamp = { now: timers.now(), wall: timers.wall() };
     readAt = stamp.wall;
     const status = driver.debugger?.status();
     if (status !== undefined) {

@@ -40,9 +40,9 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   ];
   const problem = describeProblems(state);
   const warning = problem === null ? [] : paragraph(problem, width, 'warn', glyphs).slice(0, 2);
-  const said = paragraph(explain(state, isOnMessages(state) ? lines[cursor] : past.at(-1)), width, 'plain', glyphs);
+  const explanation = paragraph(explain(state, isOnMessages(state) ? lines[cursor] : past.at(-1)), width, 'plain', glyphs);
   const room = height - top.length - warning.length;
-  const why = fitRows(said, room < 5 ? room : Math.min(room - 3, debug === null ? 2 : Math.max(2, said.length)));
+  const why = fitRows(explanation, room < 5 ? room : Math.min(room - 3, debug === null ? 2 : Math.max(2, explanation.length)));
   const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
   const area = { width: width - next, height: room - why.length };
   const omitted = traceView.get(state).trace?.omitted ?? 0;

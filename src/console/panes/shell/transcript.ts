@@ -25,13 +25,13 @@ export function renderTranscript({ transcript }: Pick<State, 'transcript'>, widt
 }
 
 function entryRows(entry: TranscriptEntry, width: number, glyphs: Glyphs): readonly Row[] {
-  const said: Row = [dim(entry.prompt), span(sanitizeUntrustedText(entry.line, width), 'bold')];
+  const shown: Row = [dim(entry.prompt), span(sanitizeUntrustedText(entry.line, width), 'bold')];
   const soFar = (entry.soFar ?? []).map((line): Row => [span(sanitizeUntrustedText(line, width))]);
-  if (entry.result === null) return [said, ...soFar, [dim(` ${glyphs.ellipsis} running, Ctrl-C stops it`)]];
+  if (entry.result === null) return [shown, ...soFar, [dim(` ${glyphs.ellipsis} running, Ctrl-C stops it`)]];
   const style: Style = entry.result.exit === 0 ? 'plain' : entry.result.exit === 3 ? 'warn' : 'bad';
-  const told = resultLines(entry.result, width, glyphs);
-  const lines = told.map((line): Row => [span(sanitizeUntrustedText(line, width), style)]);
-  const all = [said, ...soFar, ...lines];
+  const output = resultLines(entry.result, width, glyphs);
+  const lines = output.map((line): Row => [span(sanitizeUntrustedText(line, width), style)]);
+  const all = [shown, ...soFar, ...lines];
   return entry.result.trailer === '' ? all : [...all, [dim(sanitizeUntrustedText(entry.result.trailer, width))]];
 }
 
@@ -40,9 +40,9 @@ function resultLines({ lines, prose }: NonNullable<TranscriptEntry['result']>, w
     return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width, glyphs.ellipsis));
   const [only = '', ...others] = lines;
   if (others.length > 0 || only.length <= width) return lines;
-  const said = sanitizeUntrustedText(only, width * 4);
-  if (said.split(' ').every((word) => measureTextWidth(word) <= width) && measureTextWidth(said) <= width * 3)
-    return wrapTextByWord(said, width, glyphs.ellipsis);
+  const shown = sanitizeUntrustedText(only, width * 4);
+  if (shown.split(' ').every((word) => measureTextWidth(word) <= width) && measureTextWidth(shown) <= width * 3)
+    return wrapTextByWord(shown, width, glyphs.ellipsis);
   const rows = wrapTextByGrapheme(sanitizeUntrustedText(only, width * (VALUE_ROWS + 1)), width, VALUE_ROWS + 1);
   return rows.length <= VALUE_ROWS ? rows : [...rows.slice(0, VALUE_ROWS), glyphs.ellipsis];
 }

@@ -116,7 +116,7 @@ describe('the list of keys', () => {
     for (let i = 0; i < 38; i += 1) await patient.press('page-up');
     await patient.press('k');
     expect(hasty.cursorKey).toBe(patient.cursorKey);
-    expect(keyList.get(hasty.state)).toMatchObject({ wish: null });
+    expect(keyList.get(hasty.state)).toMatchObject({ pendingCursor: null });
     expect(keyList.get(hasty.state).rows.length).toBeLessThanOrEqual(400);
   });
 
