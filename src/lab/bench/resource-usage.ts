@@ -33,7 +33,7 @@ interface Sample {
   readonly atMs: number;
 }
 
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
 /** Measures processor time and memory of the nodes and of this program during the measured period of a benchmark. */
 export class ResourceUsageMeter {
@@ -47,7 +47,7 @@ export class ResourceUsageMeter {
   async poll(completed: number): Promise<void> {
     const atMs = performance.now();
     const { user, system } = process.cpuUsage();
-    await this.#driver.refresh(PATIENCE_MS);
+    await this.#driver.refresh(TIMEOUT_MS);
     this.#samples.push({
       nodes: this.#driver.status().nodes,
       self: { busyMs: (user + system) / 1_000, atMs },
