@@ -37,8 +37,8 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
     const facts = factsOf(history, report, performance.now() - startedAt);
     const summary = summaryLines(report, facts, budget);
     await pageFile?.writeFile(renderTimelineHtml(report, { title: path, lines: summary }));
-    const picture = renderTimelineText(report, { width: io.out.columns ?? PLAIN_WIDTH, ascii: asciiWanted(invocation) });
-    const drawn = picture.length === 0 ? [] : ['', ...picture];
+    const timeline = renderTimelineText(report, { width: io.out.columns ?? PLAIN_WIDTH, ascii: asciiWanted(invocation) });
+    const drawn = timeline.length === 0 ? [] : ['', ...timeline];
     const lines = [...summary, ...(page === null ? [] : [`the picture is in ${page}`]), ...drawn];
     await printLinesOrJson(io, globals, lines, { file: path, ...reportJson(report), ...facts, html: page });
     return EXIT[report.verdict];

@@ -46,7 +46,7 @@ export async function runPlainTextLesson(
   const printer = new LessonPagePrinter((text) => (globals.json ? Promise.resolve() : printLinesOrJson(io, globals, text, null)));
   try {
     const exit = await goThrough(plain, {
-      anew: flags.restart || isAlone,
+      restart: flags.restart || isAlone,
       answer: lines === null ? fromList(list ?? []) : (page) => lines.answer(page),
       onShown: (page) => {
         pages.set(page.page, page);
@@ -65,12 +65,12 @@ export async function runPlainTextLesson(
 
 interface Ways {
   /** Whether to start the lesson at its first page and ignore the saved progress. */
-  readonly anew: boolean;
+  readonly restart: boolean;
   readonly answer: Answer;
   readonly onShown: (page: LessonPage) => void;
 }
 
-async function goThrough({ lesson, world, progress, language, signal }: PlainTextLessonOptions, ways: Ways): Promise<number> {
+async function goThrough({ lesson, world, progress, language, signal }: PlainTextLessonOptions, options: Ways): Promise<number> {
   const leaving = new AbortController();
   const kept = progress.of(lesson);
   let exit = LEFT;
@@ -79,15 +79,15 @@ async function goThrough({ lesson, world, progress, language, signal }: PlainTex
     lesson,
     world,
     language,
-    progress: ways.anew ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
+    progress: options.restart ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
     signal: AbortSignal.any([signal, leaving.signal]),
     onProgress: (now) => progress.keep(lesson.name, now),
     onShown: (page) => {
-      ways.onShown(page);
+      options.onShown(page);
       const turn = `${page.page} ${page.kind} ${page.past}`;
       if (page.kind === 'busy' || turn === asked) return;
       asked = turn;
-      void ways.answer(page).then((input) => {
+      void options.answer(page).then((input) => {
         if (input !== null) return void setImmediate(() => run.input(input));
         if (page.kind === 'trouble') exit = BROKEN;
         leaving.abort();

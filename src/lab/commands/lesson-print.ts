@@ -55,15 +55,15 @@ function headOf(page: LessonPage): readonly string[] {
   const { title, part, step, of, text, because, choices, remember, language } = page;
   const judged = describeVerdict(page);
   const lasting = remember === null ? [] : [`${LESSON_PANE_TEXTS.remember[language]}${remember}`];
-  const told = [...(judged === null ? [] : [judged]), ...lasting, text, ...(because === null ? [] : [because])].flatMap((each) =>
-    wrapMultilingualText(each, WIDTH, '…'),
+  const paragraphs = [...(judged === null ? [] : [judged]), ...lasting, text, ...(because === null ? [] : [because])].flatMap(
+    (each) => wrapMultilingualText(each, WIDTH, '…'),
   );
   const answers = choices.flatMap((choice, i) =>
     wrapMultilingualText(choice.text, WIDTH - 5, '…').map((line, row) =>
       row === 0 ? `  ${'abcd'.charAt(i)}  ${line}` : `     ${line}`,
     ),
   );
-  return [`[${step}/${of}] ${title}: ${part}`, ...told, ...answers];
+  return [`[${step}/${of}] ${title}: ${part}`, ...paragraphs, ...answers];
 }
 
 export function formatLessonDrawing({ rows }: LessonDrawing): readonly string[] {

@@ -8,7 +8,7 @@ export type NarrationPacer = (text: string, asks: boolean, signal: AbortSignal) 
 
 /** Milliseconds for which a scenario pauses per character of its text: 20 characters a second. */
 const CHARACTER_MS = 50;
-const BREATH_MS = 600;
+const PAUSE_MS = 600;
 const THOUGHT_MS = 4_000;
 
 export const NO_NARRATION_DELAY: NarrationPacer = () => Promise.resolve();
@@ -16,7 +16,7 @@ export const NO_NARRATION_DELAY: NarrationPacer = () => Promise.resolve();
 /** Creates a pacer that pauses a scenario in proportion to the length of each text. `speed` 2 halves the pauses. */
 export function createReadingPacer(speed: number): NarrationPacer {
   return async (text, asks, signal) => {
-    const ms = BREATH_MS + text.length * CHARACTER_MS + (asks ? THOUGHT_MS : 0);
+    const ms = PAUSE_MS + text.length * CHARACTER_MS + (asks ? THOUGHT_MS : 0);
     await sleep(ms / speed, undefined, { signal });
   };
 }
