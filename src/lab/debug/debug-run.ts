@@ -54,7 +54,7 @@ export class DebugRun {
     this.world.driver.onEvent(({ node, time, raft }) => {
       if (node === null || raft === undefined) return;
       const words = this.#words.describe(node, time, raft, this.world.countVoters(node));
-      if (words !== null) this.#tell({ ...words, node, fault: null, raft });
+      if (words !== null) this.#emit({ ...words, node, fault: null, raft });
     });
   }
 
@@ -105,7 +105,7 @@ export class DebugRun {
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
       this.violation = error;
-      this.#tell({ kind: 'note', severity: 'error', text: `invariant violated: ${error.message}`, node: null, fault: null });
+      this.#emit({ kind: 'note', severity: 'error', text: `invariant violated: ${error.message}`, node: null, fault: null });
     }
     this.#noteAnswers();
     this.step += 1;
@@ -134,7 +134,7 @@ export class DebugRun {
     if (statement.type === 'say') {
       this.narration = statement.text;
       this.log.note(this.world.now, statement.text);
-      this.#tell({ kind: 'note', severity: 'info', text: statement.text, node: null, fault: null });
+      this.#emit({ kind: 'note', severity: 'info', text: statement.text, node: null, fault: null });
       return;
     }
     const [at, time] = [this.events.length, this.world.now];
@@ -183,7 +183,7 @@ export class DebugRun {
     }
   }
 
-  #tell(event: Omit<ClusterEvent, 'seq' | 'time'> & { readonly node: NodeId | null }): void {
+  #emit(event: Omit<ClusterEvent, 'seq' | 'time'> & { readonly node: NodeId | null }): void {
     if (this.events.push({ ...event, seq: ++this.#seq, time: this.world.now }) > LIMITS.eventRing) this.events.shift();
   }
 }
