@@ -32,7 +32,7 @@ export interface ElectionCandidateVotes {
   readonly refusers: readonly NodeId[];
 }
 
-type Told<Type extends RaftEvent['type']> = RaftEvent & { readonly type: Type };
+type EventOf<Type extends RaftEvent['type']> = RaftEvent & { readonly type: Type };
 
 export class LessonObservations {
   readonly #status: () => ClusterStatus;
@@ -112,7 +112,7 @@ export class LessonObservations {
   leaderAfter(words: string): ElectedLeader | null {
     const from = this.statement(words)?.from;
     if (from === undefined) return null;
-    for (const { event, node, at } of this.#told('role')) {
+    for (const { event, node, at } of this.#eventsOf('role')) {
       if (at >= from && event.role === 'leader') return { node, term: event.term, at };
     }
     return null;
@@ -132,9 +132,9 @@ export class LessonObservations {
   candidacies(words: string): readonly ElectionCandidateVotes[] {
     const from = this.statement(words)?.from;
     if (from === undefined) return [];
-    const stood = this.#told('election').filter(({ event, at }) => at >= from && !event.preVote);
-    return stood.map(({ event: { term }, node, at }) => {
-      const replies = this.#told('vote-received').filter(
+    const candidacies = this.#eventsOf('election').filter(({ event, at }) => at >= from && !event.preVote);
+    return candidacies.map(({ event: { term }, node, at }) => {
+      const replies = this.#eventsOf('vote-received').filter(
         ({ event, node: to }) => to === node && event.term === term && !event.preVote,
       );
       const of = (granted: boolean): readonly NodeId[] => [
@@ -149,20 +149,20 @@ export class LessonObservations {
     const from = this.statement(words)?.from ?? Number.POSITIVE_INFINITY;
     return [
       ...new Set(
-        this.#told('truncated')
+        this.#eventsOf('truncated')
           .filter(({ at }) => at >= from)
           .map(({ node }) => node),
       ),
     ];
   }
 
-  #told<Type extends RaftEvent['type']>(type: Type): readonly { event: Told<Type>; node: NodeId; at: number }[] {
+  #eventsOf<Type extends RaftEvent['type']>(type: Type): readonly { event: EventOf<Type>; node: NodeId; at: number }[] {
     return this.#events.flatMap(({ raft, node, time }) =>
       raft !== undefined && node !== null && isOf(raft, type) ? [{ event: raft, node, at: time }] : [],
     );
   }
 }
 
-function isOf<Type extends RaftEvent['type']>(event: RaftEvent, type: Type): event is Told<Type> {
+function isOf<Type extends RaftEvent['type']>(event: RaftEvent, type: Type): event is EventOf<Type> {
   return event.type === type;
 }

@@ -12,7 +12,7 @@ export class LessonPageHistory {
   readonly #pages: LessonPage[] = [];
   /** Index of the earlier lesson page that the learner reads again; null if the newest page is shown. */
   #polling: number | null = null;
-  #turned = 0;
+  #count = 0;
 
   constructor(onShown: (shown: LessonPage) => void) {
     this.#onShown = onShown;
@@ -25,18 +25,18 @@ export class LessonPageHistory {
   }
 
   turn(page: Omit<LessonPage, 'page'>): void {
-    this.#turned += 1;
-    this.#pages.push({ ...page, page: this.#turned });
+    this.#count += 1;
+    this.#pages.push({ ...page, page: this.#count });
     if (this.#pages.length > MAX_PAGES) this.#pages.shift();
     this.#polling = null;
-    this.#tell();
+    this.#notify();
   }
 
   write(change: Partial<LessonPage>): void {
     const last = this.#pages.at(-1);
     if (last === undefined) return;
     this.#pages[this.#pages.length - 1] = { ...last, ...change };
-    if (this.#polling === null) this.#tell();
+    if (this.#polling === null) this.#notify();
   }
 
   /** Handles a learner's input that turns to a page shown before. Returns false if the input is meant for the newest page. */
@@ -49,11 +49,11 @@ export class LessonPageHistory {
     } else {
       return false;
     }
-    this.#tell();
+    this.#notify();
     return true;
   }
 
-  #tell(): void {
+  #notify(): void {
     const { shown } = this;
     if (shown !== null) this.#onShown(shown);
   }

@@ -11,7 +11,7 @@ import type { ScenarioEnvironment } from '../scenario/world.ts';
 import { LessonObservations } from './facts.ts';
 import type { Lesson, LessonPart } from './lesson.ts';
 
-const START_PATIENCE_MS = 15_000;
+const START_TIMEOUT_MS = 15_000;
 
 /** The number of nodes that a lesson needs, or that it works with any number. */
 export type LessonClusterSize = Pick<Lesson, 'nodes' | 'anySize'>;
@@ -63,7 +63,7 @@ export class LessonPartRunner {
       await this.#world.poll();
       if (driver.status().faults.length > 0) await this.#world.run(driver.act({ type: 'heal', fault: null }));
       await removeJoinedNodes(this.#world, this.#lesson);
-      await this.#player.prepare(leader === null ? null : this.#nodeOf(leader), START_PATIENCE_MS);
+      await this.#player.prepare(leader === null ? null : this.#nodeOf(leader), START_TIMEOUT_MS);
       this.#player.enter(new ScenarioContext(this.#world, this.#names));
       this.#prepared = { leader: driver.status().leader, newest: newestVisibleLogIndex(driver.status()) };
       return null;
@@ -100,8 +100,8 @@ export class LessonPartRunner {
     }
   }
 
-  until(isSo: (facts: LessonObservations) => boolean, patienceMs: number): Promise<boolean> {
-    return this.#world.until(() => Promise.resolve(isSo(this.facts)), patienceMs);
+  until(condition: (facts: LessonObservations) => boolean, timeoutMs: number): Promise<boolean> {
+    return this.#world.until(() => Promise.resolve(condition(this.facts)), timeoutMs);
   }
 
   close(): void {

@@ -7,5 +7,5 @@ export interface LessonAnimationContext {
   readonly facts: LessonObservations;
   readonly signal: AbortSignal;
   /** Waits between two drawings of a lesson's animation. Resolves at once if the learner has asked to see its end. */
-  readonly breathe: (ms: number) => Promise<void>;
+  readonly pause: (ms: number) => Promise<void>;
 }

@@ -32,12 +32,12 @@ export interface LessonRunOptions {
   readonly onProgress: (progress: LessonProgressState) => void;
 }
 
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 /** Maximum milliseconds for which a lesson waits for the events that show the outcome of a prediction. */
-const TIDINGS_MS = 5_000;
+const OUTCOME_TIMEOUT_MS = 5_000;
 
 /** Thrown when the learner repeats the current part of the lesson. */
-class Again extends Error {}
+class RepeatPart extends Error {}
 
 type Fields = Partial<LessonPage> & Pick<LessonPage, 'kind'> & { readonly words: BilingualText };
 
@@ -46,7 +46,7 @@ export class LessonRun {
   readonly #book: LessonPageHistory;
   readonly #predictions: Record<string, string>;
   readonly #verdicts: Record<string, PredictionVerdict>;
-  #workshop: LessonPartRunner;
+  #runner: LessonPartRunner;
   #part = 0;
   #step = 0;
   /** Whether the lesson has run commands on the cluster in its current part. */
@@ -54,7 +54,7 @@ export class LessonRun {
   #isDone: boolean;
   #take: ((input: LessonUserInput) => void) | null = null;
   /** Whether the learner has asked to see the end of an animation at once. */
-  #isHurried = false;
+  #skipsPauses = false;
 
   constructor(start: LessonRunOptions) {
     const { progress } = start;
@@ -64,7 +64,7 @@ export class LessonRun {
     this.#predictions = { ...progress.predictions };
     this.#verdicts = { ...progress.verdicts };
     this.#isDone = progress.done;
-    this.#workshop = new LessonPartRunner(this.#start.world, start.lesson);
+    this.#runner = new LessonPartRunner(this.#start.world, start.lesson);
   }
 
   get shown(): LessonPage | null {
@@ -74,7 +74,7 @@ export class LessonRun {
   input(input: LessonUserInput): void {
     if (this.#book.leaf(input)) return;
     if (this.#take !== null) this.#take(input);
-    else if (input.type === 'next') this.#isHurried = true;
+    else if (input.type === 'next') this.#skipsPauses = true;
   }
 
   /** Runs the lesson. Resolves when the learner has read the last page. Rejects with an AbortError if the lesson is aborted. */
@@ -86,7 +86,7 @@ export class LessonRun {
         await this.#carryOut(part, first);
         part += 1;
       } catch (error) {
-        if (!(error instanceof Again)) throw error;
+        if (!(error instanceof RepeatPart)) throw error;
       }
       first = 0;
     }
@@ -108,8 +108,8 @@ export class LessonRun {
     this.#part = place;
     this.#step = first;
     this.#turn({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
-    this.#workshop.close();
-    this.#workshop = new LessonPartRunner(this.#start.world, lesson);
+    this.#runner.close();
+    this.#runner = new LessonPartRunner(this.#start.world, lesson);
     this.#isBegun = false;
     await this.#prepare();
     for (const step of part.steps.slice(0, first)) await this.#replay(step);
@@ -124,7 +124,7 @@ export class LessonRun {
 
   async #prepare(): Promise<void> {
     const part = this.#start.lesson.parts[this.#part];
-    const problem = part === undefined ? null : await this.#workshop.prepare(part);
+    const problem = part === undefined ? null : await this.#runner.prepare(part);
     this.#start.signal.throwIfAborted();
     if (problem !== null) await this.#trouble(problem);
   }
@@ -136,7 +136,7 @@ export class LessonRun {
   async #begin(): Promise<void> {
     if (this.#isBegun) return;
     this.#isBegun = true;
-    if (!this.#workshop.isAsPrepared) await this.#prepare();
+    if (!this.#runner.isAsPrepared) await this.#prepare();
   }
 
   /**
@@ -148,7 +148,7 @@ export class LessonRun {
     if (step.type === 'do') await this.#statements(step.statements);
     else if (step.type === 'observe') await this.#await(step);
     else if (step.type === 'watch') {
-      this.#isHurried = true;
+      this.#skipsPauses = true;
       for await (const _ of step.play(this.#play())) this.#start.signal.throwIfAborted();
     }
   }
@@ -175,7 +175,7 @@ export class LessonRun {
   }
 
   async #ask(step: ChoicePredictionStep): Promise<void> {
-    const choices = resolveChoices(step, this.#workshop.facts);
+    const choices = resolveChoices(step, this.#runner.facts);
     const shown = choices.map(({ id, text }) => ({ id, text: this.#say(text) }));
     this.#page(step, { kind: 'ask', choices: shown });
     const input = await this.#input(
@@ -226,7 +226,7 @@ export class LessonRun {
     };
     for (const [i, statement] of statements.entries()) {
       mark(i, { state: 'doing' });
-      const { lines, problem } = await this.#workshop.play(statement);
+      const { lines, problem } = await this.#runner.play(statement);
       this.#start.signal.throwIfAborted();
       // Shows the command as done, with its output. The output of `show` is left out, because the console's log view already
       // shows it.
@@ -238,11 +238,11 @@ export class LessonRun {
   async #await(step: LessonWaitStep): Promise<void> {
     const { until } = step;
     if (typeof until === 'function') {
-      if (!(await this.#workshop.until(until, PATIENCE_MS))) await this.#trouble(null);
+      if (!(await this.#runner.until(until, TIMEOUT_MS))) await this.#trouble(null);
     } else {
       for (const condition of until) {
         this.#book.write({ waiting: condition });
-        const { problem } = await this.#workshop.play(`wait until ${condition}`);
+        const { problem } = await this.#runner.play(`wait until ${condition}`);
         this.#start.signal.throwIfAborted();
         if (problem !== null) await this.#trouble(null);
       }
@@ -251,8 +251,8 @@ export class LessonRun {
   }
 
   async #compare(step: PredictionCheckStep): Promise<void> {
-    const { facts } = this.#workshop;
-    await this.#workshop.until(() => step.outcome(facts) !== null, TIDINGS_MS);
+    const { facts } = this.#runner;
+    await this.#runner.until(() => step.outcome(facts) !== null, OUTCOME_TIMEOUT_MS);
     const outcome = step.outcome(facts);
     if (outcome === null) {
       this.#page(step, { kind: 'outcome', words: LESSON_INTERFACE_TEXTS.unseen, verdict: 'other', repeats: true });
@@ -289,7 +289,7 @@ export class LessonRun {
   }
 
   async #watch(step: LessonAnimationStep): Promise<void> {
-    this.#isHurried = false;
+    this.#skipsPauses = false;
     this.#page(step, { kind: 'busy' });
     for await (const figure of step.play(this.#play())) {
       this.#start.signal.throwIfAborted();
@@ -302,8 +302,8 @@ export class LessonRun {
 
   #play(): Parameters<LessonAnimationStep['play']>[0] {
     const { world, signal } = this.#start;
-    const breathe = (ms: number): Promise<void> => (this.#isHurried ? Promise.resolve() : world.pass(ms));
-    return { world, facts: this.#workshop.facts, signal, breathe };
+    const pause = (ms: number): Promise<void> => (this.#skipsPauses ? Promise.resolve() : world.pass(ms));
+    return { world, facts: this.#runner.facts, signal, pause };
   }
 
   /**
@@ -316,7 +316,7 @@ export class LessonRun {
       problem === null ? notYet : bilingual(`${failed.en}: ${problem}. ${repeat.en}`, `${failed.zh}（${problem}）。${repeat.zh}`);
     this.#turn({ kind: 'trouble', words, repeats: true });
     await this.#input(() => false);
-    throw new Again();
+    throw new RepeatPart();
   }
 
   async #end(): Promise<void> {
@@ -380,7 +380,7 @@ export class LessonRun {
       if (signal.aborted) return abort();
       signal.addEventListener('abort', abort, { once: true });
       this.#take = (input) => {
-        if (input.type === 'repeat' && this.#book.shown?.repeats === true) settle(() => reject(new Again()));
+        if (input.type === 'repeat' && this.#book.shown?.repeats === true) settle(() => reject(new RepeatPart()));
         else if (isWanted(input)) settle(() => resolve(input));
       };
     });

@@ -2,7 +2,7 @@ import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, resultInChinese } from '../text.ts';
 
 /** Classifies the printed result of a read or write: it was done, it was refused, or its outcome is unknown. */
-function said(answer: string): 'done' | 'refused' | 'unknown' {
+function classify(answer: string): 'done' | 'refused' | 'unknown' {
   return answer.startsWith('refused') || answer === 'no answer' ? 'refused' : answer.startsWith('unknown') ? 'unknown' : 'done';
 }
 
@@ -133,7 +133,7 @@ const TWO_SIDES: LessonPart = {
         const read = facts.answer('at n4 get lesson:x');
         const ms = facts.tookMs('at n4 put lesson:x 2');
         if (write === null || read === null || ms === null) return null;
-        const outcome = said(write);
+        const outcome = classify(write);
         return {
           choice: outcome === 'done' ? 'takes' : outcome === 'refused' ? 'refuses' : 'hangs',
           text: bilingual(
@@ -153,7 +153,7 @@ const TWO_SIDES: LessonPart = {
         const ms = facts.tookMs('put lesson:x 3');
         if (answer === null || ms === null) return null;
         return {
-          choice: said(answer) === 'done' ? 'works' : 'refused',
+          choice: classify(answer) === 'done' ? 'works' : 'refused',
           text: bilingual(
             `The answer was ${answer}, after ${Math.round(ms)} ms. Clients that can reach the majority lose nothing. CP does not mean that the whole store goes down, only that the minority stops serving.`,
             `${Math.round(ms)} 毫秒后答复：${resultInChinese(answer)}。对能连上多数派的客户端来说，什么都没有失去：CP 并不意味着存储停摆，只是没有多数派的节点不会假装自己能行。`,
@@ -239,7 +239,7 @@ const NO_MAJORITY: LessonPart = {
         if (answer === null) return null;
         const led = facts.leaderAfter('partition n1,n2');
         return {
-          choice: said(answer) === 'done' ? 'leader' : 'nobody',
+          choice: classify(answer) === 'done' ? 'leader' : 'nobody',
           text: bilingual(
             `The answer was "${answer}". ${led === null ? 'No leader was elected' : `${led.node} was elected`} during the partition. All five processes are running, yet the cluster accepts no writes. What counts is a connected majority, not the number of running machines.`,
             `写入的结果：${resultInChinese(answer)}。分组期间${led === null ? '没有节点成为领导者' : ` ${led.node} 成为领导者`}。五个进程都在运行，但整个集群无法写入：它看的是多数派，而不是机器数量。`,

@@ -57,7 +57,7 @@ async function* searched(play: LessonAnimationContext): AsyncGenerator<LessonDra
     caption: bilingual(`Looking for ${target}, from the top left.`, `从左上角开始查找 ${target}。`),
   };
   for (const [i, { key, level }] of steps.entries()) {
-    await play.breathe(BREATH_MS);
+    await play.pause(BREATH_MS);
     const seen = steps.slice(0, i + 1);
     const goes = key < target ? bilingual('move right', '沿这一层继续') : bilingual('go down one level', '到了或过了：下降一层');
     const sign = key < target ? '<' : '>=';

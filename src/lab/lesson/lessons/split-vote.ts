@@ -13,8 +13,8 @@ function rivals(facts: LessonObservations): readonly ElectionCandidateVotes[] {
 
 const isCounted = ({ voters, refusers }: ElectionCandidateVotes): boolean => voters.length + refusers.length >= 3;
 
-function tallyOf(stood: readonly ElectionCandidateVotes[]): BilingualText {
-  const lines = stood.map(({ node, voters }) => {
+function tallyOf(candidates: readonly ElectionCandidateVotes[]): BilingualText {
+  const lines = candidates.map(({ node, voters }) => {
     const who = formatBilingualNameList(voters);
     return bilingual(
       `${node} got ${voters.length} of 4 votes (${who.en}).`,
@@ -96,8 +96,8 @@ const SPLIT: LessonPart = {
         '投票正在路上，拒绝的答复要 400 毫秒才能返回。',
       ),
       until: (facts) => {
-        const stood = rivals(facts);
-        return facts.leaderAfter(BEGUN) !== null || (stood.length > 1 && stood.every(isCounted));
+        const candidates = rivals(facts);
+        return facts.leaderAfter(BEGUN) !== null || (candidates.length > 1 && candidates.every(isCounted));
       },
     },
     {
@@ -106,16 +106,16 @@ const SPLIT: LessonPart = {
       scene: 'events',
       text: bilingual('The votes', '计票结果'),
       outcome: (facts) => {
-        const stood = rivals(facts);
+        const candidates = rivals(facts);
         const led = facts.leaderAfter(BEGUN);
-        if (stood.length < 2) return led === null ? null : lonely(led.node, led.term);
-        const term = stood[0]?.term ?? 0;
+        if (candidates.length < 2) return led === null ? null : singleCandidate(led.node, led.term);
+        const term = candidates[0]?.term ?? 0;
         const won = led?.term === term ? led.node : null;
         // Whether a leader of a later term proves that this term has no leader. Counting the votes may not prove it: a candidate
         // that has started a new term does not count late refusals.
         const isOver = led !== null && led.term > term;
-        if (won === null && !isOver && !stood.every(isCounted)) return null;
-        const tally = tallyOf(stood);
+        if (won === null && !isOver && !candidates.every(isCounted)) return null;
+        const tally = tallyOf(candidates);
         if (won !== null) {
           const text = joinBilingualTexts(
             bilingual(`Term ${term}:`, `任期 ${term}：`),
@@ -215,7 +215,7 @@ const SPLIT: LessonPart = {
  * Describes to the learner a term in which only one node became a candidate, so that the votes were not split: the others were
  * too late.
  */
-function lonely(node: string, term: number): { readonly choice: string | null; readonly text: BilingualText } {
+function singleCandidate(node: string, term: number): { readonly choice: string | null; readonly text: BilingualText } {
   return {
     choice: node === 'n2' ? 'first' : null,
     text: joinBilingualTexts(

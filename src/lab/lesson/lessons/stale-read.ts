@@ -87,15 +87,15 @@ const CUT_OFF: LessonPart = {
         const written = facts.answer('put lesson:x new');
         if (answer === null || led === null || written === null) return null;
         const choice = answer === 'no answer' ? 'none' : answer === '"old"' ? 'old' : 'new';
-        const said =
+        const response =
           choice === 'none'
             ? bilingual('n1 returned no value', 'n1 没有给出答案')
             : bilingual(`n1 answered ${answer}`, `n1 的答复是 ${answer}`);
         return {
           choice,
           text: bilingual(
-            `${said.en}. Meanwhile ${led.node} won term ${led.term} and acknowledged x=new (${written}). n1 could not reach a majority, so it could not be sure that its data were current. A client can handle an error, but it cannot recognize an old value.`,
-            `${said.zh}。与此同时，${led.node} 成为任期 ${led.term} 的领导者，并确认了 x=new（${written}）。n1 联系不上多数派，无法确定自己的数据是最新的。客户端能处理错误，却无法识别旧值。`,
+            `${response.en}. Meanwhile ${led.node} won term ${led.term} and acknowledged x=new (${written}). n1 could not reach a majority, so it could not be sure that its data were current. A client can handle an error, but it cannot recognize an old value.`,
+            `${response.zh}。与此同时，${led.node} 成为任期 ${led.term} 的领导者，并确认了 x=new（${written}）。n1 联系不上多数派，无法确定自己的数据是最新的。客户端能处理错误，却无法识别旧值。`,
           ),
         };
       },

@@ -93,17 +93,17 @@ function without<T>(node: Branch<T>, key: string): Branch<T> {
 function balanced<T>(node: Node<T>): Node<T> {
   const lean = heightOf(node.left) - heightOf(node.right);
   if (lean > 1 && node.left !== null) {
-    if (heightOf(node.left.left) < heightOf(node.left.right)) node.left = turnedLeft(node.left);
-    return turnedRight(node);
+    if (heightOf(node.left.left) < heightOf(node.left.right)) node.left = rotateLeft(node.left);
+    return rotateRight(node);
   }
   if (lean < -1 && node.right !== null) {
-    if (heightOf(node.right.right) < heightOf(node.right.left)) node.right = turnedRight(node.right);
-    return turnedLeft(node);
+    if (heightOf(node.right.right) < heightOf(node.right.left)) node.right = rotateRight(node.right);
+    return rotateLeft(node);
   }
   return measured(node);
 }
 
-function turnedRight<T>(node: Node<T>): Node<T> {
+function rotateRight<T>(node: Node<T>): Node<T> {
   const top = node.left;
   if (top === null) return measured(node);
   node.left = top.right;
@@ -111,7 +111,7 @@ function turnedRight<T>(node: Node<T>): Node<T> {
   return measured(top);
 }
 
-function turnedLeft<T>(node: Node<T>): Node<T> {
+function rotateLeft<T>(node: Node<T>): Node<T> {
   const top = node.right;
   if (top === null) return measured(node);
   node.right = top.left;
