@@ -53,7 +53,7 @@ it('draws of each log only what is stored, and calls only entries lost that are 
     const world = await VirtualEnvironment.open({ nodes: 5, snapshotEntries: null }, seed);
     const doomed = new Map<string, { readonly index: number; readonly term: number }>();
     const isCommitted = (index: number, term: number): boolean =>
-      world.referee.isCommitted({ index: asLogIndex(index), term: asTerm(term) });
+      world.invariants.isCommitted({ index: asLogIndex(index), term: asTerm(term) });
     let isNewLeader = false;
     for (let step = 0; step < STEPS; step += 1) {
       const [status, real] = [world.driver.status(), await readLogs(world)];

@@ -79,13 +79,13 @@ export class DebugDriver implements ClusterDriver {
   checks(): SafetyChecks {
     const { violation, world } = this.debugger.timeline.run;
     const promises = CLUSTER_INVARIANTS.map((invariant) => {
-      const checked = world.referee.checked(invariant.id);
+      const checked = world.invariants.checked(invariant.id);
       const detail =
         violation instanceof ClusterInvariantViolation && violation.promise === invariant.id ? violation.message : null;
       const state = detail !== null ? 'broken' : checked > 0 ? 'holds' : 'not-yet';
       return { ...invariant, state, checked, lastAt: checked > 0 ? world.now : null, detail } as const;
     });
-    const coverage = { from: 1, to: world.referee.commitIndex, behind: 0, skipped: 0 };
+    const coverage = { from: 1, to: world.invariants.commitIndex, behind: 0, skipped: 0 };
     return { promises, coverage, traffic: { verdict: 'none', ...NO_TRAFFIC } };
   }
 

@@ -67,7 +67,7 @@ export class Cast {
       at: (node) => world.at(this.toNodes(node)),
       run: (work) => world.run(work),
       pass: (ms) => world.pass(ms),
-      until: (isSo, patienceMs) => world.until(isSo, patienceMs),
+      until: (condition, timeoutMs) => world.until(condition, timeoutMs),
       wall: () => world.wall(),
       poll: () => world.poll(),
       close: () => world.close(),

@@ -12,7 +12,7 @@ import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { ScenarioEnvironment } from './world.ts';
 import { directParams } from './world.ts';
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 const ASK_MS = 400;
 
 export interface LiveEnvironmentOptions {
@@ -76,13 +76,13 @@ export class LiveEnvironment implements ScenarioEnvironment {
     await this.#sleep(ms);
   }
 
-  async until(isSo: () => Promise<boolean>, patienceMs: number): Promise<boolean> {
-    const end = performance.now() + patienceMs;
+  async until(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean> {
+    const end = performance.now() + timeoutMs;
     for (;;) {
       await this.poll();
-      if (await isSo()) return true;
+      if (await condition()) return true;
       if (performance.now() >= end) return false;
-      await this.#sleep(LOOK_MS);
+      await this.#sleep(POLL_MS);
     }
   }
 

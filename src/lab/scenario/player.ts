@@ -57,7 +57,7 @@ const TRANSFER_MS = 1_500;
  * A key that no scenario uses. It is deleted once before the scenario starts, so that the client opens its session then, and not
  * during the scenario.
  */
-const NOBODYS_KEY = 'nobody';
+const UNUSED_KEY = 'nobody';
 
 export class ScenarioInterpreter {
   readonly #world: ScenarioEnvironment;
@@ -75,17 +75,17 @@ export class ScenarioInterpreter {
    * Prepares the cluster for a scenario: waits until all nodes agree, the required node leads and sessions are open. None of it
    * appears in the scenario's output.
    */
-  async prepare(leader: NodeId | null, patienceMs: number): Promise<void> {
+  async prepare(leader: NodeId | null, timeoutMs: number): Promise<void> {
     const { driver } = this.#world;
-    await this.#settle(patienceMs);
+    await this.#settle(timeoutMs);
     if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} did not become the leader`);
     if (this.#world.virtual?.hasSessions === false) return;
-    await this.#world.run(driver.kv.delete(NOBODYS_KEY));
-    await this.#settle(patienceMs);
+    await this.#world.run(driver.kv.delete(UNUSED_KEY));
+    await this.#settle(timeoutMs);
     const first = driver.status().leader;
     if (first === null) throw new Error('no node leads');
-    this.#session = (await this.#world.run(this.#world.at(first)('session.open', {}, { deadlineMs: patienceMs }))).session;
-    await this.#settle(patienceMs);
+    this.#session = (await this.#world.run(this.#world.at(first)('session.open', {}, { deadlineMs: timeoutMs }))).session;
+    await this.#settle(timeoutMs);
   }
 
   enter(stage: ScenarioContext): void {
@@ -284,17 +284,17 @@ export class ScenarioInterpreter {
   }
 
   /** Waits until one node leads and the running nodes have applied its whole log. With `everybody`, all nodes must run. */
-  #settle(patienceMs: number, everybody = true): Promise<boolean> {
+  #settle(timeoutMs: number, allNodes = true): Promise<boolean> {
     const { driver } = this.#world;
     return this.#world.until(() => {
       const { leader, nodes } = driver.status();
       const status = nodes.find(({ id }) => id === leader)?.status ?? null;
       const settled = nodes.every(({ state, status: each }) => {
-        if (state !== 'up') return !everybody;
+        if (state !== 'up') return !allNodes;
         return status !== null && each?.appliedIndex === status.lastIndex && each.leader === leader && each.term === status.term;
       });
       return Promise.resolve(settled);
-    }, patienceMs);
+    }, timeoutMs);
   }
 }
 

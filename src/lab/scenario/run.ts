@@ -80,7 +80,7 @@ function withNodeNames(audience: ScenarioCallbacks, cast: Cast, world: ScenarioE
   };
 }
 
-const START_PATIENCE_MS = 15_000;
+const START_TIMEOUT_MS = 15_000;
 
 /** Carries out the `cluster` statement. `literal`: the node ids that the output may use. */
 export async function beginScenario(
@@ -93,7 +93,7 @@ export async function beginScenario(
   const first = leader === null ? null : ids().find((id) => id === leader);
   if (first === undefined) throw new Error(`there is no node ${leader}`);
   const player = new ScenarioInterpreter(world);
-  await player.prepare(first, START_PATIENCE_MS);
+  await player.prepare(first, START_TIMEOUT_MS);
   const stage = new ScenarioContext(world, new ScenarioNodeNames(ids, literal));
   player.enter(stage);
   return { player, stage };
@@ -140,7 +140,7 @@ class ScenarioRun {
       if (statement.type === 'cluster') return await this.#begin(statement.leader);
       if (this.#player === null) throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
       const { lines, legacyLines, problem } = await this.#player.play(statement);
-      if (problem !== null) throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#sight(lines));
+      if (problem !== null) throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#withRoles(lines));
       this.#legacyOutput.push(...legacyLines);
       return lines;
     } catch (error) {
@@ -162,7 +162,7 @@ class ScenarioRun {
     return [];
   }
 
-  async #sight(lines: readonly string[]): Promise<readonly string[]> {
+  async #withRoles(lines: readonly string[]): Promise<readonly string[]> {
     if (this.#stage === null) return lines;
     await this.#world.poll();
     return [...lines, ...describeRoles(this.#stage, 'all')];

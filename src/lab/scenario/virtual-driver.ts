@@ -58,7 +58,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
   readonly #host: VirtualFaultHost;
   readonly #faults: FaultController;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
-  readonly #onNews: () => void;
+  readonly #onChange: () => void;
   /** The newest process of each node. After its end it still tells what is on the node's disk. */
   readonly #replicas = new Map<NodeId, KvReplica>();
   /** For each term, the virtual times at which its leader appended entries, by index. */
@@ -68,8 +68,8 @@ export class SimulatedClusterDriver implements ClusterDriver {
   /**
    * Controls the simulated cluster `cluster`. `onNews` is called when an event occurs that a running action may be waiting for.
    */
-  constructor(cluster: SimCluster, kv: KvClient, onNews: () => void = () => {}, cutsInFlight = false) {
-    this.#onNews = onNews;
+  constructor(cluster: SimCluster, kv: KvClient, onChange: () => void = () => {}, cutsInFlight = false) {
+    this.#onChange = onChange;
     this.kv = kv;
     this.#cluster = cluster;
     this.#host = new VirtualFaultHost(cluster);
@@ -158,7 +158,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
   }
 
   /** Reports a Raft event of a simulated node, which happened at the virtual time `time`. The event's type is its text. */
-  tell(node: NodeId, raft: RaftEvent, time: number): void {
+  emit(node: NodeId, raft: RaftEvent, time: number): void {
     this.#seq += 1;
     const event: ClusterEvent = {
       seq: this.#seq,
@@ -262,7 +262,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
     const result = await this.#faults.set(action);
     if (action.forMs === null) return result;
     this.#cluster.queue.after(action.forMs, () => {
-      this.#onNews();
+      this.#onChange();
       void this.#faults.expire(this.#host.now());
     });
     return result;

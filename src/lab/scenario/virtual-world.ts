@@ -40,15 +40,15 @@ const SYNC_MS = [0.5, 3] as const;
 const SEGMENT_BYTES = 8_192;
 const SEED = 1;
 /** Interval in milliseconds of virtual time at which a scenario's conditions are checked. */
-const LOOK_MS = 5;
+const POLL_MS = 5;
 /** Virtual milliseconds without a response after which the simulated client looks for another leader. */
 const RIVAL_MS = 100;
 const PAUSE_MS = 20;
-const START_PATIENCE_MS = 15_000;
+const START_TIMEOUT_MS = 15_000;
 /**
  * Maximum virtual milliseconds for one operation of a scenario on the simulated cluster. It is longer than any request may take.
  */
-const STANDSTILL_MS = 600_000;
+const STALL_MS = 600_000;
 
 /** Longer than a healthy disk and the network need for one hop, so this much silence means that nothing more will happen. */
 const QUIET_MS = 8;
@@ -75,7 +75,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
    * Number of events in the simulated cluster so far that a command may be waiting for. After each, virtual time pauses so that
    * the command can continue.
    */
-  #news = 0;
+  #changes = 0;
   #session = 0;
   #sequence = 0;
   /** Repeats the newest write of unknown outcome. */
@@ -97,7 +97,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       valuesRepeat: true,
       note: (who, what) => this.#history.note(who, what),
       onRecord: (record) => this.onRecord(record),
-      onEvent: (id, event) => this.driver.tell(id, event, this.now),
+      onEvent: (id, event) => this.driver.emit(id, event, this.now),
       onTurn: (node, status) => this.driver.observe(node, status),
       onDown: ({ id }) => {
         for (const closed of this.#open.get(id) ?? []) closed();
@@ -114,7 +114,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       this.#cluster,
       kv,
       () => {
-        this.#news += 1;
+        this.#changes += 1;
       },
       isBare,
     );
@@ -129,9 +129,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
 
   async start(): Promise<void> {
     this.#cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: !this.hasSessions });
-    await this.until(() => Promise.resolve(this.driver.status().leader !== null), START_PATIENCE_MS);
+    await this.until(() => Promise.resolve(this.driver.status().leader !== null), START_TIMEOUT_MS);
     if (!this.hasSessions) return;
-    this.#session = (await this.run(this.#call('session.open', {}, { deadlineMs: START_PATIENCE_MS }))).session;
+    this.#session = (await this.run(this.#call('session.open', {}, { deadlineMs: START_TIMEOUT_MS }))).session;
   }
 
   get flights(): SimFlights {
@@ -140,7 +140,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return flights;
   }
 
-  get referee(): SimInvariantMonitor {
+  get invariants(): SimInvariantMonitor {
     return this.#cluster.referee;
   }
 
@@ -149,12 +149,12 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     const { flights } = this;
     flights.admit(null);
     for (const before = flights.records + this.#answers; flights.records + this.#answers === before; ) {
-      const news = this.#news;
+      const changes = this.#changes;
       if (!this.#cluster.step(end)) {
         this.#cluster.queue.idleUntil(end);
         return false;
       }
-      if (this.#news !== news || this.#serving.size > 0) await otherWork();
+      if (this.#changes !== changes || this.#serving.size > 0) await otherWork();
     }
     return true;
   }
@@ -230,7 +230,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       driver: this.driver,
       at: (node) => this.peek(node),
       run: (work) => work,
-      until: (isSo) => isSo(),
+      until: (condition) => condition(),
       wall: () => this.now,
       pass: nothing,
       poll: nothing,
@@ -257,8 +257,8 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       ended = true;
     };
     work.then(end, end);
-    if (await this.#advance(this.now + STANDSTILL_MS, () => ended)) return work;
-    throw new Error(`a command has not ended after ${STANDSTILL_MS / 1_000} s of virtual time`);
+    if (await this.#advance(this.now + STALL_MS, () => ended)) return work;
+    throw new Error(`a command has not ended after ${STALL_MS / 1_000} s of virtual time`);
   }
 
   pass(ms: number): Promise<void> {
@@ -275,20 +275,20 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   async #advance(end: number, isDone: () => boolean, keepsGate = false): Promise<boolean> {
     for (await otherWork(); !isDone(); await otherWork()) {
       if (!keepsGate) this.flights.admit(null);
-      const news = this.#news;
+      const changes = this.#changes;
       do {
         if (!this.#cluster.step(end)) return false;
-      } while (this.#news === news && this.#serving.size === 0);
+      } while (this.#changes === changes && this.#serving.size === 0);
     }
     return true;
   }
 
-  async until(isSo: () => Promise<boolean>, patienceMs: number): Promise<boolean> {
-    const end = this.now + patienceMs;
+  async until(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean> {
+    const end = this.now + timeoutMs;
     for (;;) {
-      if (await isSo()) return true;
+      if (await condition()) return true;
       if (this.now >= end) return false;
-      await this.pass(LOOK_MS);
+      await this.pass(POLL_MS);
     }
   }
 
@@ -389,7 +389,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     method: M,
     params: unknown,
     deadlineMs: number,
-    isHopeless = (): boolean => false,
+    shouldGiveUp = (): boolean => false,
   ): Promise<RpcMethodResult<M>> {
     const { queue, network, nodes } = this.#cluster;
     const node = nodes.get(id);
@@ -400,7 +400,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
         isOpen = false;
         cancel();
         this.#open.get(id)?.delete(closed);
-        this.#news += 1;
+        this.#changes += 1;
         this.#answers += 1;
         settle();
       };
@@ -415,7 +415,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       }
       this.#openAt(id).add(closed);
       const askRivals = (): void => {
-        if (isHopeless()) closed();
+        if (shouldGiveUp()) closed();
         else if (isOpen) queue.after(RIVAL_MS, askRivals);
       };
       queue.after(RIVAL_MS, askRivals);
@@ -433,7 +433,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
             .then(
               (result) =>
                 answer(() => {
-                  if (method === 'kv.put') this.referee.acknowledgedEntry(parseRpcResult('kv.put', result));
+                  if (method === 'kv.put') this.invariants.acknowledgedEntry(parseRpcResult('kv.put', result));
                   resolve(parseRpcResult(method, result));
                 }),
               (error: unknown) => answer(() => reject(error)),
@@ -458,7 +458,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.#cluster.queue.after(ms, () => {
-        this.#news += 1;
+        this.#changes += 1;
         resolve();
       });
     });

@@ -38,7 +38,7 @@ export interface ScenarioEnvironment {
    * Lets real or virtual time pass until `isSo` returns true; false if it does not within `patienceMs`. The cluster status is
    * refreshed before each call.
    */
-  until(isSo: () => Promise<boolean>, patienceMs: number): Promise<boolean>;
+  until(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean>;
   /** Current time in milliseconds, on the clock that gives the cluster's events their times. */
   wall(): number;
   /** Requests the newest status of the scenario's cluster. */

@@ -151,7 +151,7 @@ describe('a timeline', () => {
     const driver = new DebugDriver(new DebugSession(timeline));
     expect(driver.checks().promises.find(({ id }) => id === 'election-safety')?.state).toBe('holds');
     // The monitor is told that n2 leads too.
-    const { referee } = timeline.run.world;
+    const { invariants: referee } = timeline.run.world;
     const observe = referee.observe.bind(referee);
     referee.observe = (seen, status) => observe(seen, seen.id === 'n2' ? { ...status, role: 'leader' } : status);
     await timeline.until(() => timeline.run.violation !== null, 200);
