@@ -25,7 +25,7 @@ interface WatchedLease {
 }
 
 /** What the simulation knows of a leader that counts the remaining time of leases. Times are on the leader's own clock. */
-interface Reign {
+interface Leadership {
   readonly term: Term;
   readonly renewedAt: Map<number, Millis>;
   lastTurnAt: Millis;
@@ -52,12 +52,12 @@ const ROUNDING_MS = 0.01;
 /** Maximum milliseconds by which a simulated leader may end an expired lease too late: it pauses after a refused proposal. */
 const LATE_MS = 200;
 /** A simulated leader whose event loop had no turn for this many milliseconds gives all leases their full time again. */
-const STANDSTILL_MS = 1_000;
+const STALL_MS = 1_000;
 
 export class SimLeaseLifetimeChecker {
   readonly #now: () => number;
   readonly #leases = new Map<number, WatchedLease>();
-  readonly #reigns = new Map<NodeId, Reign>();
+  readonly #leaderships = new Map<NodeId, Leadership>();
   readonly expired: SimExpiredLease[] = [];
   /** Virtual time at which the newest keep-alive of a lease reached a simulated node. */
   keptAliveAt = 0;
@@ -77,34 +77,35 @@ export class SimLeaseLifetimeChecker {
   /** Records a lease keep-alive that reached a simulated node, even if the client gets no response. */
   keepAliveArrived({ id, clock }: SimNode, lease: number): void {
     this.keptAliveAt = this.#now();
-    this.#reigns.get(id)?.renewedAt.set(lease, clock.now());
+    this.#leaderships.get(id)?.renewedAt.set(lease, clock.now());
   }
 
   /** Checks the leases on a simulated node after each turn of its event loop: a leader must end expired leases in time. */
   observe({ clock, id }: SimNode, { leases, machine }: KvReplica, term: Term): void {
     if (!leases.isCounting) {
-      this.#reigns.delete(id);
+      this.#leaderships.delete(id);
       return;
     }
     const now = clock.now();
-    const known = this.#reigns.get(id);
-    const reign = known?.term === term ? known : { term, renewedAt: new Map<number, Millis>(), lastTurnAt: now, busyAt: now };
-    if (reign !== known) this.#reigns.set(id, reign);
-    if (now - reign.lastTurnAt >= STANDSTILL_MS) reign.renewedAt.clear();
+    const known = this.#leaderships.get(id);
+    const leadership =
+      known?.term === term ? known : { term, renewedAt: new Map<number, Millis>(), lastTurnAt: now, busyAt: now };
+    if (leadership !== known) this.#leaderships.set(id, leadership);
+    if (now - leadership.lastTurnAt >= STALL_MS) leadership.renewedAt.clear();
     // Leases that were due at the leader's previous turn must be ended. The clock may leap during a turn; a lease that is due
     // because of this ends in the next turn.
-    const judgedAt = reign.lastTurnAt;
-    reign.lastTurnAt = now;
+    const judgedAt = leadership.lastTurnAt;
+    leadership.lastTurnAt = now;
     for (const [lease, { ttlMs }] of machine.leases) {
       if (leases.remainingMs(lease) === null) {
         const { endings } = this.#of(lease);
-        reign.busyAt = now;
+        leadership.busyAt = now;
         if (!endings.has(term)) endings.set(term, { node: id, clock, atMs: this.#now() });
         continue;
       }
-      const renewedAt = reign.renewedAt.get(lease) ?? now;
-      reign.renewedAt.set(lease, renewedAt);
-      const lateMs = judgedAt - Math.max(renewedAt + ttlMs, reign.busyAt);
+      const renewedAt = leadership.renewedAt.get(lease) ?? now;
+      leadership.renewedAt.set(lease, renewedAt);
+      const lateMs = judgedAt - Math.max(renewedAt + ttlMs, leadership.busyAt);
       assert(lateMs <= LATE_MS, 'a leader ends a lease when its time is over', () => ({ id, term, lease, ttlMs, lateMs }));
     }
   }

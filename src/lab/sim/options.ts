@@ -174,7 +174,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     faultKinds: drawKinds(random).filter((kind) => leases === null || fitsLeases(kind, leases)),
     ...drawMembers(seed, nodes, leases !== null, overrides.changeMembers === true),
     storm: pick<SimOptions['storm']>([null, null, null, 'echo', 'short-reigns', 'short-reigns']),
-    ailment: drawAilment(random, seed),
+    ailment: drawUnhealedFault(random, seed),
     lastCrash: random.next() < 0.4,
     limits: { ...pick(REPLICATION_LIMITS), looseEntries: drawLooseEntries(seed), ...drawCatchUp(seed), ...drawPacing(seed) },
     applySlice: pick([512, 512, 1, 5]),
@@ -280,7 +280,7 @@ function drawFewNodes(seed: number): number | null {
   return random.next() < 0.1 ? random.integer(1, 3) : null;
 }
 
-function drawAilment(random: RandomSource, seed: number): UnhealedSimNodeFault | null {
+function drawUnhealedFault(random: RandomSource, seed: number): UnhealedSimNodeFault | null {
   if (random.next() >= 0.3) return null;
   const kind = SIM_UNHEALED_FAULT_KINDS[random.integer(0, SIM_UNHEALED_FAULT_KINDS.length)] ?? 'alone';
   return { kind, ofLeader: random.next() < 0.6, isHandedLead: createSeededRandom(seed).fork('handover').next() < 0.5 };

@@ -136,13 +136,22 @@ class Simulation {
       tailBytes: options.logTailUnits,
       chunkBytes: 512,
     };
-    const knobs = {
+    const replicaSettings = {
       limits: { snapshotPieceBytes: 700, ...limits },
       applySlice,
       ...memberLimits,
       ...(leases === null ? {} : { leaseMs: leases.leaseMs }),
     };
-    const parts = { random, nodes, differences: options.differences, latencyMs, syncMs, segmentBytes, snapshotPolicy, knobs };
+    const parts = {
+      random,
+      nodes,
+      differences: options.differences,
+      latencyMs,
+      syncMs,
+      segmentBytes,
+      snapshotPolicy,
+      replicaSettings,
+    };
     const cluster = new SimCluster({
       ...parts,
       quotaBytes: options.quotaBytes,

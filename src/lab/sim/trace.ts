@@ -44,7 +44,7 @@ export class SimTrace {
     if (typeof what === 'string') this.#hash.text(what);
     else this.#message(what);
     this.#last[line.step % KEPT_LINES] = line;
-    this.#sink?.(told(line));
+    this.#sink?.(toTraceLine(line));
   }
 
   /** Hash of all events of the simulation run, as 14 hexadecimal digits. Equal runs have equal hashes. */
@@ -57,7 +57,7 @@ export class SimTrace {
     const kept = Math.min(count, this.#last.length);
     return Array.from({ length: kept }, (_, i) => this.#last[(this.#steps - kept + i) % KEPT_LINES])
       .filter((line) => line !== undefined)
-      .map(told);
+      .map(toTraceLine);
   }
 
   /**
@@ -78,6 +78,6 @@ export class SimTrace {
   }
 }
 
-function told({ step, atMs, who, what }: Noted): SimTraceLine {
+function toTraceLine({ step, atMs, who, what }: Noted): SimTraceLine {
   return { step, atMs, who, what: typeof what === 'string' ? what : describeRaftMessage(what) };
 }

@@ -97,15 +97,15 @@ export class SimFaultInjector {
 
   /** Called after each turn of a simulated node's event loop: some faults hit a leader after its first commit. */
   turned(node: SimNode, status: RaftStatus): void {
-    this.#context.leaderChurn.turned(node);
+    this.#context.leaderChurn.afterTurn(node);
     const { id, replica } = node;
     if (status.role !== 'leader' || replica === null) {
       this.#inside.delete(node);
       return;
     }
-    const { referee } = this.#parts.cluster;
-    const hasCommitted = referee.isCommitted({ index: status.commitIndex, term: status.term });
-    const configurations = referee.membership.heldBy(id);
+    const { referee: invariants } = this.#parts.cluster;
+    const hasCommitted = invariants.isCommitted({ index: status.commitIndex, term: status.term });
+    const configurations = invariants.membership.heldBy(id);
     const inside = windowsOfLeader({ status, replica, configurations, hasCommitted, isQuotaFull: node.isQuotaFull });
     for (const window of inside) if (!this.#inside.get(node)?.includes(window)) this.#entered(node, window);
     this.#inside.set(node, inside);

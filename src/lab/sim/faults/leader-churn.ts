@@ -27,7 +27,7 @@ export interface SimLeaderChurnOptions {
  * Share of the simulated leaders with early failure that reach all nodes, so that entries which only a minority has are
  * replicated further.
  */
-const WHOLE_REIGNS = 0.3;
+const FULL_TERM_SHARE = 0.3;
 const CAMPAIGN_MS: MillisecondRange = [0, 20];
 
 export class SimLeaderChurnInjector {
@@ -37,7 +37,7 @@ export class SimLeaderChurnInjector {
   /** Functions that bring back the simulated leaders which are still killed or isolated. */
   readonly #endings = new Set<() => boolean>();
   /** Simulated leaders that will fail at their first commit. */
-  readonly #reigns = new Map<SimNode, { readonly commitIndex: number; readonly end: () => void }>();
+  readonly #leaderships = new Map<SimNode, { readonly commitIndex: number; readonly end: () => void }>();
 
   constructor(cluster: SimCluster, random: RandomSource) {
     this.#cluster = cluster;
@@ -59,7 +59,7 @@ export class SimLeaderChurnInjector {
 
   heal(): void {
     this.#storms.clear();
-    this.#reigns.clear();
+    this.#leaderships.clear();
     for (const end of [...this.#endings]) end();
   }
 
@@ -80,16 +80,16 @@ export class SimLeaderChurnInjector {
    * Called after each turn of a simulated node's event loop. If a leader that fails early has made its first commit, it may fail
    * now.
    */
-  turned(node: SimNode): void {
-    const reign = this.#reigns.get(node);
-    if (reign === undefined || (node.replica?.coreStatus().commitIndex ?? 0) <= reign.commitIndex) return;
-    this.#reigns.delete(node);
-    this.#cluster.queue.after(0, reign.end);
+  afterTurn(node: SimNode): void {
+    const leadership = this.#leaderships.get(node);
+    if (leadership === undefined || (node.replica?.coreStatus().commitIndex ?? 0) <= leadership.commitIndex) return;
+    this.#leaderships.delete(node);
+    this.#cluster.queue.after(0, leadership.end);
   }
 
   #cut(leader: SimNode, storm: SimLeaderChurnOptions): void {
     const { life } = leader;
-    const reach = this.#random.next() < WHOLE_REIGNS ? 1 : storm.reach;
+    const reach = this.#random.next() < FULL_TERM_SHARE ? 1 : storm.reach;
     const unreached = [...this.#cluster.nodes.keys()].filter((id) => id !== leader.id && this.#random.next() >= reach);
     const restore = this.#lasting(unreached.map((id) => this.#cluster.network.sever(leader.id, id)));
     const awayMs = this.#drawn(storm.awayMs);
@@ -98,7 +98,7 @@ export class SimLeaderChurnInjector {
       if (storm.crash) this.#crash(leader, awayMs);
       else this.#isolate(leader, awayMs);
     };
-    if (storm.untilCommit) this.#reigns.set(leader, { commitIndex: leader.replica?.coreStatus().commitIndex ?? 0, end });
+    if (storm.untilCommit) this.#leaderships.set(leader, { commitIndex: leader.replica?.coreStatus().commitIndex ?? 0, end });
     this.#cluster.queue.after(this.#drawn(storm.reignMs), end);
   }
 

@@ -13,7 +13,7 @@ import type { SimNode } from '../machine/node.ts';
  */
 const ASK_AGAIN_MS = 400;
 const MAX_ATTEMPTS = 8;
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
 export class SimMemberChangeInjector {
   readonly #cluster: SimCluster;
@@ -95,7 +95,7 @@ export class SimMemberChangeInjector {
       leader.replica?.members.change({
         change,
         isForced,
-        deadline: asMillis(leader.clock.now() + PATIENCE_MS),
+        deadline: asMillis(leader.clock.now() + TIMEOUT_MS),
         done: (outcome) => {
           this.#unanswered.delete(request);
           if (outcome.ok && change.type === 'remove') this.#removed = change.id;

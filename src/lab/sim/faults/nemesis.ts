@@ -11,7 +11,7 @@ import { randomDiskLosses } from './new-disks.ts';
 import { isolateSlowLeader } from './slow-leader.ts';
 
 const QUIET_MS = 300;
-const HEELS_MS = 400;
+const FOLLOW_UP_MS = 400;
 /** In a simulated seed with a storm (a repeated kind of fault), one of this many faults is of that kind. */
 const STORM_EVERY = 4;
 
@@ -29,12 +29,12 @@ export function generateSimFaultSchedule(options: SimOptions, random: RandomSour
   for (let i = 0; i < options.faults; i += 1) {
     // Some simulated faults follow shortly after the previous one, since real failures often come together.
     const follows = i > 0 && random.next() < 0.4;
-    atMs = follows ? Math.min(endMs, atMs + random.integer(0, HEELS_MS)) : random.integer(QUIET_MS, endMs);
+    atMs = follows ? Math.min(endMs, atMs + random.integer(0, FOLLOW_UP_MS)) : random.integer(QUIET_MS, endMs);
     const drawn = options.faultKinds[random.integer(0, options.faultKinds.length)] ?? 'crash';
     const kind = storm !== null && i % STORM_EVERY === 0 ? storm : drawn;
     faults.push({ ...randomFault(kind, draw), atMs });
   }
-  const members = { all: draw.shuffledNodes(random.fork('new disks')), mortal: draw.damageable };
+  const members = { all: draw.shuffledNodes(random.fork('new disks')), damageable: draw.damageable };
   faults.push(...randomDiskLosses(options.lostDisks, random.fork('lost disks'), members, { fromMs: QUIET_MS, endMs }));
   faults.push(...randomFileErrors(options.nodes, endMs, random.fork('file errors')));
   const between = { fromMs: QUIET_MS, endMs };

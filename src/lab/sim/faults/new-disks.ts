@@ -22,7 +22,7 @@ export function chooseSimDiskLossExtent(seed: number, nodes: number): SimDiskLos
 export function randomDiskLosses(
   lost: SimDiskLossExtent,
   random: RandomSource,
-  { all, mortal }: { readonly all: readonly NodeId[]; readonly mortal: readonly NodeId[] },
+  { all, damageable }: { readonly all: readonly NodeId[]; readonly damageable: readonly NodeId[] },
   { fromMs, endMs }: { readonly fromMs: number; readonly endMs: number },
 ): readonly ScheduledSimFault[] {
   if (lost === 'none') return [];
@@ -37,7 +37,7 @@ export function randomDiskLosses(
   const faults: ScheduledSimFault[] = [];
   for (let left = random.integer(1, MAX_LOSSES + 1); left > 0; left -= 1) {
     // In a simulated cluster of two nodes `mortal` is empty. Then only the first of them may lose its disk.
-    const able = mortal.length > 0 ? mortal : all.slice(0, 1);
+    const able = damageable.length > 0 ? damageable : all.slice(0, 1);
     const nodes = random.next() < 0.5 ? able : able.slice(random.integer(0, able.length)).slice(0, 1);
     const fault: ScheduledSimFault = { kind: 'new-disk', nodes, awayMs: away(nodes), atMs: atMs() };
     faults.push(fault);

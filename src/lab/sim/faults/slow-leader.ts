@@ -4,7 +4,7 @@
 import type { ConfigDifferences } from './differences.ts';
 import type { ScheduledSimFault } from './faults.ts';
 
-const REIGN_EVERY_MS = 3_000;
+const ISOLATE_EVERY_MS = 3_000;
 
 /**
  * Replaces every second fault of a simulated run with leader leases and a slow node: the slow node leads and is cut off, which
@@ -16,13 +16,13 @@ export function isolateSlowLeader(
   seconds: number,
 ): readonly ScheduledSimFault[] {
   if (timeouts === 'none' || timeouts === 'each process') return faults;
-  const reigns = Array.from(
-    { length: Math.floor((seconds * 1_000) / REIGN_EVERY_MS) },
+  const isolations = Array.from(
+    { length: Math.floor((seconds * 1_000) / ISOLATE_EVERY_MS) },
     (_, count): readonly ScheduledSimFault[] => [
-      { kind: 'transfer', node: timeouts, atMs: count * REIGN_EVERY_MS + 300 },
-      { kind: 'transfer', node: timeouts, atMs: count * REIGN_EVERY_MS + 650 },
-      { kind: 'isolate', node: timeouts, clockRate: 1, forMs: 1_700, atMs: count * REIGN_EVERY_MS + 1_000 },
+      { kind: 'transfer', node: timeouts, atMs: count * ISOLATE_EVERY_MS + 300 },
+      { kind: 'transfer', node: timeouts, atMs: count * ISOLATE_EVERY_MS + 650 },
+      { kind: 'isolate', node: timeouts, clockRate: 1, forMs: 1_700, atMs: count * ISOLATE_EVERY_MS + 1_000 },
     ],
   );
-  return [...faults.filter((_, place) => place % 2 === 0), ...reigns.flat()];
+  return [...faults.filter((_, place) => place % 2 === 0), ...isolations.flat()];
 }

@@ -34,7 +34,7 @@ export interface SimClusterOptions {
    */
   readonly valuesRepeat?: boolean;
   readonly quotaBytes?: number | null;
-  readonly knobs?: SimReplicaSettings;
+  readonly replicaSettings?: SimReplicaSettings;
   /** Configuration differences between simulated nodes. Absent: all nodes are configured alike. */
   readonly differences?: ConfigDifferences;
   /** Limits for taking snapshots in which simulated nodes differ from base/limits.ts. */
@@ -53,7 +53,7 @@ export interface SimClusterOptions {
 }
 
 /** Interval in virtual milliseconds at which the first simulated node checks whether a majority is up, to campaign then. */
-const CAMPAIGN_LOOK_MS = 5;
+const CAMPAIGN_POLL_MS = 5;
 
 export class SimCluster {
   readonly queue = new VirtualTimeQueue();
@@ -74,7 +74,7 @@ export class SimCluster {
   constructor(parts: SimClusterOptions) {
     this.#parts = parts;
     this.#highestNumber = parts.nodes;
-    this.referee = new SimInvariantMonitor(() => this.queue.now, parts.valuesRepeat, parts.knobs?.sessionLimits);
+    this.referee = new SimInvariantMonitor(() => this.queue.now, parts.valuesRepeat, parts.replicaSettings?.sessionLimits);
     this.network = this.#createNetwork();
     const ids = createSimNodeIds(parts.nodes);
     const differences = parts.differences ?? ({ timeouts: 'none', wrongList: null } as const);
@@ -189,7 +189,7 @@ export class SimCluster {
   #campaignWithMajority(nodes: readonly SimNode[]): void {
     const first = nodes[0]?.replica ?? null;
     if (first !== null && nodes.filter(({ state }) => state === 'up').length > nodes.length / 2) first.campaign();
-    else this.queue.after(CAMPAIGN_LOOK_MS, () => this.#campaignWithMajority(nodes));
+    else this.queue.after(CAMPAIGN_POLL_MS, () => this.#campaignWithMajority(nodes));
   }
 
   /** Replaces a simulated machine by one with an empty disk. Messages still in transit from the old one are lost. */
@@ -211,8 +211,8 @@ export class SimCluster {
    * Runs events of the simulated cluster until `done` returns true; returns false if that takes more than `patienceMs` of virtual
    * time.
    */
-  until(done: () => boolean, patienceMs: number): boolean {
-    const end = this.queue.now + patienceMs;
+  until(done: () => boolean, timeoutMs: number): boolean {
+    const end = this.queue.now + timeoutMs;
     for (let steps = 0; ; steps += 1) {
       // Calls `done` only at every eighth event, since it may inspect every simulated node.
       if (steps % 8 === 0 && done()) return true;
@@ -336,7 +336,7 @@ export class SimCluster {
   }
 
   #createNode(id: NodeId): SimNode {
-    const { random, syncMs, segmentBytes, snapshotPolicy = {}, knobs, note, onEvent, onRole } = this.#parts;
+    const { random, syncMs, segmentBytes, snapshotPolicy = {}, replicaSettings, note, onEvent, onRole } = this.#parts;
     const { transport } = this.network;
     const watched: RaftTransport = {
       send: (message) => {
@@ -354,7 +354,7 @@ export class SimCluster {
       snapshotPolicy,
       network: watched,
       flights: this.network.flights,
-      knobs: knobs ?? {},
+      replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#parts.quotaBytes ?? null,
       onRecovered: (_, recovered) => {
         this.referee.restarted(id, recovered);

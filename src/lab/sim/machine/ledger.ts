@@ -12,7 +12,7 @@ import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/po
 const UNKNOWN = asTerm(0);
 
 /** A log entry written to a simulated disk, or with `anew` the end of a snapshot after which the log restarted. */
-type Given = LogEntryId & { readonly anew: boolean };
+type Given = LogEntryId & { readonly isReset: boolean };
 type Found = Pick<RecoveredNodeState, 'entries' | 'offset'>;
 
 const NOTHING: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
@@ -41,8 +41,8 @@ export class SimDiskDurabilityChecker {
     return {
       append: (batch, done) => {
         this.#pending.push(batch);
-        if (batch.reset !== undefined) this.#history.push({ ...batch.reset.last, anew: true });
-        for (const { index, term: at } of batch.entries) this.#history.push({ index, term: at, anew: false });
+        if (batch.reset !== undefined) this.#history.push({ ...batch.reset.last, isReset: true });
+        for (const { index, term: at } of batch.entries) this.#history.push({ index, term: at, isReset: false });
         store.append(batch, (error, lacksRoom) => {
           if (error === null) this.#acknowledge(lacksRoom === true);
           done(error, lacksRoom);
@@ -72,7 +72,7 @@ export class SimDiskDurabilityChecker {
       assert(rotten, 'only rot damages a log', () => ({ node: this.#node, damage: recovered.damage }));
       this.#checkRepairing(recovered);
     }
-    if (entries.length === 0 && offset.index > 0) this.#history.push({ ...offset, anew: true });
+    if (entries.length === 0 && offset.index > 0) this.#history.push({ ...offset, isReset: true });
     this.#terms = [...begun(offset), ...Array.from(entries, (entry) => entry.term)];
     this.#hardState = hardState;
     this.#pending = [];
@@ -182,7 +182,7 @@ function whenItWas(history: readonly Given[], found: Found): number | null {
   // A recovered log without entries is only a snapshot. Its entries may never have been in this node's log.
   let last = found.entries.length === 0 ? 0 : null;
   for (const [at, given] of history.entries()) {
-    if (given.anew) log = begun(given);
+    if (given.isReset) log = begun(given);
     else {
       log.length = Math.min(log.length, given.index - 1);
       log.push(given.term);

@@ -43,7 +43,7 @@ export interface SimNodeOptions {
   readonly network: RaftTransport;
   readonly flights: SimFlights | null;
   readonly quotaBytes: number | null;
-  readonly knobs: SimReplicaSettings;
+  readonly replicaSettings: SimReplicaSettings;
   readonly onRecovered: (id: NodeId, recovered: RecoveredNodeState) => void;
   /** Called after each turn of the simulated node's event loop. */
   readonly onTurn: (node: SimNode) => void;
@@ -162,9 +162,9 @@ export class SimNode {
     this.#life += 1;
     this.#state = 'opening';
     const life = this.#life;
-    const { id, segmentBytes, knobs, settingsOf } = this.#parts;
+    const { id, segmentBytes, replicaSettings, settingsOf } = this.#parts;
     const settings = settingsOf(life);
-    const { sessionLimits, tailEntries } = knobs;
+    const { sessionLimits, tailEntries } = replicaSettings;
     const disk = this.disk.port;
     const limits = { segmentBytes, aheadBytes: segmentBytes >> 2 };
     const alone = chooseInitialMembers(settings.members, this.#membersFile).length === 1;
@@ -277,8 +277,8 @@ export class SimNode {
 
   #serve(life: number, { store, snapshots, recovered }: OpenedRaftLogStore, settings: SimNodeRaftSettings): void {
     const { electionMs, heartbeatMs } = settings;
-    const { id, random, network, flights, knobs, snapshotPolicy, onEvent, onTrouble } = this.#parts;
-    const { leaseMs, ...rest } = knobs;
+    const { id, random, network, flights, replicaSettings, snapshotPolicy, onEvent, onTrouble } = this.#parts;
+    const { leaseMs, ...rest } = replicaSettings;
     const clock = this.#clockOf(life);
     const lifeRandom = random.fork(`life ${life}`);
     this.#filter = new LinkFaultApplier(id, clock, lifeRandom.fork('network'));
@@ -391,4 +391,4 @@ export class SimNode {
   }
 }
 
-export const simDeadlineFromNow = (clock: SimClock, patienceMs: number): Millis => asMillis(clock.now() + patienceMs);
+export const simDeadlineFromNow = (clock: SimClock, timeoutMs: number): Millis => asMillis(clock.now() + timeoutMs);
