@@ -22,8 +22,8 @@ const LONE_KEYS = 4;
  * Deadline of most clients of a torture test in milliseconds, long enough for an election. Every fourth gives up early, so that
  * outcomes stay unknown.
  */
-const PATIENT_MS = 2_000;
-const IMPATIENT_MS = 80;
+const LONG_DEADLINE_MS = 2_000;
+const SHORT_DEADLINE_MS = 80;
 /** One of this many clients of a torture test also holds leases. */
 const CLIENTS_PER_LEASE_HOLDER = 8;
 /**
@@ -88,7 +88,7 @@ export class TortureLoad {
   #holdLeases(client: KvClient, at: number): readonly LeaseHolder[] {
     if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
     const { epoch, recorder } = this.#parts;
-    const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), PATIENT_MS);
+    const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), LONG_DEADLINE_MS);
     return [new LeaseHolder({ kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
   }
 
@@ -97,7 +97,7 @@ export class TortureLoad {
     const mine = random.fork(`client ${at}`);
     const spacingMs = (1_000 * clients.length) / perSecond;
     const log = historyLog(recorder, `c${at}`, meter);
-    const kv = recordedClient(client, log, at % 4 === 3 ? IMPATIENT_MS : PATIENT_MS);
+    const kv = recordedClient(client, log, at % 4 === 3 ? SHORT_DEADLINE_MS : LONG_DEADLINE_MS);
     const seen = new Map<string, string | null>();
     let due = performance.now() + mine.next() * spacingMs;
     while (!this.#stopped) {

@@ -39,7 +39,7 @@ export class TortureResultWriter {
       put('report.json', `${JSON.stringify(report, null, 2)}\n`),
       put('report.txt', `${lines.join('\n')}\n`),
       put('events.ndjson', result.events.map((event) => `${JSON.stringify(event)}\n`).join('')),
-      ...result.pictures.map(({ page }, at) => (page === null ? null : put(`culprit-${at + 1}.html`, page))),
+      ...result.counterexamples.map(({ page }, at) => (page === null ? null : put(`culprit-${at + 1}.html`, page))),
     ]);
   }
 }

@@ -54,7 +54,7 @@ export function createTortureReport(result: TortureResult): TortureReport {
     ...result.failed,
     ...(result.interrupted
       ? []
-      : emptiness(
+      : coverageGaps(
           result,
           hit.map(({ kind }) => kind),
         )),
@@ -101,7 +101,7 @@ const MIN_KILLS_FOR_UNKNOWN = 10;
 /**
  * Reasons why a torture run has tested too little to pass, such as no injected fault. `hits`: the kind of each injected fault.
  */
-function emptiness(result: TortureResult, hits: readonly TortureFaultKind[]): readonly string[] {
+function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]): readonly string[] {
   const { options, acked, unknown, leaderChanges, epochs } = result;
   const kinds = new Set(hits);
   const kills = hits.filter((kind) => kind === 'kill-leader').length;

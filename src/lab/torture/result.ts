@@ -31,7 +31,7 @@ export interface TortureResult {
    * time.
    */
   readonly failed: readonly string[];
-  readonly pictures: readonly HistoryVerdict[];
+  readonly counterexamples: readonly HistoryVerdict[];
   readonly acked: number;
   readonly unknown: number;
   readonly refused: number;

@@ -59,7 +59,7 @@ export class TortureRunner {
   readonly #epochs: TortureEpochReport[] = [];
   readonly #broken: string[] = [];
   readonly #failed: string[] = [];
-  readonly #pictures: HistoryVerdict[] = [];
+  readonly #counterexamples: HistoryVerdict[] = [];
   readonly #settled: AllowedValues[] = [];
   readonly #verdicts: Promise<void>[] = [];
   readonly #rotten = new Set<NodeId>();
@@ -85,7 +85,7 @@ export class TortureRunner {
   /** Runs the torture test. Never rejects for failures of the cluster; always heals all faults at the end. */
   async run(): Promise<TortureResult> {
     const { options, driver } = this.#parts;
-    const ticking = setInterval(() => this.#tell(), 200);
+    const ticking = setInterval(() => this.#report(), 200);
     try {
       await this.#checkLongLived('the start');
       for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
@@ -96,7 +96,7 @@ export class TortureRunner {
         if (isLast || this.#isOver) break;
       }
       if (options.kinds.includes('add-node') && options.kinds.includes('remove-node')) await this.#replaceMembers();
-      if (!this.#aborted) await this.#lookAtAll();
+      if (!this.#aborted) await this.#checkAll();
     } finally {
       await this.#longLived.stop();
       await driver.act({ type: 'heal', fault: null }).catch(() => null);
@@ -361,7 +361,7 @@ export class TortureRunner {
         if (judgement.verdict === 'linearizable') return;
         if (judgement.verdict === 'gave-up') this.#failed.push(`epoch ${report.epoch}: its history was too hard to judge`);
         this.#broken.push(...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`));
-        this.#pictures.push(judgement);
+        this.#counterexamples.push(judgement);
       },
       (error: Error) => void this.#failed.push(`epoch ${report.epoch} was not judged: ${error.message}`),
     );
@@ -369,7 +369,7 @@ export class TortureRunner {
   }
 
   /** Final check of the torture test: the values of all epochs still exist, and all nodes have the same state. */
-  async #lookAtAll(): Promise<void> {
+  async #checkAll(): Promise<void> {
     const { driver } = this.#parts;
     this.#enter('last look');
     await pause(this.#leasesEndBy - performance.now(), this.#parts.signal);
@@ -408,10 +408,10 @@ export class TortureRunner {
 
   #enter(phase: TorturePhase): void {
     this.#phase = phase;
-    this.#tell();
+    this.#report();
   }
 
-  #tell(): void {
+  #report(): void {
     const { driver, options, onProgress } = this.#parts;
     onProgress({
       phase: this.#phase,
@@ -437,7 +437,7 @@ export class TortureRunner {
       epochs: this.#epochs.toSorted((a, b) => a.epoch - b.epoch),
       broken: this.#broken,
       failed: this.#failed,
-      pictures: this.#pictures,
+      counterexamples: this.#counterexamples,
       acked: this.#meter.acked,
       unknown: this.#meter.unknown,
       refused: this.#meter.failed,

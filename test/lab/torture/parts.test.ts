@@ -128,7 +128,7 @@ const result = (changes: Partial<TortureResult>): TortureResult => ({
   epochs: [epoch({}), epoch({ epoch: 2, recoveryMs: 1_500 })],
   broken: [],
   failed: [],
-  pictures: [],
+  counterexamples: [],
   acked: 3_000,
   unknown: 4,
   refused: 0,
