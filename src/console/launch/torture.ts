@@ -148,7 +148,7 @@ function progressLine(progress: TortureProgress): string {
 function reportLines(report: TortureReport, result: TortureResult, wanted: Wanted, folder: string): readonly string[] {
   const problems = [...report.broken, ...report.failed];
   const more = problems.length > SHOWN_PROBLEMS ? [`  and ${problems.length - SHOWN_PROBLEMS} more`] : [];
-  const timeline = result.counterexamples[0]?.picture ?? [];
+  const timeline = result.counterexamples[0]?.timeline ?? [];
   return [
     ...alignTextColumns(tortureReportRows(report)),
     ...problems.slice(0, SHOWN_PROBLEMS).map((text) => `  ${text}`),

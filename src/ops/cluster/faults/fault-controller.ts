@@ -260,11 +260,11 @@ export class FaultController {
     const over = ledger.faults.filter(ended);
     if (over.length === 0) return { text: 'no fault is active', fault: null };
     const left = removeFaultsFromLedger(ledger, ended);
-    const still = (node: NodeId, kinds: readonly ClusterFaultKind[]): boolean =>
+    const hasFault = (node: NodeId, kinds: readonly ClusterFaultKind[]): boolean =>
       left.faults.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
     const affected = (kinds: readonly ClusterFaultKind[], holding: readonly ClusterFaultKind[]): readonly NodeId[] =>
       [...new Set(over.filter(({ kind }) => kinds.includes(kind)).flatMap(({ nodes }) => nodes))].filter(
-        (node) => !still(node, holding),
+        (node) => !hasFault(node, holding),
       );
     const resumed = affected(['pause'], ['pause']);
     await Promise.all(resumed.map((node) => this.#host.control(node, 'resume')));

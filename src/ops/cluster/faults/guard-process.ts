@@ -61,14 +61,14 @@ export class LazyClusterCleanupGuard implements ClusterCleanupGuard {
   }
 
   keepNodes(): void {
-    this.#tell((guard) => guard.keepNodes());
+    this.#send((guard) => guard.keepNodes());
   }
 
   release(): void {
-    this.#tell((guard) => guard.release());
+    this.#send((guard) => guard.release());
   }
 
-  #tell(word: (guard: ClusterCleanupGuard) => void): void {
+  #send(word: (guard: ClusterCleanupGuard) => void): void {
     this.#started?.then(word, () => {});
   }
 }

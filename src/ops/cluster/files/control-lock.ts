@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { acquireDirectoryLock, type DirectoryLock, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
 
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 const RETRY_MS = 10;
 
 /** Runs `work` under the cluster's lock. Rejects with a ClusterError when another program keeps it for 10 s. */
@@ -17,7 +17,7 @@ export async function withClusterFolderLock<T>(dir: string, work: () => Promise<
 }
 
 async function acquire(dir: string): Promise<DirectoryLock> {
-  const giveUpAt = performance.now() + PATIENCE_MS;
+  const giveUpAt = performance.now() + TIMEOUT_MS;
   for (;;) {
     try {
       return await acquireDirectoryLock(dir, 'control');

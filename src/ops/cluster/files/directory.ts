@@ -220,7 +220,7 @@ export async function listClusterNames(home: string): Promise<readonly string[]>
 
 /** Deletes a cluster's folder. It is renamed first, so that no command finds it half deleted. */
 export async function deleteClusterDir(dir: string): Promise<void> {
-  const doomed = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
-  await rename(dir, doomed);
-  await rm(doomed, { recursive: true, force: true });
+  const trash = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
+  await rename(dir, trash);
+  await rm(trash, { recursive: true, force: true });
 }

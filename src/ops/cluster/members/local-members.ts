@@ -35,7 +35,7 @@ const ASK_MS = 1_000;
  * Milliseconds to wait for a membership change while holding the cluster's lock. Other commands wait longer for the
  * lock, so they can still heal a fault that blocks the change.
  */
-const CHANGE_PATIENCE_MS = 8_000;
+const CHANGE_TIMEOUT_MS = 8_000;
 
 type Member = ClusterConfig['nodes'][number];
 type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
@@ -174,7 +174,7 @@ function request(
   { node, force }: { readonly node: NodeId; readonly force: boolean },
   more: { readonly url?: string; readonly learner?: boolean } = {},
 ): Promise<void> {
-  const requester = { admin, nodes: () => nodes.map(({ id }) => asNodeId(id)), patienceMs: CHANGE_PATIENCE_MS };
+  const requester = { admin, nodes: () => nodes.map(({ id }) => asNodeId(id)), timeoutMs: CHANGE_TIMEOUT_MS };
   return requestMembershipChange(requester, method, { id: node, force, ...more });
 }
 

@@ -12,7 +12,7 @@ import type { MemberStatus } from '../../../store/replica/status.ts';
 /**
  * Maximum duration of a membership change in milliseconds, including the wait for an election or for another membership change.
  */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 /**
  * Timeout in milliseconds for one attempt to request a membership change. A leader that has not responded by then may have been
  * replaced.
@@ -26,7 +26,7 @@ export interface ChangeRequestOptions {
   /** Returns the ids of all known members, among which the leader for the membership change is searched. */
   readonly nodes: () => readonly NodeId[];
   /** Timeout in milliseconds for the whole membership change. Default: 15,000. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
 }
 
 /**
@@ -45,11 +45,11 @@ const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalR
  * leader's RpcError, or with a ClusterError if there is no leader.
  */
 export async function requestMembershipChange(
-  { admin, nodes, patienceMs = PATIENCE_MS }: ChangeRequestOptions,
+  { admin, nodes, timeoutMs = TIMEOUT_MS }: ChangeRequestOptions,
   method: MembershipRpcMethod,
   params: { readonly id: string; readonly url?: string; readonly learner?: boolean; readonly force: boolean },
 ): Promise<void> {
-  const giveUpAt = performance.now() + patienceMs;
+  const giveUpAt = performance.now() + timeoutMs;
   let wasDone: boolean | null = null;
   let mayBeDone = false;
   for (;;) {
@@ -63,7 +63,7 @@ export async function requestMembershipChange(
     }
     wasDone ??= isChangeDone(method, params.id, leader);
     try {
-      const deadlineMs = Math.min(ATTEMPT_MS, patienceMs);
+      const deadlineMs = Math.min(ATTEMPT_MS, timeoutMs);
       await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + ASK_MS, retry: false });
       return;
     } catch (error) {

@@ -17,7 +17,7 @@ const RETRY_MS = 20;
  * Timeout in milliseconds for identifying the process that holds the lock of a node's data. One that exceeds it is paused, or
  * runs in another container.
  */
-const PATIENCE_MS = 500;
+const TIMEOUT_MS = 500;
 
 /**
  * Finds the process that serves the data directory `data`; null if there is none.
@@ -26,7 +26,7 @@ const PATIENCE_MS = 500;
  * that has just started opens its files a moment later, and one that is ending does not identify itself.
  */
 export async function findNodeDataLockHolder(data: string): Promise<NodeDataLockHolder | null> {
-  const giveUpAt = performance.now() + PATIENCE_MS;
+  const giveUpAt = performance.now() + TIMEOUT_MS;
   do {
     try {
       await assertDirectoryUnlocked(data, 'node');

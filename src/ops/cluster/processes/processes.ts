@@ -29,7 +29,7 @@ export interface ClusterNodeProcess {
 const DOWN: ClusterNodeProcess = { state: 'down', pid: null };
 const STOPPED: ClusterNodeProcess = { ...DOWN, isStopped: true };
 /** Milliseconds that a node has to end after SIGTERM. Then it is killed with SIGKILL. */
-const STOP_PATIENCE_MS = 3_000;
+const STOP_TIMEOUT_MS = 3_000;
 const POLL_MS = 10;
 
 /**
@@ -114,7 +114,7 @@ function launchArguments(config: string, isNewCluster: boolean): readonly string
 /** Kills the node with SIGKILL and waits until its process is gone. Returns its pid, or null if the node was already down. */
 export async function killNode(dir: string, id: string): Promise<number | null> {
   const pid = await signalNode(dir, id, 'SIGKILL');
-  if (pid !== null) await waitUntilDown(dir, id, STOP_PATIENCE_MS);
+  if (pid !== null) await waitUntilDown(dir, id, STOP_TIMEOUT_MS);
   return pid;
 }
 
@@ -124,7 +124,7 @@ export async function stopNode(dir: string, id: string): Promise<boolean> {
   const pid = await signalNode(dir, id, 'SIGTERM');
   if (pid === null) return false;
   await signalNode(dir, id, 'SIGCONT');
-  if (await waitUntilDown(dir, id, STOP_PATIENCE_MS)) return true;
+  if (await waitUntilDown(dir, id, STOP_TIMEOUT_MS)) return true;
   await killNode(dir, id);
   return true;
 }
@@ -172,9 +172,9 @@ async function signalNode(dir: string, id: string, signal: NodeJS.Signals): Prom
   return pid;
 }
 
-async function waitUntilDown(dir: string, id: string, patienceMs: number): Promise<boolean> {
+async function waitUntilDown(dir: string, id: string, timeoutMs: number): Promise<boolean> {
   const isDown = async (): Promise<boolean> => (await findNodeProcess(dir, id)).state === 'down';
-  return (await poll(isDown, { timeoutMs: patienceMs, intervalMs: POLL_MS })) !== null;
+  return (await poll(isDown, { timeoutMs, intervalMs: POLL_MS })) !== null;
 }
 
 /** Waits until a signal has paused, resumed or ended the node's process, so that the next status shows it. */

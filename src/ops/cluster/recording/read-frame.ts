@@ -42,7 +42,7 @@ const event = lazyValue(() =>
       fault: nonNegativeIntSchema.nullable(),
       raft: raftEventSchema().optional(),
     })
-    .transform(({ raft, ...told }): ClusterEvent => (raft === undefined ? told : { ...told, raft })),
+    .transform(({ raft, ...event }): ClusterEvent => (raft === undefined ? event : { ...event, raft })),
 );
 
 const nodeChange = lazyValue(

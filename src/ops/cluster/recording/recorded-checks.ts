@@ -60,10 +60,14 @@ export class ChecksRecorder {
    * Returns the check results to record; null if this frame needs none. `key`: this is a key frame, which needs them. `rides`:
    * the frame is written anyway.
    */
-  write(checks: SafetyChecks | null, wall: number, { key, rides }: { key: boolean; rides: boolean }): RecordedChecks | null {
+  write(
+    checks: SafetyChecks | null,
+    wall: number,
+    { key, hasChanges }: { key: boolean; hasChanges: boolean },
+  ): RecordedChecks | null {
     if (checks === null) return null;
     const verdicts = verdictsOf(checks);
-    const due = rides && wall - this.#writtenAt >= EVERY_MS;
+    const due = hasChanges && wall - this.#writtenAt >= EVERY_MS;
     if (!key && !due && verdicts === this.#verdicts) return null;
     this.#verdicts = verdicts;
     this.#writtenAt = wall;

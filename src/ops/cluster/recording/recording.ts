@@ -71,7 +71,7 @@ export class ClusterRecording {
   ): void {
     const key = this.#sinceKey >= KEY_EVERY;
     const changes = this.#writer.write(status, events, now, wall, key);
-    const checks = this.#checks.write(checked, wall, { key, rides: changes !== null });
+    const checks = this.#checks.write(checked, wall, { key, hasChanges: changes !== null });
     if (changes === null && checks === null) return;
     this.#sinceKey = key ? 1 : this.#sinceKey + 1;
     const frame: RecordingFrame = { time: wall, ...changes, ...(checks === null ? {} : { checks }) };
@@ -150,8 +150,8 @@ export class ClusterRecording {
   checksAt(frame: number): SafetyChecks | null {
     const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
     const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
-    const told = this.#kept.findLast((kept, i) => kept.checks && i <= at && i >= key);
-    const checks = told === undefined ? undefined : parseRecordingFrame(told.line).checks;
+    const withChecks = this.#kept.findLast((kept, i) => kept.checks && i <= at && i >= key);
+    const checks = withChecks === undefined ? undefined : parseRecordingFrame(withChecks.line).checks;
     return checks === undefined ? null : decodeRecordedChecks(checks);
   }
 

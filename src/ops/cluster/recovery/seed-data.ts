@@ -65,7 +65,7 @@ export async function writeInitialNodeData(
       const configuration = { voters: voters.map(asNodeId), outgoing: [], learners: [] };
       const head: SnapshotMetadata = { last, time, configuration };
       using cut = createSnapshotChunkSource(machine, LIMITS.snapshotChunkBytes);
-      const snapshot = await promised<StoredSnapshot | null>((done) => snapshots.write(head, cut, done));
+      const snapshot = await toPromise<StoredSnapshot | null>((done) => snapshots.write(head, cut, done));
       if (snapshot === null) throw new Error(`the snapshot in ${node.dataDir} was not written`);
       await append(store, { hardState: null, reset: snapshot, entries: [], commit: last.index });
     } finally {
@@ -77,14 +77,14 @@ export async function writeInitialNodeData(
 }
 
 function open({ id, dataDir }: InitialDataTargetNode, clusterId: string): Promise<OpenedRaftLogStore> {
-  return promised((done) => openRaftLogStore({ disk: nodeFsDisk, dir: dataDir, clusterId, nodeId: asNodeId(id) }, done));
+  return toPromise((done) => openRaftLogStore({ disk: nodeFsDisk, dir: dataDir, clusterId, nodeId: asNodeId(id) }, done));
 }
 
 function append(store: RaftLogStore, batch: Parameters<RaftLogStore['append']>[0]): Promise<void> {
   return new Promise((resolve, reject) => store.append(batch, (error) => (error === null ? resolve() : reject(error))));
 }
 
-function promised<T>(run: (done: ErrorFirstResultCallback<T>) => unknown): Promise<T> {
+function toPromise<T>(run: (done: ErrorFirstResultCallback<T>) => unknown): Promise<T> {
   return new Promise((resolve, reject) => {
     run((...[error, value]) => (error === null ? resolve(value) : reject(error)));
   });

@@ -45,7 +45,7 @@ export async function planRecovery(dirs: ReadonlyMap<string, string>, members: r
   let best: DataDirectoryInspection | null = null;
   for (const [id, dir] of dirs) {
     // The surviving disks are inspected one after the other, since each inspection may need as much memory as a node.
-    const { remains, found } = await lookAt(id, dir);
+    const { remains, found } = await inspectNode(id, dir);
     nodes.push(remains);
     if (found !== null && remains.state !== 'empty' && (best === null || hasMore(found, best))) best = found;
   }
@@ -66,7 +66,7 @@ export async function planRecovery(dirs: ReadonlyMap<string, string>, members: r
   return { nodes, best, voters, lastTime: lastTimeOf(best), losesNothing };
 }
 
-async function lookAt(
+async function inspectNode(
   id: string,
   dir: string,
 ): Promise<{ readonly remains: SurvivingNodeData; readonly found: DataDirectoryInspection | null }> {

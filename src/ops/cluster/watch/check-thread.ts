@@ -20,7 +20,7 @@ export interface HistoryVerdict {
   readonly violations: readonly string[];
   readonly states: number;
   /** The timeline of a violation: `picture` for a terminal, `page` as HTML. Without a violation, empty and null. */
-  readonly picture: readonly string[];
+  readonly timeline: readonly string[];
   readonly page: string | null;
 }
 
@@ -34,7 +34,7 @@ function checkHistory(title: string, operations: readonly RecordedOperation[]): 
     verdict: report.verdict,
     violations,
     states: report.states,
-    picture: broken ? renderTimelineText(report, { width: TIMELINE_WIDTH, ascii: false }) : [],
+    timeline: broken ? renderTimelineText(report, { width: TIMELINE_WIDTH, ascii: false }) : [],
     page: broken ? renderTimelineHtml(report, { title, lines: violations }) : null,
   };
 }

@@ -32,7 +32,7 @@ const LOG_LINES = 40;
  * Interval in milliseconds at which node processes and faults are read although changes are normally reported: by file
  * notifications, closed connections, or missing heartbeats.
  */
-const LOOK_SELDOM_MS = 10_000;
+const SLOW_POLL_MS = 10_000;
 /**
  * Milliseconds without a status after which a node counts as silent, so that its process is checked. Nodes send their status
  * every second.
@@ -104,7 +104,7 @@ export class ClusterMonitor {
       this.#nodes.set(id, new NodeWatch({ client, node: id, onEvent, onConnected, onFailure, onLate, onOtherCluster }));
     }
     this.#folder?.stop();
-    if (dir !== null) this.#folder = new ClusterFolderWatcher(dir, ids, () => void this.#lookAnew());
+    if (dir !== null) this.#folder = new ClusterFolderWatcher(dir, ids, () => void this.#pollAgain());
   }
 
   stop(): void {
@@ -162,7 +162,7 @@ export class ClusterMonitor {
    * Reads the state of all node processes and the active faults. Never rejects: after an error, the next call reads them again.
    */
   poll(): Promise<void> {
-    this.#polling ??= this.#lookAtAll()
+    this.#polling ??= this.#pollAll()
       .catch((error: unknown) => this.#emit(null, 'note', 'warn', `cannot look at the cluster: ${String(error)}`))
       .finally(() => {
         this.#polling = null;
@@ -171,20 +171,20 @@ export class ClusterMonitor {
   }
 
   /** Reads the node processes and active faults again, after a read that is still running has ended. */
-  async #lookAnew(): Promise<void> {
+  async #pollAgain(): Promise<void> {
     await this.#polling;
     await this.poll();
   }
 
   #wind(): void {
     if (this.#stopped) return;
-    const isTold = this.#folder?.works === true && this.#options.keeper.status.faults.every(({ until }) => until === null);
+    const isWatched = this.#folder?.works === true && this.#options.keeper.status.faults.every(({ until }) => until === null);
     const due = async (): Promise<void> => {
       await this.poll();
       this.#options.onPoll();
       this.#wind();
     };
-    this.#timer = setTimeout(() => void due(), isTold ? LOOK_SELDOM_MS : POLL_MS);
+    this.#timer = setTimeout(() => void due(), isWatched ? SLOW_POLL_MS : POLL_MS);
   }
 
   /**
@@ -200,11 +200,11 @@ export class ClusterMonitor {
   }
 
   /** Reports an event for a fault that ends immediately, and so is not in the fault ledger. */
-  tellFault(text: string): void {
+  reportFault(text: string): void {
     this.#emit(null, 'fault', 'warn', text);
   }
 
-  async #lookAtAll(): Promise<void> {
+  async #pollAll(): Promise<void> {
     const { dir, keeper } = this.#options;
     if (dir === null) return;
     this.#lookedAt = performance.now();
@@ -215,7 +215,7 @@ export class ClusterMonitor {
       ...keeper.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
     this.#lookedOnce = true;
-    if (!first) this.#tellFaults(keeper.status.faults, faults);
+    if (!first) this.#reportFaults(keeper.status.faults, faults);
     // The cluster status is updated with faults before processes: faults tell why a process has ended.
     keeper.updateFaults(faults.map(toActiveFault));
     for (const { id, state, pid, isStopped = false } of found) {
@@ -224,13 +224,13 @@ export class ClusterMonitor {
       keeper.updateProcess(id, { state, pid, isStopped }, this.#nodes.get(id)?.connected ?? false);
       if (state !== 'down') keeper.updateNode(id, { exitReason: undefined });
       else if (!isStopped) keeper.updateNode(id, { exitReason: (await findNodeExitError(dir, id))?.slice(0, 300) });
-      if (!first) await this.#tellProcess(old, { state, pid });
-      if (state === 'up') this.#nodes.get(id)?.hurry();
+      if (!first) await this.#reportProcess(old, { state, pid });
+      if (state === 'up') this.#nodes.get(id)?.retryNow();
     }
     this.#judgeSilentNodes();
   }
 
-  #tellFaults(old: readonly ActiveFault[], now: readonly ActiveFault[]): void {
+  #reportFaults(old: readonly ActiveFault[], now: readonly ActiveFault[]): void {
     for (const fault of now) {
       // The event for a new fault has the time of injection: effects of the fault may be reported before the ledger is read.
       if (!old.some(({ id }) => id === fault.id)) this.#emit(null, 'fault', 'warn', fault.command, fault.id, fault.since);
@@ -242,12 +242,12 @@ export class ClusterMonitor {
     }
   }
 
-  async #tellProcess(old: ObservedNode, { state, pid }: Pick<ObservedNode, 'state' | 'pid'>): Promise<void> {
+  async #reportProcess(old: ObservedNode, { state, pid }: Pick<ObservedNode, 'state' | 'pid'>): Promise<void> {
     const { id } = old;
     if (state === old.state && pid === old.pid) return;
     if (state === 'down' || (old.pid !== null && pid !== old.pid)) {
       this.#words.forget(id);
-      await this.#tellEnd(id, old.pid);
+      await this.#reportExit(id, old.pid);
     }
     if (state === 'down') return;
     if (pid !== old.pid) this.#emit(id, 'process', 'info', `started (pid ${pid})`);
@@ -255,7 +255,7 @@ export class ClusterMonitor {
     if (state === 'up' && old.state === 'paused') this.#emit(id, 'process', 'info', `resumed (pid ${pid})`);
   }
 
-  async #tellEnd(id: NodeId, pid: number | null): Promise<void> {
+  async #reportExit(id: NodeId, pid: number | null): Promise<void> {
     const { dir, keeper } = this.#options;
     const killed = keeper.status.faults.findLast(
       ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
@@ -288,9 +288,9 @@ export class ClusterMonitor {
     const { keeper, dir } = this.#options;
     switch (event.topic) {
       case 'status':
-        this.#tellDivergence(event.node, keeper.node(event.node)?.status?.divergence, event.status.divergence);
+        this.#reportDivergence(event.node, keeper.node(event.node)?.status?.divergence, event.status.divergence);
         this.noteStatus(event.node, event.status);
-        this.#tellMembers(event.status, event.time);
+        this.#reportMembers(event.status, event.time);
         if (dir !== null) this.#notice(event.node);
         else this.#followMembers(event.status);
         this.#options.checks.observe(event.status);
@@ -310,7 +310,7 @@ export class ClusterMonitor {
     }
   }
 
-  #tellMembers({ id, configuration, term }: MemberStatus, time: number): void {
+  #reportMembers({ id, configuration, term }: MemberStatus, time: number): void {
     const { status } = this.#options.keeper;
     if (id !== status.leader || term < status.term) return;
     const text = this.#configuration === null ? null : describeMemberChange(this.#configuration, configuration);
@@ -318,7 +318,7 @@ export class ClusterMonitor {
     if (text !== null) this.#emit(id, 'log', 'info', text, null, time);
   }
 
-  #tellDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {
+  #reportDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {
     if (now?.stopped === before?.stopped) return;
     if (now === undefined) this.#emit(node, 'note', 'info', 'has the same data as the others again');
     else this.#emit(node, 'note', 'error', describeStateDivergence(node, now));

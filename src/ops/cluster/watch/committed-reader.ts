@@ -109,10 +109,10 @@ export class CommittedReader {
 
   #begin(): void {
     if (this.behind === 0 || this.#status === null) return;
-    const patienceMs = this.#readAt + WHOLE_PAGE_MS - performance.now();
-    this.#waits = patienceMs > 0 && !this.#isWhole(this.#status);
+    const waitForPageMs = this.#readAt + WHOLE_PAGE_MS - performance.now();
+    this.#waits = waitForPageMs > 0 && !this.#isWhole(this.#status);
     if (this.#waits) {
-      this.#later(patienceMs, () => this.#begin());
+      this.#later(waitForPageMs, () => this.#begin());
       return;
     }
     const waitMs = this.#options.turn?.() ?? 0;

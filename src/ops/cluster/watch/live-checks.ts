@@ -22,7 +22,7 @@ export class LiveClusterChecks {
   readonly #traffic: LinearizabilityMonitor;
   readonly #onBreach: (text: string) => void;
   readonly #listeners = new Set<() => void>();
-  #toldTraffic = false;
+  #reportedTraffic = false;
 
   constructor({ logRows, onBreach }: LiveClusterChecksOptions) {
     this.#onBreach = onBreach;
@@ -49,7 +49,7 @@ export class LiveClusterChecks {
   }
 
   status(): SafetyChecks {
-    const { promises, coverage } = { promises: this.#invariants.promises(), coverage: this.#invariants.coverage() };
+    const { promises, coverage } = { promises: this.#invariants.results(), coverage: this.#invariants.coverage() };
     return { promises, coverage, traffic: this.#traffic.status() };
   }
 
@@ -79,8 +79,8 @@ export class LiveClusterChecks {
 
   #verdict(): void {
     const { verdict, detail } = this.#traffic.status();
-    if (verdict === 'not-linearizable' && !this.#toldTraffic) {
-      this.#toldTraffic = true;
+    if (verdict === 'not-linearizable' && !this.#reportedTraffic) {
+      this.#reportedTraffic = true;
       this.#onBreach(`what this console saw is not linearizable: ${detail}`);
     }
     this.#announce();

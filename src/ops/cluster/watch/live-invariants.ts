@@ -75,10 +75,10 @@ export class LiveInvariantMonitor {
     this.#options = options;
   }
 
-  promises(): readonly InvariantCheckResult[] {
-    return CLUSTER_INVARIANTS.map((promise) => {
-      const { checked, lastAt, detail } = this.#verdicts.get(promise.id) ?? { checked: 0, lastAt: null, detail: null };
-      return { ...promise, state: detail !== null ? 'broken' : checked === 0 ? 'not-yet' : 'holds', checked, lastAt, detail };
+  results(): readonly InvariantCheckResult[] {
+    return CLUSTER_INVARIANTS.map((invariant) => {
+      const { checked, lastAt, detail } = this.#verdicts.get(invariant.id) ?? { checked: 0, lastAt: null, detail: null };
+      return { ...invariant, state: detail !== null ? 'broken' : checked === 0 ? 'not-yet' : 'holds', checked, lastAt, detail };
     });
   }
 
@@ -203,13 +203,13 @@ export class LiveInvariantMonitor {
     }
   }
 
-  #broken({ promise, message }: ClusterInvariantViolation): void {
-    const verdict = this.#verdicts.get(promise);
+  #broken({ promise: invariant, message }: ClusterInvariantViolation): void {
+    const verdict = this.#verdicts.get(invariant);
     if (verdict === undefined || verdict.detail !== null) return;
     verdict.detail = message;
     this.#count();
-    const told = this.promises().find(({ id }) => id === promise);
-    if (told !== undefined) this.#options.onBroken(told);
+    const result = this.results().find(({ id }) => id === invariant);
+    if (result !== undefined) this.#options.onBroken(result);
   }
 }
 

@@ -50,7 +50,7 @@ export class NodeWatch {
   }
 
   /** Reconnects to the node immediately instead of after the pause between attempts, since its process has probably started. */
-  hurry(): void {
+  retryNow(): void {
     this.#pauseMs = FIRST_PAUSE_MS;
     if (this.#timer === null) return;
     clearTimeout(this.#timer);

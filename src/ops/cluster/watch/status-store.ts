@@ -55,9 +55,9 @@ export class ClusterStatusStore {
    * Updates the process of a node. A new process clears the status of the former one, unless it has already reported
    * its own (`told`).
    */
-  updateProcess(id: NodeId, process: Pick<ObservedNode, 'state' | 'pid' | 'isStopped'>, told: boolean): void {
+  updateProcess(id: NodeId, process: Pick<ObservedNode, 'state' | 'pid' | 'isStopped'>, reported: boolean): void {
     const { state, pid, isStopped = false } = process;
-    const isNew = pid !== null && pid !== this.node(id)?.pid && !told;
+    const isNew = pid !== null && pid !== this.node(id)?.pid && !reported;
     this.updateNode(id, {
       state,
       pid,
@@ -126,8 +126,8 @@ function leaderOf(nodes: readonly ObservedNode[]): NodeId | null {
 }
 
 function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
-  const told = nodes.filter(({ silence, state, status }) => state === 'up' && silence === undefined && status !== null);
-  const newest = told.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0];
+  const reported = nodes.filter(({ silence, state, status }) => state === 'up' && silence === undefined && status !== null);
+  const newest = reported.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0];
   const named = nodes.find(({ id }) => id === newest?.status?.leader);
   // A member of etcd may never be asked, if its address does not work from here.
   if (named?.unknown !== undefined && named.names !== undefined) return named.id;

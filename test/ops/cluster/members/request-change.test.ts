@@ -23,7 +23,7 @@ function cluster(...answers: (RpcError | null)[]) {
       if (answer !== null && answer !== undefined) throw answer;
     },
   } as unknown as ChangeRequestOptions['admin'];
-  const requester = { admin, nodes: () => nodes.map(({ id }) => id), patienceMs: 300 };
+  const requester = { admin, nodes: () => nodes.map(({ id }) => id), timeoutMs: 300 };
   const change = (method: Parameters<typeof requestMembershipChange>[1], id: string) =>
     requestMembershipChange(requester, method, { id, force: false });
   return { asked, change };

@@ -59,7 +59,7 @@ function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
     const applied = { appliedIndex: last, revision: asRevision(last) };
     live.status(fakeStatus(node, { ...ends, ...applied, term: rows.at(-1)?.term ?? asTerm(0), tail, ...changes }));
   };
-  const stateOf = (id: string) => live.promises().find((promise) => promise.id === id);
+  const stateOf = (id: string) => live.results().find((promise) => promise.id === id);
   return { live, tell, broken, asked, stateOf, brokenIds: () => broken.map(({ id }) => id) };
 }
 
@@ -223,7 +223,7 @@ describe('live invariants', () => {
         const tail = { first: asLogIndex(1), terms: [asTerm(1), asTerm(1), asTerm(2)] };
         for (const node of [n1, n2, n3]) live.status(fakeStatus(node, { ...ends, term: asTerm(2), tail }));
         await vi.advanceTimersByTimeAsync(300);
-        return live.promises().map(({ id, checked, state }) => [id, checked, state]);
+        return live.results().map(({ id, checked, state }) => [id, checked, state]);
       }),
     );
     expect(counts[0]).toEqual(counts[1]);
@@ -330,7 +330,7 @@ describe('live invariants on a simulated cluster', () => {
       for (let seed = 1; seed <= SEEDS; seed += 1) {
         const { live, broken } = await watchSimulated(seed);
         expect(broken, `seed ${seed}`).toEqual([]);
-        for (const { id, checked } of live.promises()) counts.set(id, (counts.get(id) ?? 0) + checked);
+        for (const { id, checked } of live.results()) counts.set(id, (counts.get(id) ?? 0) + checked);
       }
       for (const [id, checked] of counts) expect(checked, id).toBeGreaterThan(10);
     },
