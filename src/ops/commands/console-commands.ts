@@ -103,8 +103,8 @@ const lesson = defineCommand({
   preview: (context, args) => controlsOf(context).previewPlay('lesson', getRequiredArgument(args, 'name')),
   run: async (context, args) => {
     const name = args.values.get('name') ?? 'ls';
-    const told = await controlsOf(context).openLesson(name === 'stop' ? null : name);
-    return { lines: told.split('\n').filter((line) => line !== ''), json: { lesson: name }, exit: 0 };
+    const output = await controlsOf(context).openLesson(name === 'stop' ? null : name);
+    return { lines: output.split('\n').filter((line) => line !== ''), json: { lesson: name }, exit: 0 };
   },
 });
 
@@ -119,8 +119,8 @@ const scenario = defineCommand({
   preview: (context, args) => controlsOf(context).previewPlay('scenario', getRequiredArgument(args, 'name')),
   run: async (context, args) => {
     const name = args.values.get('name') ?? 'ls';
-    const told = await controlsOf(context).playScenario(name === 'stop' ? null : name);
-    return { lines: told.split('\n').filter((line) => line !== ''), json: { scenario: name }, exit: 0 };
+    const output = await controlsOf(context).playScenario(name === 'stop' ? null : name);
+    return { lines: output.split('\n').filter((line) => line !== ''), json: { scenario: name }, exit: 0 };
   },
 });
 

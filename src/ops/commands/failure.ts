@@ -57,8 +57,8 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
     return failure('FAILED', 'definite', errorMessageOf(error), null, 1);
   }
   if (error.outcome === 'unknown' && changes) {
-    const told = said(error);
-    const message = told.includes('may have been applied') ? told : `${told} It may have been applied, or may be yet.`;
+    const text = errorText(error);
+    const message = text.includes('may have been applied') ? text : `${text} It may have been applied, or may be yet.`;
     const first =
       error.data.reason === 'no-session'
         ? READ_FIRST
@@ -66,7 +66,7 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
     return failure(error.kind, 'unknown', message, diagnosis === null ? first : `${first}. ${diagnosis}`, 4);
   }
   const outcome = changes ? error.outcome : 'definite';
-  const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : said(error);
+  const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : errorText(error);
   const reason = error.data.reason ?? '';
   const next = Object.hasOwn(NEXT_BY_REASON, reason) ? (NEXT_BY_REASON[reason] ?? null) : (NEXT[error.kind] ?? null);
   return failure(
@@ -85,7 +85,7 @@ export function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {
 }
 
 /** Text of a failed request: the node's own error text, or the standard sentence of the error kind. */
-function said(error: RpcError): string {
+function errorText(error: RpcError): string {
   const { detail } = error.data;
   const general = RPC_ERRORS[error.kind].message;
   if (detail === undefined || detail === general) return general;

@@ -31,9 +31,10 @@ export function answerWhyQuestion(
 ): readonly string[] {
   const findings = listFindings({ ...context, now: context.wall });
   const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
-  const tell = (isWanted: (finding: Finding) => boolean): readonly string[] => findingLines(problems.filter(isWanted), target);
-  const alarms = tell(({ severity }) => severity === 'error' || problems.some(isOutage));
-  if (about === null) return [...whyNow(context), ...tell(() => true)];
+  const linesFor = (isWanted: (finding: Finding) => boolean): readonly string[] =>
+    findingLines(problems.filter(isWanted), target);
+  const alarms = linesFor(({ severity }) => severity === 'error' || problems.some(isOutage));
+  if (about === null) return [...whyNow(context), ...linesFor(() => true)];
   if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...alarms];
   if (about === 'refused' || about === 'request') return [...explainRefusedRequest(context), ...alarms];
   if (/^\d+$/.test(about)) {
