@@ -21,7 +21,7 @@ export const ETCD_QUOTA_WARNING_RATIO = 0.8;
  * Milliseconds after which an election in etcd is reported even if its cause is unknown. Until then, the status of the former
  * leader is awaited.
  */
-const CAUSE_PATIENCE_MS = 3_000;
+const CAUSE_TIMEOUT_MS = 3_000;
 /**
  * Uptime in milliseconds below which the former leader of etcd counts as restarted, which is then reported as the cause of the
  * election.
@@ -78,7 +78,7 @@ export class EtcdClusterEventDetector {
     if (pending === null) return [];
     const former = after.nodes.find(({ id }) => id === pending.former);
     const isKnown = former === undefined || former.state !== 'up' || (former.seenAt ?? 0) > pending.since;
-    if (!isKnown && now - pending.since < CAUSE_PATIENCE_MS && this.#transferredTo !== pending.leader) return [];
+    if (!isKnown && now - pending.since < CAUSE_TIMEOUT_MS && this.#transferredTo !== pending.leader) return [];
     this.#pending = null;
     const node = after.nodes.find(({ id }) => id === pending.leader);
     if (node === undefined) return [];
@@ -120,10 +120,10 @@ export class EtcdClusterEventDetector {
     reason: string | null,
   ): readonly UnnumberedClusterEvent[] {
     const raft: RaftEvent = { type: 'role', role, term, leader, reason: reason ?? '' };
-    const told = this.#words.describe(id, 0, raft, null);
-    if (told === null) return [];
+    const base = this.#words.describe(id, 0, raft, null);
+    if (base === null) return [];
     const because = role === 'leader' && raft.reason !== '' ? ` (${raft.reason})` : '';
-    const event = { node: id, kind: told.kind, severity: told.severity, text: `${told.text}${because}`, fault: null };
+    const event = { node: id, kind: base.kind, severity: base.severity, text: `${base.text}${because}`, fault: null };
     return [reason === null ? event : { ...event, raft }];
   }
 }
@@ -135,11 +135,11 @@ function note(node: NodeId | null, severity: ClusterEvent['severity'], text: str
 function presenceEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
   // An etcd member that has not responded yet is unknown, not lost, so no event is reported.
   if (old.state === now.state || (old.seenAt === null && now.state === 'up') || now.unknown !== undefined) return [];
-  const told = { node: now.id, kind: 'process', fault: null } as const;
-  if (now.state === 'up') return [{ ...told, severity: 'info', text: 'answers again' }];
+  const base = { node: now.id, kind: 'process', fault: null } as const;
+  if (now.state === 'up') return [{ ...base, severity: 'info', text: 'answers again' }];
   return [
     {
-      ...told,
+      ...base,
       severity: 'warn',
       text: `does not answer: ${now.silence ?? (now.state === 'paused' ? 'its process is paused' : 'its process does not run')}`,
     },

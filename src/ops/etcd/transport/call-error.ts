@@ -14,7 +14,7 @@ export const GRPC_CODES = {
   unauthenticated: 16,
 } as const;
 
-interface Circumstances {
+interface CallFacts {
   /** False if the member cannot have received the request. */
   readonly wasSent: boolean;
   /** The status with which etcd answered. */
@@ -27,9 +27,9 @@ export class EtcdCallError extends Error {
   override readonly name = 'EtcdCallError';
   readonly wasSent: boolean;
   readonly grpcCode: number | null;
-  readonly problem: NonNullable<Circumstances['problem']> | null;
+  readonly problem: NonNullable<CallFacts['problem']> | null;
 
-  constructor(message: string, { wasSent, grpcCode = null, problem = null }: Circumstances) {
+  constructor(message: string, { wasSent, grpcCode = null, problem = null }: CallFacts) {
     super(message);
     this.wasSent = wasSent;
     this.grpcCode = grpcCode;
