@@ -20,8 +20,8 @@ export interface StopVerdict {
 export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopVerdict {
   const { leader } = cluster;
   const now = observeMargin(cluster);
-  const adrift = cluster.nodes.filter(({ status }) => leader !== null && status?.leader !== leader).map(({ id }) => id);
-  const after = withoutNodes(now, [...ids, ...adrift]);
+  const leaderless = cluster.nodes.filter(({ status }) => leader !== null && status?.leader !== leader).map(({ id }) => id);
+  const after = withoutNodes(now, [...ids, ...leaderless]);
   const others = cluster.nodes.filter(({ id }) => !ids.includes(id) && now.quorums.flat().includes(id));
   const remaining = others.map(({ id }) => id).filter((id) => after.running.has(id));
   const reasons = others.filter(({ id }) => !remaining.includes(id)).map((node) => `${node.id} ${describeUnfit(node, leader)}.`);

@@ -66,8 +66,8 @@ export function computeConnectivity(status: ClusterStatus): ClusterConnectivity 
 
 function freshConnectivity(status: ClusterStatus): ClusterConnectivity {
   const all = status.nodes.map((node) => node.id);
-  const crippled = crippledBy(status.faults);
-  const running = new Set(status.nodes.filter((node) => canReplicate(node) && !crippled.includes(node.id)).map(({ id }) => id));
+  const impaired = impairedBy(status.faults);
+  const running = new Set(status.nodes.filter((node) => canReplicate(node) && !impaired.includes(node.id)).map(({ id }) => id));
   return { all, voters: listVoters(status), running, cuts: cutsOf(status.faults, all) };
 }
 
@@ -118,7 +118,7 @@ export function connectivityAfterAction(
 
 /** Predicts which nodes could exchange messages after an additional fault, if nothing else changes meanwhile. */
 export function connectivityAfterFault(before: ClusterConnectivity, fault: ActiveFault): ClusterConnectivity {
-  const gone = stopsProcesses(fault.kind) ? fault.nodes : crippledBy([fault]);
+  const gone = stopsProcesses(fault.kind) ? fault.nodes : impairedBy([fault]);
   return {
     ...before,
     running: without(before.running, gone),
@@ -135,7 +135,7 @@ export function newestActiveFault({ faults }: ClusterStatus): readonly ActiveFau
 }
 
 /** Returns the nodes whose disk does not work because of a fault. */
-function crippledBy(faults: readonly ActiveFault[]): readonly NodeId[] {
+function impairedBy(faults: readonly ActiveFault[]): readonly NodeId[] {
   return faults.filter(({ kind, command }) => operationsBlockedByCommand(kind, command) !== null).flatMap(({ nodes }) => nodes);
 }
 
@@ -155,7 +155,7 @@ function afterHeal(
 ): ClusterConnectivity {
   const former = goesBack ? healed.flatMap((fault) => (fault.former === undefined ? [] : [{ ...fault, ...fault.former }])) : [];
   const left = [...status.faults.filter((fault) => !healed.includes(fault)), ...former];
-  const held = new Set([...crippledBy(left), ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes)]);
+  const held = new Set([...impairedBy(left), ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes)]);
   const back = healed
     .filter(({ kind }) => kind === 'disk' || stopsProcesses(kind))
     .flatMap(({ nodes }) => nodes)

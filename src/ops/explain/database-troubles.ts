@@ -70,13 +70,13 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {
   const having = (alarm: 'no-space' | 'corrupt'): readonly string[] =>
     nodes.filter(({ alarms = [] }) => alarms.includes(alarm)).map(({ id }) => id);
   const [full, corrupt] = [having('no-space'), having('corrupt')];
-  const told = { kind: 'alarm', severity: 'error', evidence: [] } as const;
+  const base = { kind: 'alarm', severity: 'error', evidence: [] } as const;
   return [
     ...(full.length === 0
       ? []
       : [
           {
-            ...told,
+            ...base,
             nodes: full,
             text: `Writes are refused: the database of ${joinWithConjunction(full)} has reached its quota (alarm NOSPACE).`,
             remedy: [runCommand('compact'), runCommand('defragment', 'all'), runCommand('disarm')],
@@ -86,7 +86,7 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {
       ? []
       : [
           {
-            ...told,
+            ...base,
             nodes: corrupt,
             text: `The data of ${joinWithConjunction(corrupt)} differ from those of the others (alarm CORRUPT).`,
             remedy: [runCommand('member', 'remove', ...corrupt.slice(0, 1)), byHand('add it again with an empty disk')],

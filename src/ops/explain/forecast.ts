@@ -82,13 +82,18 @@ export function forecastImpact(
   const quorum = majority(listVoters(status).length);
   const works = (id: NodeId, links: ClusterConnectivity): boolean => countReachableVotes(id, links) >= quorum;
   const lost = after.all.filter((id) => works(id, before) && !works(id, after));
-  const said = { leader, lost, winners: [], withinMs: doesClusterReportLogEntries(status) ? WITHIN_MS[notice] : ETCD_WITHIN_MS };
+  const forecast = {
+    leader,
+    lost,
+    winners: [],
+    withinMs: doesClusterReportLogEntries(status) ? WITHIN_MS[notice] : ETCD_WITHIN_MS,
+  };
   if (maxVotersReachableByLeader(after) < quorum)
-    return { ...said, election: false, writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop' };
+    return { ...forecast, election: false, writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop' };
   const leads = leader !== null && works(leader, before);
-  if (leads && works(leader, after)) return { ...said, election: unsure ? null : false, writes: 'go on' };
+  if (leads && works(leader, after)) return { ...forecast, election: unsure ? null : false, writes: 'go on' };
   const winners = after.all.filter((id) => works(id, after) && isCurrent(status, id));
-  return { ...said, winners, election: leads ? true : null, writes: 'pause' };
+  return { ...forecast, winners, election: leads ? true : null, writes: 'pause' };
 }
 
 /** Whether the node has every committed entry, as far as is known. Only such a node can win an election (Raft §5.4.1). */
@@ -126,11 +131,13 @@ export function formatElectionForecast({ winners, withinMs }: FaultForecast): st
 }
 
 /** Formats the whole prediction of a fault's effect in one line: lost nodes, election, and whether writes continue. */
-export function formatFaultForecast(said: FaultForecast): string {
+export function formatFaultForecast(forecast: FaultForecast): string {
   const lost =
-    said.lost.length === 0 ? '' : `${joinWithConjunction(said.lost)} ${said.lost.length === 1 ? 'drops' : 'drop'} out, `;
-  if (said.writes === 'stop' || said.writes === 'stay stopped') return `${lost}no quorum: writes ${said.writes}`;
-  if (said.election === true) return `${lost}${formatElectionForecast(said)}, writes pause meanwhile`;
-  if (said.writes === 'pause') return `${lost}writes continue once there is a leader`;
-  return said.election === null ? `${lost}writes continue; an election is possible` : `${lost}no election, writes continue`;
+    forecast.lost.length === 0
+      ? ''
+      : `${joinWithConjunction(forecast.lost)} ${forecast.lost.length === 1 ? 'drops' : 'drop'} out, `;
+  if (forecast.writes === 'stop' || forecast.writes === 'stay stopped') return `${lost}no quorum: writes ${forecast.writes}`;
+  if (forecast.election === true) return `${lost}${formatElectionForecast(forecast)}, writes pause meanwhile`;
+  if (forecast.writes === 'pause') return `${lost}writes continue once there is a leader`;
+  return forecast.election === null ? `${lost}writes continue; an election is possible` : `${lost}no election, writes continue`;
 }

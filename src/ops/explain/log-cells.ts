@@ -9,9 +9,9 @@ import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
  */
 export function newestVisibleLogIndex(status: ClusterStatus): number {
   const leader = findLeaderNode(status);
-  const telling =
+  const reporting =
     leader?.status == null ? status.nodes : status.nodes.filter((node) => node === leader || !followsLeader(node, leader));
-  return Math.max(0, ...telling.map((node) => node.status?.lastIndex ?? 0));
+  return Math.max(0, ...reporting.map((node) => node.status?.lastIndex ?? 0));
 }
 
 /** Whether the cluster reports log entries. Some clusters report only the length of their logs. */

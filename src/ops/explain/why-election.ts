@@ -35,7 +35,7 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
     (event) => event.node === leader && event.raft.role === 'leader' && event.raft.term === term,
   );
   if (won === null) return [];
-  const stood = findNewestRaftEvent(
+  const candidacy = findNewestRaftEvent(
     context,
     'election',
     (event) => event.node === leader && !event.raft.preVote && event.raft.term === term && event.time <= won.time,
@@ -48,9 +48,9 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
   const isAlone = context.status.nodes.length === 1;
   const unnamed = isAlone ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
   const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
-  const took = stood === null ? '' : `, ${formatTimeBetween(stood.time, won.time)} after it started the election`;
-  const told = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
-  const cause = stood === null ? told : [...endOfReign(context, term, stood), standLine(context, stood)];
+  const took = candidacy === null ? '' : `, ${formatTimeBetween(candidacy.time, won.time)} after it started the election`;
+  const description = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
+  const cause = candidacy === null ? description : [...endOfLeadership(context, term, candidacy), standLine(context, candidacy)];
   return [
     ...cause,
     `${leader} won term ${term} ${formatEventTime(context, won.time)}${took}: ${voters}.`,
@@ -62,42 +62,46 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
  * Explains why a candidate started an election. The reason is taken from its first pre-vote for that term, which is more specific
  * than that of the vote.
  */
-function standLine(context: ExplanationContext, stood: ClusterEventOfRaftType<'election'>): string {
+function standLine(context: ExplanationContext, candidacy: ClusterEventOfRaftType<'election'>): string {
   const asked = context.events.find(
     (event) =>
       isRaftEventOfType(event, 'election') &&
-      event.node === stood.node &&
+      event.node === candidacy.node &&
       event.raft.preVote &&
-      event.raft.term === stood.raft.term,
+      event.raft.term === candidacy.raft.term,
   );
-  const reason = asked !== undefined && isRaftEventOfType(asked, 'election') ? asked.raft.reason : stood.raft.reason;
+  const reason = asked !== undefined && isRaftEventOfType(asked, 'election') ? asked.raft.reason : candidacy.raft.reason;
   const cause =
     reason === 'nobody won the election'
-      ? `it knew of no winner in term ${stood.raft.term - 1}`
-      : formatElectionReason(reason, stood.node);
-  return `${stood.node} started an election at ${formatClockTime(stood.time)}${cause === '' ? '' : `: ${cause}`}.`;
+      ? `it knew of no winner in term ${candidacy.raft.term - 1}`
+      : formatElectionReason(reason, candidacy.node);
+  return `${candidacy.node} started an election at ${formatClockTime(candidacy.time)}${cause === '' ? '' : `: ${cause}`}.`;
 }
 
 /**
  * Explains why the previous leader lost its role, from the newest event about it before the next candidate started an election.
  */
-function endOfReign(context: ExplanationContext, term: number, stood: ClusterEventOfRaftType<'election'>): readonly string[] {
+function endOfLeadership(
+  context: ExplanationContext,
+  term: number,
+  candidacy: ClusterEventOfRaftType<'election'>,
+): readonly string[] {
   const before = findNewestRaftEvent(
     context,
     'role',
-    (event) => event.raft.role === 'leader' && event.raft.term < term && event.time <= stood.time,
+    (event) => event.raft.role === 'leader' && event.raft.term < term && event.time <= candidacy.time,
   );
   if (before === null) return [];
-  const reign = `${before.node} led term ${before.raft.term} before.`;
+  const previous = `${before.node} led term ${before.raft.term} before.`;
   const end = context.events.findLast(
-    (event) => event.time >= before.time && event.time <= stood.time && endsReign(event, before.node),
+    (event) => event.time >= before.time && event.time <= candidacy.time && endsLeadership(event, before.node),
   );
-  if (end === undefined) return [reign];
-  const told = end.node === null ? end.text : `${end.node} ${end.text}`;
-  return [`${reign} This happened ${formatTimeBetween(end.time, stood.time)} before the election: ${told}.`];
+  if (end === undefined) return [previous];
+  const description = end.node === null ? end.text : `${end.node} ${end.text}`;
+  return [`${previous} This happened ${formatTimeBetween(end.time, candidacy.time)} before the election: ${description}.`];
 }
 
-function endsReign(event: ClusterEvent, leader: NodeId): boolean {
+function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
   if (event.kind === 'fault') return event.severity === 'warn' && event.text.includes(leader);
   if (event.node !== leader) return false;
   if (event.kind === 'process') return event.severity !== 'info';

@@ -15,7 +15,7 @@ import {
 } from './log-cells.ts';
 import { explainReplicationLag } from './why-silent.ts';
 
-export const DOOMED = 'It conflicts with committed entries and will be deleted.';
+export const WILL_BE_DELETED = 'It conflicts with committed entries and will be deleted.';
 
 export function explainLogEntry(context: ExplanationContext, index: number): readonly string[] {
   const { status: cluster } = context;
@@ -45,7 +45,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   const verdict = committed
     ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(cluster).length} are enough.`
     : `${name} is not committed: ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
-  const fate = own.state === 'doomed' ? DOOMED : explainPendingCommit(cluster, { index, term: own.term }, at, enough);
+  const fate = own.state === 'doomed' ? WILL_BE_DELETED : explainPendingCommit(cluster, { index, term: own.term }, at, enough);
   const waits = committed ? [] : [fate];
   const unwritten =
     writing.length === 0
@@ -129,7 +129,7 @@ export function describeOtherEntries(
     const fate = states.includes('committed')
       ? 'It is committed.'
       : states.includes('doomed')
-        ? DOOMED
+        ? WILL_BE_DELETED
         : 'It may still be committed, or be replaced.';
     const names = joinWithConjunction(holders.map(({ id }) => id));
     return `${names} ${holders.length === 1 ? 'has' : 'have'} another entry here, of term ${other}. ${fate}`;

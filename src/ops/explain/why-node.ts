@@ -33,8 +33,8 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   const isLearner = node.status.role === 'learner';
   const learner = isLearner ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`] : [];
   const lines = [...learner, ...whyRole(context, node, node.status)];
-  const told = lines.join(' ');
-  const rest = activeFaultsOnNode(context.status, id).filter(({ command }) => !told.includes(command));
+  const text = lines.join(' ');
+  const rest = activeFaultsOnNode(context.status, id).filter(({ command }) => !text.includes(command));
   const others = rest.length === 0 ? [] : [`Other faults on it: ${formatFaultList(rest)}.`];
   return [...repairLines(node, node.status), ...lines, ...divergenceLines(context, node), ...others];
 }

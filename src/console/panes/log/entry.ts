@@ -12,7 +12,7 @@ import {
   type LogMatrixCell,
   logMatrixCellAt,
 } from '../../../ops/explain/log-cells.ts';
-import { DOOMED, describeOtherEntries, explainPendingCommit } from '../../../ops/explain/why-entry.ts';
+import { describeOtherEntries, explainPendingCommit, WILL_BE_DELETED } from '../../../ops/explain/why-entry.ts';
 import type { LogRow } from '../../../store/replica/status.ts';
 import { logsOf } from '../../state/logs.ts';
 import type { State } from '../../state/state.ts';
@@ -45,7 +45,7 @@ export function describeStatus(state: State, index: number): readonly string[] {
   const where = disks.length === status.nodes.length ? 'on all nodes' : `on ${joinWithConjunction(disks)}`;
   const unwritten =
     writing.length === 0 ? '' : `; ${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} writing it`;
-  if (own.state === 'doomed') return [`Not committed: ${where}. ${DOOMED}`, ...others];
+  if (own.state === 'doomed') return [`Not committed: ${where}. ${WILL_BE_DELETED}`, ...others];
   if (status.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term))
     return [disks.length === 0 ? `Committed${unwritten}.` : `Committed: ${where}${unwritten}.`, ...others];
   const voterCopies = listVoters(status).filter((id) => disks.includes(id)).length;

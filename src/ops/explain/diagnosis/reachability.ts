@@ -36,8 +36,8 @@ function judgeNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
     return status === null ? { ...finding, kind: 'node-down', severity: 'info', text: `${id} is starting.`, remedy: [] } : null;
   const down = { ...finding, kind: 'node-down', evidence: [...evidence, ...describeMissingEntries(cluster, node)] } as const;
   if (state === 'paused') {
-    const look = onMachines(cluster, [id], `look at the process and the disk of ${id}`);
-    if (silence !== undefined) return { ...down, text: `${id} does not answer: ${silence}.`, remedy: [look] };
+    const inspect = onMachines(cluster, [id], `look at the process and the disk of ${id}`);
+    if (silence !== undefined) return { ...down, text: `${id} does not answer: ${silence}.`, remedy: [inspect] };
     return { ...down, text: `${id} is paused.`, remedy: [runCommand('resume', id)] };
   }
   const cause = exitReason ?? silence;
