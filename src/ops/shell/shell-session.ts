@@ -36,7 +36,7 @@ import { listenForTerminalKeys } from './terminal-keys.ts';
 const PASTE_ON = '\x1b[?2004h';
 const PASTE_OFF = '\x1b[?2004l';
 const MAX_TYPED_AHEAD = 4_096;
-const MAX_UNSAID = 256;
+const MAX_PENDING_LINES = 256;
 
 export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnly'> {
   /** Screen-reader mode of the shell: no inline suggestions, and typed text is appended instead of redrawing the line. */
@@ -58,7 +58,7 @@ export class InteractiveShell {
   #answer: ((key: LineEditorInputEvent) => void) | null = null;
   #shownPrompt = '';
   #open = false;
-  readonly #unsaid: string[] = [];
+  readonly #pendingLines: string[] = [];
   /** Keys pressed while a shell command runs. They are handled after it. */
   readonly #typedAhead: LineEditorInputEvent[] = [];
 
@@ -83,7 +83,7 @@ export class InteractiveShell {
     const { input } = this.#io;
     const onEnd = (): void => this.#ended.resolve(0);
     const onSignal = (): void => this.#ended.resolve(143);
-    const stopWatching = this.#driver.onStatus(() => this.#onPicture());
+    const stopWatching = this.#driver.onStatus(() => this.#onStatus());
     const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
     input.once('end', onEnd);
     process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
@@ -91,7 +91,7 @@ export class InteractiveShell {
     const ends = this.#driver.ownsNodes ? 'stops the nodes' : 'heals the faults that were set here';
     this.#write(`${styleDimText(`help lists all commands. Ctrl-D quits and ${ends}.`, this.#color)}\n`);
     this.#open = true;
-    this.#sayUnsaid();
+    this.#flushPending();
     this.#draw();
     try {
       return await this.#ended.promise;
@@ -110,15 +110,15 @@ export class InteractiveShell {
   /** Prints a line above the shell's prompt. While a command runs or a question is open, the line is printed afterwards. */
   announce(text: string): void {
     if (!this.#open || this.#running !== null || this.#answer !== null) {
-      if (this.#unsaid.length < MAX_UNSAID) this.#unsaid.push(text);
+      if (this.#pendingLines.length < MAX_PENDING_LINES) this.#pendingLines.push(text);
       return;
     }
     this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
     this.#draw();
   }
 
-  #sayUnsaid(): void {
-    for (const text of this.#unsaid.splice(0)) this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
+  #flushPending(): void {
+    for (const text of this.#pendingLines.splice(0)) this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
   }
 
   #raw(on: boolean): void {
@@ -198,7 +198,7 @@ export class InteractiveShell {
     if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
     if (word === 'clear') this.#write('\x1b[H\x1b[2J');
     else await this.#execute(text);
-    this.#sayUnsaid();
+    this.#flushPending();
     this.#draw();
     for (const key of this.#typedAhead.splice(0)) this.#press(key);
   }
@@ -317,7 +317,7 @@ export class InteractiveShell {
     return Math.max(20, this.#io.out.columns ?? 80);
   }
 
-  #onPicture(): void {
+  #onStatus(): void {
     // The shell's prompt is not redrawn in screen-reader mode: each new prompt would be read aloud.
     if (this.#spoken) return;
     if (this.#running === null && this.#answer === null && this.#prompt() !== this.#shownPrompt) this.#draw();

@@ -86,8 +86,8 @@ export function translateRedisEtcdSyntax(
   const own = findCommand(name, among);
   const words = own === null ? typed : respellEtcdctlFlags(own, typed);
   const rest = words.slice(1);
-  const said = Object.hasOwn(TRANSLATIONS, name) ? TRANSLATIONS[name]?.(rest, first) : undefined;
-  if (said !== undefined && said !== null) return said;
+  const translated = Object.hasOwn(TRANSLATIONS, name) ? TRANSLATIONS[name]?.(rest, first) : undefined;
+  if (translated !== undefined && translated !== null) return translated;
   const next = own === null ? NO_SUCH.find(([pattern]) => pattern.test(name))?.[1] : undefined;
   if (next === undefined) return words;
   const what = Object.hasOwn(TRANSLATIONS, name) ? `such form of "${first.text}"` : `command "${first.text}"`;
