@@ -132,7 +132,7 @@ async function writeBackup({ io, globals, args }: CliCommandInvocation, work: Ba
     await target.discard();
     const lost = work.revision === null ? describeLostRevision(error) : null;
     if (lost !== null) {
-      const result = target.beginAnew === null ? 'the backup is incomplete' : 'no backup was made';
+      const result = target.restart === null ? 'the backup is incomplete' : 'no backup was made';
       throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
     }
     if (error instanceof RpcError && error.kind === 'NO_QUORUM' && !work.kv.isEtcd) {

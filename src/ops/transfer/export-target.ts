@@ -11,7 +11,7 @@ import { type TextSink, writeWithBackpressure } from '../terminal/io.ts';
 export interface ExportTarget {
   write(data: string | Uint8Array): Promise<unknown>;
   /** Discards the output of the export so far, so that it can start again; null when the output cannot be taken back. */
-  readonly beginAnew: (() => Promise<void>) | null;
+  readonly restart: (() => Promise<void>) | null;
   /** Completes the export. Resolves when all output is written; only then does an exported file appear. */
   finish(): Promise<void>;
   /** Discards an incomplete export: an existing file with that name stays unchanged. */
@@ -27,14 +27,14 @@ export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.i
 /** Opens a file, pipe, device or standard output for an export. Throws a UsageError if the path cannot be written. */
 export async function openExportTarget(path: string, out: TextSink, signal: AbortSignal): Promise<ExportTarget> {
   if (isStandardOutputPath(path))
-    return { write: (data) => writeWithBackpressure(out, data), beginAnew: null, finish: done, discard: done };
+    return { write: (data) => writeWithBackpressure(out, data), restart: null, finish: done, discard: done };
   try {
     const stats = statSync(path, { throwIfNoEntry: false }) ?? null;
     if (stats === null || stats.isFile()) return await fileTarget(behindLinks(path), stats);
     if (stats.isFIFO()) return pipeTarget(await openPipe(path, signal), signal);
     const device = await open(path, 'w');
     const close = (): Promise<void> => device.close();
-    return { write: (data) => device.appendFile(data), beginAnew: null, finish: close, discard: close };
+    return { write: (data) => device.appendFile(data), restart: null, finish: close, discard: close };
   } catch (error) {
     if (signal.aborted) throw error;
     throw new UsageError(`cannot write ${path}`, { next: errorMessageOf(error) });
@@ -69,7 +69,7 @@ async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget
   };
   return {
     write: (data) => file.appendFile(data),
-    beginAnew: () => file.truncate(0),
+    restart: () => file.truncate(0),
     finish: async () => {
       if (old !== null) await keepAccess(file, old);
       await file.sync();
@@ -118,7 +118,7 @@ function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
     });
   return {
     write: (data) => settled((done) => pipe.write(data, done)),
-    beginAnew: null,
+    restart: null,
     finish: () => settled((done) => pipe.end(done)),
     discard: async () => {
       pipe.destroy();

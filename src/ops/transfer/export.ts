@@ -109,7 +109,7 @@ async function copy(invocation: CliCommandInvocation<'export'>, work: Export): P
     return exported;
   } catch (error) {
     await target.discard();
-    const lost = target.beginAnew === null ? describeLostRevision(error) : null;
+    const lost = target.restart === null ? describeLostRevision(error) : null;
     if (lost !== null) throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
     const isOfSystem = error instanceof Error && 'syscall' in error;
     throw isOfSystem ? new Error(`cannot write ${invocation.args[0] ?? '-'}: ${error.message}`) : error;

@@ -78,7 +78,7 @@ export async function openReader(path: string, source: ImportByteSource, options
   if (binary !== null) throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
   const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isWhole };
   const format = given ?? detectFormat(name, sample, advise);
-  refuseMisfits(format, options);
+  refuseUnusedOptions(format, options);
   const parser = await openParser(format, { source, sample, encoding, markBytes }, options);
   const guessesUtf8 = format !== 'backup' && encoding === 'utf-8' && options.encoding === null && !options.skipBad;
   const doubt = (guessesUtf8 ? findInvalidUtf8(head, isWhole) : null) ?? parser.doubt ?? null;
@@ -103,7 +103,7 @@ function fillAdvice(command: string, path: string | null, flagWords: readonly st
   return command.replace(/FILE| FLAGS/g, (found) => (found === 'FILE' ? file : flags.join('')));
 }
 
-function refuseMisfits(format: ImportFormat, { raw, columns, separator, headerRows }: ReadOptions): void {
+function refuseUnusedOptions(format: ImportFormat, { raw, columns, separator, headerRows }: ReadOptions): void {
   const rules: readonly (readonly [boolean, readonly ImportFormat[], string])[] = [
     [raw, ['tsv', 'env'], '--raw is for TSV and .env'],
     [hasNames(columns), ['csv', 'tsv'], '--key-column and --value-column are for CSV and TSV'],

@@ -35,12 +35,12 @@ export async function copyRevision<T>(
   write: (pages: Pages) => Promise<T>,
 ): Promise<T> {
   const copy = async (attempt: number): Promise<T> => {
-    if (attempt > 1) await target.beginAnew?.();
+    if (attempt > 1) await target.restart?.();
     const reader = new RevisionReader(kv, selection);
     await reader.open();
     return write(() => reader.pages()).finally(() => reader.close());
   };
-  return selection.revision === null && target.beginAnew !== null ? retryReadWhenCompacted(copy) : copy(1);
+  return selection.revision === null && target.restart !== null ? retryReadWhenCompacted(copy) : copy(1);
 }
 
 /** Explains the COMPACTED of a copy of the newest revision; null for any other error. */

@@ -53,7 +53,7 @@ export class Table {
     if (isEmptyRow(row)) return null;
     this.#rows += 1;
     const { columns, headerRows } = this.#options;
-    if (this.#rows > this.#top) return this.#misfit(row) ?? this.#record(row, remarks);
+    if (this.#rows > this.#top) return this.#findMismatch(row) ?? this.#record(row, remarks);
     const found = this.#header ?? parseHeader(row, columns);
     if (isHeader(found)) this.#header = found;
     if (typeof found === 'string' && this.#rows === this.#top) return fatal(found);
@@ -64,7 +64,7 @@ export class Table {
     );
   }
 
-  #misfit(row: Cells): Problem | null {
+  #findMismatch(row: Cells): Problem | null {
     const header = this.#header;
     const { key, value, names } = header ?? NO_HEADER;
     if (header === null && this.#format === 'tsv' && row.length !== 2) {
