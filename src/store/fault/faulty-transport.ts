@@ -33,16 +33,16 @@ export class FaultyRaftTransport implements RaftTransport {
 
   send(message: RaftMessage): void {
     if (this.#closed) return;
-    const fate = this.#filter.fate(message.from, message.to, messageKindOf(message));
-    if (fate === 'drop') {
+    const decision = this.#filter.fate(message.from, message.to, messageKindOf(message));
+    if (decision === 'drop') {
       this.onDrop(message);
       return;
     }
-    if (fate === DELIVER_IMMEDIATELY) {
+    if (decision === DELIVER_IMMEDIATELY) {
       this.#inner.send(message);
       return;
     }
-    for (const delayMs of fate.delaysMs) {
+    for (const delayMs of decision.delaysMs) {
       if (delayMs <= 0) this.#inner.send(message);
       else this.#hold(message, delayMs);
     }
