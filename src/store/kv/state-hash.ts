@@ -73,11 +73,11 @@ export class StateHasher {
    * differences could cancel out.
    */
   low(): number {
-    return stirred(this.#low ^ (this.#high >>> 7));
+    return mix(this.#low ^ (this.#high >>> 7));
   }
 
   high(): number {
-    return stirred(this.#high ^ (this.#low << 9));
+    return mix(this.#high ^ (this.#low << 9));
   }
 
   #mix(word: number): void {
@@ -89,7 +89,7 @@ export class StateHasher {
 /**
  * Mixes a word with the finalizer of MurmurHash3 (Appleby): each bit of the input affects about half of the bits of the result.
  */
-function stirred(word: number): number {
+function mix(word: number): number {
   let mixed = word ^ (word >>> 16);
   mixed = Math.imul(mixed, 0x85ebca6b);
   mixed ^= mixed >>> 13;
