@@ -47,7 +47,7 @@ export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'isCut'
   /** Returns this node's voter list, which is sent to the peer in the handshake. Absent: none is sent. */
   readonly memberList?: () => VoterList;
   /** Called when the peer has refused this node's connection, with the peer's voter list. */
-  readonly onMembersTold?: (peer: NodeId, list: VoterList) => void;
+  readonly onPeerMembers?: (peer: NodeId, list: VoterList) => void;
 }
 
 const FIRST_RETRY_MS = 20;
@@ -210,7 +210,7 @@ export class OutboundPeerLink {
       this.#failures += 1;
       this.#failure = haltReason ?? describeDialFailure(this.#dialled, error);
       this.#options.onDialFailed?.();
-      this.#tellFailure(haltReason ?? errorMessageOf(error));
+      this.#reportFailure(haltReason ?? errorMessageOf(error));
       this.#retryLater();
     }
   }
@@ -226,18 +226,18 @@ export class OutboundPeerLink {
    * Logs a failed attempt to connect to the peer. A new reason is logged as a warning only after several retries, because the
    * peer may still be starting.
    */
-  #tellFailure(problem: string): void {
+  #reportFailure(problem: string): void {
     const isNews = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= LAST_RETRY_MS;
     if (isNews) this.#lastProblem = problem;
     this.#options.log(isNews ? 'warn' : 'debug', 'peer not reached', { peer: this.#options.peer.id, problem });
   }
 
   #refused(reason: string, headers: IncomingHttpHeaders): void {
-    const { log, onMembersTold, peer } = this.#options;
+    const { log, onPeerMembers, peer } = this.#options;
     if (reason !== this.#refusal) log('warn', 'a peer refuses this node', { peer: peer.id, reason });
     this.#refusal = reason;
     const list = decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]);
-    if (list !== null) onMembersTold?.(peer.id, list);
+    if (list !== null) onPeerMembers?.(peer.id, list);
   }
 
   #lost(why: string): void {

@@ -83,7 +83,7 @@ interface Peer {
   /** Admitted without being a member in this node's log, which lags. */
   isGuest: boolean;
   /** Whether the loss of the peer's connection was already reported. Reset when a connection opens again. */
-  lossTold: boolean;
+  lossReported: boolean;
   /** Timer that closes the connections of a peer that was removed from the cluster; null while it is a member. */
   farewell: NodeJS.Timeout | null;
 }
@@ -200,8 +200,8 @@ export class PeerTransport implements RaftTransport {
     peer.incoming = incoming;
     peer.route = route;
     peer.link.announced = route?.urls ?? [];
-    peer.lossTold = false;
-    this.#tellReached(id, peer);
+    peer.lossReported = false;
+    this.#reportReached(id, peer);
     replaced?.terminate();
     // The peer has just connected, so it is alive: this node connects back without waiting for its next retry.
     peer.link.dialNow();
@@ -249,7 +249,7 @@ export class PeerTransport implements RaftTransport {
       heardAt: performance.now(),
       route: null,
       isGuest: false,
-      lossTold: false,
+      lossReported: false,
       farewell: null,
     };
     this.#peers.set(address.id, peer);
@@ -295,15 +295,15 @@ export class PeerTransport implements RaftTransport {
       ownUrls: () => options.ownUrls?.() ?? [],
       pingMs: this.#options.pingMs ?? PING_MS,
       ...(memberList === undefined ? {} : { memberList }),
-      ...(onMembersTold === undefined ? {} : { onMembersTold }),
+      ...(onMembersTold === undefined ? {} : { onPeerMembers: onMembersTold }),
       isCut: () => options.isCut?.(peer.id) === true,
       onRoundTrip: (ms) => options.onRoundTrip?.(peer.id, ms),
       onDialFailed: () => options.onDialFailed?.(peer.id),
       onOpen: () => {
         const entry = this.#peers.get(peer.id);
-        if (entry !== undefined) entry.lossTold = false;
+        if (entry !== undefined) entry.lossReported = false;
         this.#options.onPeerOpen?.(peer.id);
-        if (entry !== undefined) this.#tellReached(peer.id, entry);
+        if (entry !== undefined) this.#reportReached(peer.id, entry);
       },
       onLost: () => {
         const entry = this.#peers.get(peer.id);
@@ -320,7 +320,7 @@ export class PeerTransport implements RaftTransport {
     for (const peer of this.#peers.values()) if (isReached(peer) && peer.route?.claim) peer.link.report(frame);
   }
 
-  #tellReached(id: NodeId, peer: Peer): void {
+  #reportReached(id: NodeId, peer: Peer): void {
     if (!isReached(peer)) return;
     this.#report();
     const { onLocated, ownUrls, self } = this.#options;
@@ -331,8 +331,8 @@ export class PeerTransport implements RaftTransport {
   }
 
   #lost(id: NodeId, peer: Peer): void {
-    if (this.#closed || peer.lossTold) return;
-    peer.lossTold = true;
+    if (this.#closed || peer.lossReported) return;
+    peer.lossReported = true;
     this.#options.onPeerClosed?.(id);
   }
 }

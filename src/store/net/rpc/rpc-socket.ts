@@ -193,8 +193,8 @@ export class RpcSocket {
    */
   #countBadFrame(fatal: boolean): void {
     this.#badFrames += 1;
-    const hopeless = fatal || this.role === 'peer' || this.role === 'server' || this.#badFrames > LIMITS.badFrames;
-    if (hopeless) this.close(POLICY_VIOLATION, 'bad frame');
+    const mustClose = fatal || this.role === 'peer' || this.role === 'server' || this.#badFrames > LIMITS.badFrames;
+    if (mustClose) this.close(POLICY_VIOLATION, 'bad frame');
   }
 
   #reply(text: string, joins: boolean): void {
