@@ -21,7 +21,7 @@ const BUSY_ENTRIES = { least: 100, most: 768 };
  * Milliseconds after an event for which a node sends its status at the shortest interval, so that consoles show effects
  * immediately.
  */
-const LIVELY_MS = 5_000;
+const ACTIVE_MS = 5_000;
 /**
  * Interval in milliseconds at which a node sends an unchanged status again, so that a watcher can tell an idle node from a lost
  * one.
@@ -78,12 +78,12 @@ export class NodeEventPublisher {
     // Sends the status at once after a role change, so that consoles see the result of an election immediately.
     if (event.type === 'role' && this.#watchers.size > 0) this.#publishStatus();
     this.#seq += 1;
-    this.#tell({ topic: 'raft', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), event });
+    this.#publish({ topic: 'raft', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), event });
   }
 
   fault(text: string): void {
     this.#seq += 1;
-    this.#tell({ topic: 'fault', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), text });
+    this.#publish({ topic: 'fault', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), text });
   }
 
   /** Registers a listener that is called after changes of the key-value store; watches of keys use it. */
@@ -103,7 +103,7 @@ export class NodeEventPublisher {
     this.#timer = null;
   }
 
-  #tell(event: NodeEvent): void {
+  #publish(event: NodeEvent): void {
     this.#happened = performance.now();
     this.#past.push(event);
     if (this.#past.length > 2 * REPLAYED_EVENTS) this.#past = this.#past.slice(-REPLAYED_EVENTS);
@@ -120,13 +120,13 @@ export class NodeEventPublisher {
     const now = performance.now();
     const { standing, positions } = this.#lastPrint;
     if (print.standing !== standing) this.#happened = now;
-    const isLively = now - this.#happened < LIVELY_MS;
-    const pause = print.positions === positions ? REPEAT_EVERY_MS : isLively ? 0 : RUNNING_EVERY_MS;
+    const isActive = now - this.#happened < ACTIVE_MS;
+    const pause = print.positions === positions ? REPEAT_EVERY_MS : isActive ? 0 : RUNNING_EVERY_MS;
     // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire early.
     if (print.standing === standing && now - this.#lastSent + STATUS_EVERY_MS / 2 < pause) return;
     const period = Math.floor(Date.now() / BUSY_EVERY_MS);
     const applied = status.appliedIndex - this.#sent.appliedIndex;
-    const isBusy = !isLively && applied >= BUSY_ENTRIES.least && applied < BUSY_ENTRIES.most;
+    const isBusy = !isActive && applied >= BUSY_ENTRIES.least && applied < BUSY_ENTRIES.most;
     if (isBusy && period === this.#sent.period) return;
     this.#sent = { appliedIndex: status.appliedIndex, period };
     this.#lastPrint = print;

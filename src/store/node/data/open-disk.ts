@@ -92,7 +92,7 @@ export async function openNodeStorage(
     const alone = members.length === 1;
     const pause = (again: () => void): void => void setTimeout(again, ROOM_PAUSE_MS);
     const markPause = (again: () => void): void => void setTimeout(again, MARK_PAUSE_MS);
-    const onProgress = progressTold(log);
+    const onProgress = progressLogger(log);
     const identity = { clusterId, nodeId: self };
     const watchPause = (again: () => void): void => void setTimeout(again, WATCH_PAUSE_MS).unref();
     let onSync: (milliseconds: number) => void = () => {};
@@ -147,20 +147,20 @@ export async function closeNodeStorage(opened: NodeStorageHandles, whileLocked?:
 }
 
 /** Returns a callback that logs the progress of reading a large store, for the launcher that waits for this node. */
-function progressTold(log: NodeLogger): (progress: StorageOpenProgress) => void {
-  let toldAt = systemClock.now();
+function progressLogger(log: NodeLogger): (progress: StorageOpenProgress) => void {
+  let loggedAt = systemClock.now();
   let isSlow = false;
   return (progress) => {
-    const isDue = systemClock.now() - toldAt >= PROGRESS_EVERY_MS;
+    const isDue = systemClock.now() - loggedAt >= PROGRESS_EVERY_MS;
     if (progress.reading === 'snapshot' && isDue) {
-      toldAt = systemClock.now();
+      loggedAt = systemClock.now();
       isSlow = true;
       const { file, readBytes } = progress;
       const sizeBytes = statSync(file, { throwIfNoEntry: false })?.size ?? readBytes;
       const percent = Math.round((100 * readBytes) / Math.max(1, sizeBytes));
       log('info', `${STARTUP_LOG_PREFIX}: loading snapshot ${percent} %`, { file, readBytes, sizeBytes });
     } else if (progress.reading === 'nothing' && isDue) {
-      toldAt = systemClock.now();
+      loggedAt = systemClock.now();
       log('info', `${STARTUP_LOG_PREFIX}: making its directory, ${progress.steps} of ${progress.of} steps`);
     } else if (progress.reading === 'log' && (isSlow || isDue)) {
       log('info', `${STARTUP_LOG_PREFIX}: reading the log`, { segments: progress.segments, bytes: progress.bytes });
