@@ -35,7 +35,7 @@ export class StorageGrowthGuard {
   readonly #options: StorageGrowthGuardOptions;
   #readAt = Number.NEGATIVE_INFINITY;
   #memory: StorageLimitWarning | null = null;
-  #told = '';
+  #reported = '';
 
   constructor(options: StorageGrowthGuardOptions) {
     this.#options = options;
@@ -54,8 +54,8 @@ export class StorageGrowthGuard {
     const quota = this.#ofQuota(dataBytes);
     const shortage = quota?.refusesWrites === true ? quota : this.#ofMemory(dataBytes, quota);
     const state = shortage === null ? '' : String(shortage.refusesWrites);
-    if (state !== this.#told) {
-      this.#told = state;
+    if (state !== this.#reported) {
+      this.#reported = state;
       this.#options.onChange(shortage);
     }
     return shortage;

@@ -40,7 +40,7 @@ const RETRY_MS = 100;
  * If a lease is found expired for more than this many milliseconds, the leader's process was paused. Keep-alives may have waited
  * too, so all leases get their full time to live again.
  */
-const STANDSTILL_MS = 1_000;
+const STALL_MS = 1_000;
 /** Expiry times of ended leases are dropped from memory when they outnumber the existing leases by more than this. */
 const MAX_OLD_TIMES = 1_000;
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
@@ -143,7 +143,7 @@ export class LeaseExpiryScheduler {
   #findDue(now: Millis): void {
     for (let next = this.#checks.first; next !== undefined && next.at <= now; next = this.#checks.first) {
       const endsAt = this.#endsAt.get(next.order) ?? now;
-      if (endsAt < now - STANDSTILL_MS) {
+      if (endsAt < now - STALL_MS) {
         this.#startAll();
         return;
       }

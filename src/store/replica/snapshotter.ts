@@ -37,7 +37,7 @@ const POLICY: SnapshotPolicy = {
 };
 
 /** Factor by which a busy member (see `isBusy`) lets its log grow further than usual before it takes a snapshot. */
-const PATIENCE = 2;
+const BUSY_FACTOR = 2;
 
 /**
  * Creates a policy that takes a snapshot every `entries` entries, whatever the size of the last one: for demonstrations and
@@ -129,7 +129,7 @@ export class SnapshotManager {
     const { isBusy, log, onTrouble, store } = this.#parts;
     this.#forget(log.commitIndex);
     if (this.#taking !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
-    if (isBusy() && !this.#isDue(appliedIndex, PATIENCE)) return;
+    if (isBusy() && !this.#isDue(appliedIndex, BUSY_FACTOR)) return;
     const head = log.snapshotHead(appliedIndex);
     if (head === null) return;
     const bytesBefore = this.#bytesSince;
@@ -210,13 +210,13 @@ export class SnapshotManager {
     for (const index of this.#received.keys()) if (index <= commitIndex) this.#received.delete(index);
   }
 
-  #isDue(appliedIndex: LogIndex, patience: number): boolean {
+  #isDue(appliedIndex: LogIndex, factor: number): boolean {
     const { entries, logBytes, share } = this.#policy;
     const grown = appliedIndex - this.#triedAt;
     if (this.#isRequested) return grown > 0;
-    const part = patience * (this.#triedAt === 0 ? this.#policy.first : 1);
+    const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
     const isLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
-    return isLong && this.#bytesSince >= patience * share * (this.#parts.store.newest?.sizeBytes ?? 0);
+    return isLong && this.#bytesSince >= factor * share * (this.#parts.store.newest?.sizeBytes ?? 0);
   }
 
   #taken(snapshot: StoredSnapshot, bytesBefore: number): void {

@@ -95,9 +95,9 @@ export class StateHashExchange {
     if (!this.#hasApplied || this.isStopped) return;
     this.#hasApplied = false;
     const due = this.#comparison.takeDue();
-    if (due !== null && !isBehind) this.#tellAll(due, false);
+    if (due !== null && !isBehind) this.#broadcast(due, false);
     this.#considerDifference();
-    this.#lookLater(QUIET_MS);
+    this.#checkLater(QUIET_MS);
   }
 
   /**
@@ -107,7 +107,7 @@ export class StateHashExchange {
   happened(event: RaftEvent): void {
     if (event.type !== 'role' || event.role !== 'follower' || event.leader === null) return;
     this.#reportedAt = -1;
-    this.#lookLater(QUIET_MS);
+    this.#checkLater(QUIET_MS);
   }
 
   received({ from, index, term, hash, asks }: StateHashMessage): void {
@@ -115,7 +115,7 @@ export class StateHashExchange {
     const present = this.#present();
     if (index === present.index) this.#comparison.keep(present);
     const own = this.#comparison.heard(from, { index, term, hash }, present.index);
-    if (asks && own !== null) this.#tell(from, own, false);
+    if (asks && own !== null) this.#send(from, own, false);
     this.#considerDifference();
     if (this.#isOpen || this.#divergence !== null) this.#judge(false);
   }
@@ -138,7 +138,7 @@ export class StateHashExchange {
   #considerDifference(): void {
     const own = this.#comparison.takeDifference();
     if (own === null) return;
-    if (own.index !== this.#askedAt) this.#tellAll(own, true);
+    if (own.index !== this.#askedAt) this.#broadcast(own, true);
     this.#askedAt = own.index;
     if (!this.#isOpen && this.#divergence === null) {
       this.#isOpen = true;
@@ -146,7 +146,7 @@ export class StateHashExchange {
       this.#cancelPoll = null;
     }
     this.#judge(false);
-    this.#lookLater(QUIET_MS);
+    this.#checkLater(QUIET_MS);
   }
 
   /**
@@ -164,7 +164,7 @@ export class StateHashExchange {
     if (verdict?.stopped === true) this.#onStopped();
   }
 
-  #lookLater(delay: Millis): void {
+  #checkLater(delay: Millis): void {
     if (this.isStopped) return;
     this.#cancelPoll ??= this.#options.clock.after(delay, () => {
       this.#cancelPoll = null;
@@ -178,22 +178,22 @@ export class StateHashExchange {
     if (this.isStopped || present.index === 0) return;
     if (present.index !== this.#lookedAt) {
       this.#lookedAt = present.index;
-      this.#lookLater(QUIET_MS);
+      this.#checkLater(QUIET_MS);
       return;
     }
     const isInDoubt = this.#divergence !== null;
     if (this.#reportedAt !== present.index || isInDoubt) {
       this.#reportedAt = present.index;
       this.#comparison.keep(present);
-      this.#tellAll(present, isInDoubt);
+      this.#broadcast(present, isInDoubt);
       this.#considerDifference();
     }
-    if (isInDoubt) this.#lookLater(ASK_AGAIN_MS);
+    if (isInDoubt) this.#checkLater(ASK_AGAIN_MS);
   }
 
-  #tellAll(report: StateHashReport, asks: boolean): void {
+  #broadcast(report: StateHashReport, asks: boolean): void {
     const { configuration } = this.#replica.coreStatus();
-    for (const member of listMemberIds(configuration)) if (member !== this.#options.id) this.#tell(member, report, asks);
+    for (const member of listMemberIds(configuration)) if (member !== this.#options.id) this.#send(member, report, asks);
   }
 
   #present(): StateHashReport {
@@ -201,7 +201,7 @@ export class StateHashExchange {
     return { index, term: this.#log.termAt(index) ?? asTerm(0), hash: machine.hash() };
   }
 
-  #tell(to: StateHashMessage['to'], { index, term, hash }: StateHashReport, asks: boolean): void {
+  #send(to: StateHashMessage['to'], { index, term, hash }: StateHashReport, asks: boolean): void {
     const { id: from, transport } = this.#options;
     transport.send({ type: 'state-hash', from, to, term, index, hash, asks });
   }
