@@ -114,11 +114,11 @@ export function initializeNodeDataDirectory(place: DataDirectoryOpenContext, don
     (next: ErrorFirstCallback) => disk.syncDir(dir, next),
     (next: ErrorFirstCallback) => publishLogSegmentDraft(disk, walDir, FIRST_LOG_SEGMENT_HEADER.segment, next),
   ];
-  const told = steps.map((step, i) => (next: ErrorFirstCallback) => {
+  const reporting = steps.map((step, i) => (next: ErrorFirstCallback) => {
     onProgress({ reading: 'nothing', steps: i, of: steps.length });
     step(next);
   });
-  runInSequence(told, done);
+  runInSequence(reporting, done);
 }
 
 /** Replaces a file atomically and durably: after a crash it has either its old or its new content. */

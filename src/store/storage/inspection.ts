@@ -221,10 +221,10 @@ function copyOf(
 
 /** Returns the log as a start of the node would recover it, plus the undamaged entries of an incomplete batch. */
 function logOf(
-  { scanned, beginsAnew }: StorageRecoveryPlan,
+  { scanned, resetsLog }: StorageRecoveryPlan,
   snapshot: LogEntryId | null,
 ): Pick<DataDirectoryInspection, 'offset' | 'entries' | 'last'> {
-  if (beginsAnew && snapshot !== null) return { offset: snapshot, entries: [], last: snapshot };
+  if (resetsLog && snapshot !== null) return { offset: snapshot, entries: [], last: snapshot };
   const { offset, salvaged } = scanned;
   const first = salvaged[0]?.index ?? 0;
   const fits = first > offset.index && first <= offset.index + scanned.entries.length + 1;

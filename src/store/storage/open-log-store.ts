@@ -170,11 +170,11 @@ function examine(
   done: ErrorFirstResultCallback<OpenedRaftLogStore>,
 ): void {
   const verdict = planStorageRecovery(place, found, policy);
-  const isSound = !(verdict instanceof StorageError) && verdict.damage === null && !verdict.beginsAnew;
+  const isSound = !(verdict instanceof StorageError) && verdict.damage === null && !verdict.resetsLog;
   if (!isSound && found.spared.length > 0) readAll(place, policy, done);
   else if (verdict instanceof StorageError) done(verdict, null);
   else if (verdict.damage === null) trust(place, found.snapshots, verdict, done);
-  else mend(place, verdict, verdict.damage, policy, done);
+  else repair(place, verdict, verdict.damage, policy, done);
 }
 
 /** Reads the whole data directory with all log segments, since the repair of a damaged log needs them. */
@@ -193,7 +193,7 @@ function readAll(
   );
 }
 
-function mend(
+function repair(
   place: DataDirectoryOpenContext,
   verdict: StorageRecoveryPlan,
   damage: StorageError,
@@ -273,7 +273,7 @@ function trust(
         // A closure would keep the recovered log in memory.
         const neededFiles = listNeededFiles.bind(null, place, writer, snapshots);
         const opened = { store, snapshots, recovered: recoveredOf(found, verdict), neededFiles };
-        if (!verdict.beginsAnew || verdict.snapshot === null) return done(null, opened);
+        if (!verdict.resetsLog || verdict.snapshot === null) return done(null, opened);
         const { snapshot: reset } = verdict;
         store.append({ hardState: null, reset, entries: [], commit: reset.last.index }, (failed) => {
           if (failed === null) done(null, opened);
@@ -304,10 +304,10 @@ function listNeededFiles(
 
 function recoveredOf(
   found: SnapshotSearchResult,
-  { newest, scanned, snapshot, beginsAnew }: StorageRecoveryPlan,
+  { newest, scanned, snapshot, resetsLog }: StorageRecoveryPlan,
 ): RecoveredNodeState {
   const { torn, commitHint } = scanned;
-  const { offset, entries } = beginsAnew && snapshot !== null ? { offset: snapshot.last, entries: [] } : scanned;
+  const { offset, entries } = resetsLog && snapshot !== null ? { offset: snapshot.last, entries: [] } : scanned;
   return {
     hardState: newest.hardState,
     snapshot: found.newest,

@@ -68,7 +68,7 @@ export interface StorageRecoveryPlan {
   /** The newest valid snapshot; null if there is none. */
   readonly snapshot: StoredSnapshot | null;
   /** True if the log ends before the snapshot or differs from it. The log must then begin anew after the snapshot. */
-  readonly beginsAnew: boolean;
+  readonly resetsLog: boolean;
   /** Log segments whose entries a snapshot has replaced, so that they can be deleted. */
   readonly staleSegments: DataDirectoryFileContents['segments'];
   /** The log segment in which the log ends; null if no segment is left. */
@@ -87,8 +87,8 @@ export function planStorageRecovery(
   if (copies instanceof StorageError) return copies;
   const mark = decodeDurableMark(found.mark, place.identity);
   const vote = chooseNewestHardState(copies, `${place.dir}/${HARD_STATE_FILE_NAMES[0]}`);
-  const forgiven = policy.alone && policy.acceptLoss;
-  if (vote instanceof StorageError && !forgiven) return vote;
+  const acceptsLoss = policy.alone && policy.acceptLoss;
+  if (vote instanceof StorageError && !acceptsLoss) return vote;
   const chosen = vote instanceof StorageError ? LOST_VOTE : vote;
   const durableBatch = Math.max(mark ?? 0, chosen.copy.durableBatch);
   const snapshot = found.snapshots.newest?.snapshot ?? null;
@@ -97,7 +97,7 @@ export function planStorageRecovery(
   if (scanned instanceof StorageError) return scanned;
   const inLog = scanned.damage === null ? lastScannedLogEntryId(scanned).term : highestTermInLogSegments(found.segments);
   const highest = Math.max(inLog, snapshot?.last.term ?? 0);
-  if (highest > chosen.copy.hardState.term && !forgiven) return forgottenVote(place, highest, chosen.copy.hardState);
+  if (highest > chosen.copy.hardState.term && !acceptsLoss) return forgottenVote(place, highest, chosen.copy.hardState);
   const damage = scanned.damage ?? (vote instanceof StorageError ? vote : null);
   if (damage !== null && policy.alone && !policy.acceptLoss) return damage;
   const hardState = nextState(chosen.copy.hardState, { damaged: damage !== null, highest, policy });
@@ -110,7 +110,7 @@ export function planStorageRecovery(
     scanned,
     extents: [...found.spared, ...scanned.extents],
     snapshot,
-    beginsAnew: snapshot !== null && !holdsEndOf(snapshot, scanned),
+    resetsLog: snapshot !== null && !holdsEndOf(snapshot, scanned),
     staleSegments: scanned.damage === null ? found.segments.filter((segment) => !run.includes(segment)) : [],
     lastSegment: found.segments.find(({ segment }) => segment === scanned.segment) ?? null,
     lostSegments: scanned.damage === null ? [] : found.segments.filter(({ segment }) => segment > scanned.segment),

@@ -140,12 +140,12 @@ class Scan {
       this.#lastBatch = header.batchesBefore;
     }
     const end = this.#entries.last;
-    const follows = header.anew || (header.last.index === end.index && header.last.term === end.term);
+    const follows = header.isReset || (header.last.index === end.index && header.last.term === end.term);
     if (header.previous !== this.#chain || header.batchesBefore !== this.#lastBatch || !follows) {
       const detail = `the log stops here after batch ${this.#lastBatch}, but ${logSegmentFileName(expected)} continues batch ${header.batchesBefore}`;
       return this.#failure('corrupt', this.#file, this.#end, detail);
     }
-    if (header.anew) this.#entries.beginAfter(header.last);
+    if (header.isReset) this.#entries.beginAfter(header.last);
     this.#extents.push({ segment: header.segment, highest: header.last.index });
     // All batches before a log segment are durable, because a segment is begun only after everything before it is.
     this.#durableBatch = Math.max(this.#durableBatch, header.batchesBefore);

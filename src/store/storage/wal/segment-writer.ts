@@ -260,7 +260,7 @@ export class LogSegmentWriter {
    * Begins the log anew after the entries that a received snapshot replaces, and removes the old segments. `end`: the last of
    * these entries.
    */
-  beginAnew(end: DurableLogEnd, done: ErrorFirstCallback): void {
+  reset(end: DurableLogEnd, done: ErrorFirstCallback): void {
     const begin = (next: ErrorFirstCallback): void => this.#rotate(end, true, next);
     this.#filled(() =>
       this.#parts.room.attempt(begin, (error) => {
@@ -341,13 +341,13 @@ export class LogSegmentWriter {
     this.#filled(() => this.#file.close(done));
   }
 
-  #rotate({ batch, last }: DurableLogEnd, anew: boolean, done: ErrorFirstCallback): void {
+  #rotate({ batch, last }: DurableLogEnd, isReset: boolean, done: ErrorFirstCallback): void {
     if (this.#lack !== null) {
       done(this.#lack);
       return;
     }
     const { disk, walDir, identity, sizes } = this.#parts;
-    const header = { segment: this.#segment + 1, previous: this.#chain, batchesBefore: batch, last, anew };
+    const header = { segment: this.#segment + 1, previous: this.#chain, batchesBefore: batch, last, isReset };
     const failed = (error: Error): void => {
       this.#noteRoom(error);
       // Removes the unfinished new log segment, so that it takes no space on the full disk.
@@ -364,7 +364,7 @@ export class LogSegmentWriter {
         const old = this.#file;
         this.#file = created.file;
         this.#segment = header.segment;
-        if (anew) this.#extents = this.#extents.map(({ segment }) => ({ segment, highest: asLogIndex(0) }));
+        if (isReset) this.#extents = this.#extents.map(({ segment }) => ({ segment, highest: asLogIndex(0) }));
         this.#extents = [...this.#extents, { segment: header.segment, highest: last.index }];
         this.#seed = created.seed;
         this.#end = LOG_SEGMENT_HEADER_BYTES;

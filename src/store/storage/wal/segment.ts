@@ -25,7 +25,7 @@ const NAME_AT = 64;
 const CLUSTER_AT = 48;
 const NAME_BYTES = 64;
 const LAST_TERM_AT = NAME_AT + NAME_BYTES;
-const BEGINS_ANEW = 1;
+const RESET_FLAG = 1;
 
 /** The node and the cluster to which a data file belongs. The cluster's id has 32 hexadecimal digits. */
 export interface StorageOwner {
@@ -42,7 +42,7 @@ export interface LogSegmentHeader {
   /** Index and term of the last log entry before this segment. */
   readonly last: LogEntryId;
   /** True if the log begins anew with this segment: a snapshot replaces all entries up to `last` (Raft §7). */
-  readonly anew: boolean;
+  readonly isReset: boolean;
 }
 
 /** The header of the first log segment in a new data directory. */
@@ -51,7 +51,7 @@ export const FIRST_LOG_SEGMENT_HEADER: LogSegmentHeader = {
   previous: 0,
   batchesBefore: 0,
   last: BEFORE_FIRST_LOG_ENTRY,
-  anew: false,
+  isReset: false,
 };
 
 export function assertValidStorageOwner({ clusterId, nodeId }: StorageOwner): void {
@@ -95,7 +95,7 @@ export function encodeLogSegmentHeader(header: LogSegmentHeader, identity: Stora
   writeNeverAllZeroInteger(bytes, 32, header.last.index);
   encodeStorageOwner(bytes, CLUSTER_AT - 8, identity);
   writeNeverAllZeroInteger(bytes, LAST_TERM_AT, header.last.term);
-  bytes.writeUInt32LE(header.anew ? BEGINS_ANEW : 0, LAST_TERM_AT + 8);
+  bytes.writeUInt32LE(header.isReset ? RESET_FLAG : 0, LAST_TERM_AT + 8);
   bytes.writeUInt32LE(seededCrc32(bytes.subarray(8), 0), 4);
   return bytes;
 }
@@ -136,7 +136,7 @@ export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: St
       index: asLogIndex(readNeverAllZeroInteger(bytes, 32)),
       term: asTerm(readNeverAllZeroInteger(bytes, LAST_TERM_AT)),
     },
-    anew: bytes.readUInt32LE(LAST_TERM_AT + 8) === BEGINS_ANEW,
+    isReset: bytes.readUInt32LE(LAST_TERM_AT + 8) === RESET_FLAG,
   };
   const name = logSegmentFileName(header.segment);
   return file.endsWith(name) ? header : damaged(16, `this file is ${name} under another name`);

@@ -155,7 +155,7 @@ export class WriteAheadLog implements RaftLogStore {
       // disk, so they leave no gap.
       if (group[0]?.batch.reset !== undefined) this.#refuses = false;
       if (error !== null || this.#refuses) return this.#answer(group);
-      runInSequence([(next) => this.#beginAnew(group, next), (next) => this.#writeEntries(group, next)], (failed) => {
+      runInSequence([(next) => this.#reset(group, next), (next) => this.#writeEntries(group, next)], (failed) => {
         if (this.#parts.room.isLacking(failed)) this.#refuse();
         else if (failed !== null) this.fail(failed);
         this.#answer(group);
@@ -198,14 +198,14 @@ export class WriteAheadLog implements RaftLogStore {
     this.#parts.room.attempt((next) => this.#parts.reserve.attempt(write, next), done);
   }
 
-  #beginAnew(group: readonly Pending[], done: ErrorFirstCallback): void {
+  #reset(group: readonly Pending[], done: ErrorFirstCallback): void {
     const reset = group[0]?.batch.reset;
     if (reset === undefined) {
       done(null);
       return;
     }
     const { index, term } = reset.last;
-    this.#parts.segment.beginAnew({ batch: this.#lastBatch, last: { index, term } }, (error) => {
+    this.#parts.segment.reset({ batch: this.#lastBatch, last: { index, term } }, (error) => {
       if (error === null) {
         this.#last = { index, term };
         this.#storedHint = index;
