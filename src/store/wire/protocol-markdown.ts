@@ -60,9 +60,9 @@ function methodMarkdown(name: RpcMethodName, common: ReadonlySet<string>): strin
     ...(result === null ? [] : groupsOf('Result', zodToJsonSchema(result, 'output'))),
   ];
   const isShort = ({ rows }: Group): boolean => rows.every((row) => common.has(row));
-  const said = groups.filter(isShort).map(({ title, rows }) => `${title}: ${rows.length === 0 ? 'none' : namesOf(rows)}.`);
-  if (errors.length > 0) said.push(`Errors: ${errors.join(', ')}.`);
-  const text = `### \`${name}\`\n${[summary, ...said].join(' ')}`;
+  const sentences = groups.filter(isShort).map(({ title, rows }) => `${title}: ${rows.length === 0 ? 'none' : namesOf(rows)}.`);
+  if (errors.length > 0) sentences.push(`Errors: ${errors.join(', ')}.`);
+  const text = `### \`${name}\`\n${[summary, ...sentences].join(' ')}`;
   const lines = groups
     .filter((group) => !isShort(group))
     .flatMap(({ title, rows }, place) => {
