@@ -18,8 +18,6 @@ export class LinkFaultApplier {
   readonly #clock: ReplicaClock;
   readonly #random: RandomSource;
   #plan: LinkPlan = { links: [] };
-  /** The link fault rules that apply to messages sent by this node. */
-  #rules: readonly LinkFault[] = [];
 
   constructor(self: NodeId, clock: ReplicaClock, random: RandomSource) {
     this.#self = self;
@@ -30,7 +28,6 @@ export class LinkFaultApplier {
   /** Replaces all link fault rules. Messages that are already being delayed are not affected. */
   setPlan(plan: LinkPlan): void {
     this.#plan = plan;
-    this.#rules = plan.links.filter(({ from }) => from === '*' || from === this.#self);
   }
 
   /** The link fault rules as they were set, expired ones included. */
@@ -44,12 +41,13 @@ export class LinkFaultApplier {
   }
 
   /**
-   * Decides what link faults do to the next message on a link. Rules apply at the sender alone: other nodes' messages are
-   * untouched. A forwarded call has no `kind`.
+   * Decides what link faults do to the next message on a link. A node asks for the messages that it sends, and for the replies
+   * to calls that it has forwarded, which the leader cannot tell from a client's. Forwarded calls and replies have no `kind`.
    */
   fate(from: NodeId, to: NodeId, kind?: MessageKind): MessageDeliveryDecision {
-    if (from !== this.#self || this.#rules.length === 0) return DELIVER_IMMEDIATELY;
-    const rules = this.#rules.filter((rule) => this.#appliesTo(rule, to) && (rule.only === undefined || rule.only === kind));
+    const { links } = this.#plan;
+    if (links.length === 0) return DELIVER_IMMEDIATELY;
+    const rules = links.filter((rule) => this.#appliesTo(rule, from, to) && (rule.only === undefined || rule.only === kind));
     if (rules.length === 0) return DELIVER_IMMEDIATELY;
     if (rules.some(({ drop }) => this.#happens(drop))) return 'drop';
     const copies = 1 + rules.filter(({ duplicate }) => this.#happens(duplicate)).length;
@@ -58,11 +56,11 @@ export class LinkFaultApplier {
 
   /** Whether every message from this node to `to` is dropped. */
   isCut(to: NodeId): boolean {
-    return this.#rules.some((rule) => cutsLink(rule) && this.#appliesTo(rule, to));
+    return this.#plan.links.some((rule) => cutsLink(rule) && this.#appliesTo(rule, this.#self, to));
   }
 
-  #appliesTo(rule: LinkFault, to: NodeId): boolean {
-    return (rule.to === '*' || rule.to === to) && this.#isActive(rule);
+  #appliesTo(rule: LinkFault, from: NodeId, to: NodeId): boolean {
+    return (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to) && this.#isActive(rule);
   }
 
   #isActive({ until }: LinkFault): boolean {

@@ -30,19 +30,19 @@ describe('the link filter', () => {
     expect(made.fate(n1, n2)).toEqual(UNTOUCHED);
   });
 
-  it('cuts exactly the links that a rule names, in its direction, at the sender', () => {
+  it('cuts exactly the links that a rule names, in its direction', () => {
     const { filter: made } = filter([createLinkFault(n1, n2, { drop: 1 }), createLinkFault(n3, n1, { drop: 1 })]);
     expect(made.fate(n1, n2)).toBe('drop');
     expect(made.fate(n1, n3)).toEqual(UNTOUCHED);
     expect(made.fate(n2, n1)).toEqual(UNTOUCHED);
-    expect(made.fate(n3, n1)).toEqual(UNTOUCHED);
+    expect(made.fate(n3, n1)).toBe('drop');
   });
 
-  it('leaves the links of other nodes to them', () => {
+  it('applies the rules of links toward this node, for the replies to forwarded calls', () => {
     const { filter: made } = filter([createLinkFault(n3, n2, { drop: 1 }), createLinkFault('*', n1, { drop: 1 })]);
     expect(made.fate(n1, n2)).toEqual(UNTOUCHED);
-    expect(made.fate(n3, n2)).toEqual(UNTOUCHED);
-    expect(made.fate(n2, n1)).toEqual(UNTOUCHED);
+    expect(made.fate(n2, n1)).toBe('drop');
+    expect([made.isCut(n2), made.isCut(n3)]).toEqual([false, false]);
   });
 
   it('understands any node on either side', () => {

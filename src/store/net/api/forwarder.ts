@@ -47,12 +47,14 @@ export class LeaderForwarder {
     if (there === 'drop') return vanished(until);
     const socket = await this.#socketTo(leader, deadlineMs);
     await pause(delayOf(there));
-    const result = await socket.request(method, params, Math.max(1, until - performance.now()));
+    const reply = socket.request(method, params, Math.max(1, until - performance.now()));
+    // A refusal travels over the same link as a result.
+    await Promise.allSettled([reply]);
     const back = fate(leader.id, self);
     if (back === 'drop') return vanished(until);
     await pause(delayOf(back));
     if (performance.now() > until) throw new RpcError('UNKNOWN_OUTCOME');
-    return result;
+    return reply;
   }
 
   close(): void {
