@@ -1,7 +1,7 @@
 /** etcd's methods, apart from their transport: which node answers each, and what it waits for. */
 import { randomUUID } from 'node:crypto';
 import { LIMITS } from '../../../base/limits.ts';
-import { pause } from '../../../base/wait.ts';
+import { pause, poll } from '../../../base/wait.ts';
 import type { RangeRequest, RangeResponse, ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type MethodName, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
@@ -80,6 +80,8 @@ export class EtcdApi {
   readonly #router: LeaderCallRouter;
   readonly #streams = new Set<WatchStream>();
   #firstRevision: Promise<unknown> | null = null;
+  /** Whether this process has once applied all that a leader had committed. */
+  #hasCaughtUp = false;
   /** Calls and messages of streams since the start, by method. */
   readonly calls: Record<string, number> = {};
 
@@ -98,8 +100,16 @@ export class EtcdApi {
     });
   }
 
-  learnMembers(signal: AbortSignal): Promise<void> {
-    return this.#cluster.learn(signal);
+  /** Catches up with a leader and learns the URLs of the members, until `signal` aborts. */
+  async start(signal: AbortSignal): Promise<void> {
+    void this.#cluster.learn(signal);
+    const canRead = () => this.#service.leader() !== null && this.isHealthy(LIMITS.requestDeadlineMs);
+    this.#hasCaughtUp = (await poll(canRead, { timeoutMs: Number.POSITIVE_INFINITY, signal })) !== null;
+  }
+
+  /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
+  async #becomesReady(timeoutMs: number): Promise<boolean> {
+    return (await poll(() => this.#hasCaughtUp && this.#service.unfitness() === null, { timeoutMs })) !== null;
   }
 
   get watches(): number {
@@ -107,8 +117,8 @@ export class EtcdApi {
   }
 
   /** Whether a linearizable read succeeds. */
-  async isHealthy(): Promise<boolean> {
-    return this.#catchUp(1_000).then(
+  async isHealthy(deadlineMs = 1_000): Promise<boolean> {
+    return this.#catchUp(deadlineMs).then(
       () => true,
       () => false,
     );
@@ -125,6 +135,7 @@ export class EtcdApi {
   }
 
   async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
+    if (call.needsLeader && !this.#hasCaughtUp) await this.#becomesReady(call.deadlineMs);
     this.#count(method, call);
     const answered = this.#answer(method, request as never, call);
     this.#parts.measure(`etcd.${method}`, answered);
@@ -276,8 +287,17 @@ export class EtcdApi {
     return decoded;
   }
 
-  /** Resolves when the stream is to end without an error. */
+  /**
+   * Resolves when the stream is to end without an error. etcd serves nothing until it has caught up, so a client that reconnects
+   * is never told "no leader", which ends its watches, and a new watch gets no old events. Here the stream waits for a while,
+   * and then fails with an error after which clients try again, also on other nodes.
+   */
   async stream(method: StreamMethod, stream: Stream<StreamMethod>, call: Call): Promise<void> {
+    if (!(await this.#becomesReady(LEADERLESS_MS)))
+      throw ownError(
+        'unavailable',
+        this.#service.unfitness()?.message ?? 'this node is starting, and has not caught up with a leader',
+      );
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const cleanups: (() => void)[] = [];

@@ -93,7 +93,7 @@ export class EtcdPort {
       this.#dropStrangers();
       this.#refused.checkAll();
     }, STRANGERS.checkMs);
-    void this.#api.learnMembers(this.#closed.signal);
+    void this.#api.start(this.#closed.signal);
   }
 
   get port(): number {

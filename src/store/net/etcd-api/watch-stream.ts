@@ -7,7 +7,7 @@ import type { KeyChange } from '../../kv/change.ts';
 import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { FollowedRange, KeyWatchRegistry } from '../api/watches.ts';
-import { type EtcdError, etcdError } from './errors.ts';
+import { type EtcdError, ownError } from './errors.ts';
 import { boundsOf, isOpenEnd } from './key-bounds.ts';
 import { clamp, meaningOf } from './requests.ts';
 import { keyValueOf } from './responses.ts';
@@ -21,6 +21,8 @@ export interface WatchOutput {
 
 interface Watch {
   readonly followed: FollowedRange;
+  /** The first revision that the client asked for; 0 for none. Clients resume from reported progress, so none is lower. */
+  readonly start: number;
   readonly notifiesProgress: boolean;
   /** Whether it had no events since the last interval of progress. */
   isQuiet: boolean;
@@ -54,11 +56,11 @@ export class WatchStream {
     this.answerProgress();
   }
 
-  /** Answers a request for progress once no watch has unsent events: the client takes the revision as seen by all. */
+  /** Answers a request for progress once it is true of every watch: the client takes the revision as seen by all. */
   answerProgress(): void {
     if (!this.#owesProgress) return;
     const { revision } = this.#service.store();
-    for (const { followed } of this.#watches.values()) if (followed.sentUpTo() < revision) return;
+    for (const watch of this.#watches.values()) if (!hasReached(watch, revision)) return;
     this.#owesProgress = false;
     this.#output.send(revision, { watch_id: NO_WATCH });
   }
@@ -68,8 +70,7 @@ export class WatchStream {
     if (this.#output.bufferedBytes > LIMITS.fullConnectionBytes) return;
     const { revision } = this.#service.store();
     for (const [id, watch] of this.#watches) {
-      if (watch.notifiesProgress && watch.isQuiet && watch.followed.sentUpTo() === revision)
-        this.#output.send(revision, { watch_id: id });
+      if (watch.notifiesProgress && watch.isQuiet && hasReached(watch, revision)) this.#output.send(revision, { watch_id: id });
       watch.isQuiet = true;
     }
   }
@@ -92,17 +93,18 @@ export class WatchStream {
   #open(request: WatchCreateRequest, revision: number): string | null {
     const { key, range_end, start_revision } = request;
     const id = request.watch_id === 0 ? this.#freeId() : request.watch_id;
+    const start = start_revision === 0 ? 0 : clamp(start_revision);
     try {
       const followed = this.#registry.follow(this.#output, {
         range: boundsOf(key.length === 0 ? Buffer.of(0) : key, range_end),
-        from: start_revision === 0 ? revision + 1 : clamp(start_revision),
+        from: start_revision === 0 ? revision + 1 : start,
         changed: (changes, upTo) => this.#send(id, request, changes, upTo),
         ended: (compactedBelow) =>
           compactedBelow === null
-            ? this.#output.fail(etcdError('corrupt'))
+            ? this.#output.fail(ownError('unavailable', 'this node has stopped serving; see: raftkv-tui doctor'))
             : this.#cancel(id, { compact_revision: compactedBelow + 1 }),
       });
-      this.#watches.set(id, { followed, notifiesProgress: request.progress_notify, isQuiet: true });
+      this.#watches.set(id, { followed, start, notifiesProgress: request.progress_notify, isQuiet: true });
       this.#output.send(revision, { watch_id: id, created: true });
     } catch (error) {
       if (error instanceof RpcError && error.kind === 'OVERLOADED') return `raftkv-tui: ${error.message}`;
@@ -135,6 +137,10 @@ export class WatchStream {
     const parts = fragment ? fragmentsOf(events) : [events];
     for (const part of parts) this.#output.send(upTo, { watch_id: id, events: part, fragment: part !== parts.at(-1) });
   }
+}
+
+function hasReached({ followed, start }: Watch, revision: number): boolean {
+  return start <= revision && followed.sentUpTo() >= revision;
 }
 
 function eventOf(change: KeyChange, hasPrevious: boolean, leases: ReadonlyLeaseTable): Init<Event> {

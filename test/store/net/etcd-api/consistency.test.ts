@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
 import { createLinkFault } from '../../../../src/store/fault/presets.ts';
-import { bytes, EtcdNodes } from './nodes.ts';
+import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const KEY = { key: bytes('k') };
 const FAULTS = { faults: { enabled: true, planFile: null } };
@@ -47,6 +47,53 @@ describe('a follower that gets its entries late', () => {
     expect((await follower.call('Range', KEY)).kvs).toMatchObject([{ value: bytes('1') }]);
     await follower.call('Put', { ...KEY, value: bytes('2') });
     expect((await follower.call('Range', { ...KEY, serializable: true })).kvs).toMatchObject([{ value: bytes('2') }]);
+  });
+});
+
+describe('a follower whose link from the leader is cut', () => {
+  it('forwards calls of both protocols, and gets neither results nor refusals', async () => {
+    await using nodes = await new EtcdNodes().start(3, {}, { ...FAULTS, electionMs: 8_000 });
+    const [leader, follower] = [nodes.client(0), nodes.client(2)];
+    await follower.call('Put', KEY);
+    const links = [createLinkFault(asNodeId('n0'), asNodeId('n2'), { drop: 1 })];
+    for (const at of [0, 2]) await nodes.own(at, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });
+    const deadlineMs = 1_000;
+    const outcomes = await Promise.allSettled([
+      follower.call('Put', { key: bytes('k1') }, deadlineMs),
+      follower.call('LeaseRevoke', { ID: 7 }, deadlineMs),
+      nodes.own(2, 'kv.put', { key: 'k2', value: '', deadlineMs }),
+      nodes.own(2, 'kv.put', { key: 'k3', value: '', session: 999, sequence: 1, acknowledged: 0, deadlineMs }),
+    ]);
+    const timedOut = { reason: { details: expect.stringMatching(/timed out|deadline/i) } };
+    const unknown = { reason: { kind: 'UNKNOWN_OUTCOME' } };
+    expect(outcomes).toMatchObject([timedOut, timedOut, unknown, unknown]);
+    await expect.poll(() => leader.call('Range', { ...KEY, range_end: bytes('l') })).toMatchObject({ count: 3 });
+  });
+});
+
+describe('a node that starts', () => {
+  it('lets streams wait until it has caught up, and never tells them "no leader"', async () => {
+    await using nodes = await new EtcdNodes().start(2, {}, { electionMs: 1_000 });
+    const { header } = await nodes.client().call('Put', KEY);
+    for (const at of [0, 1]) await nodes.stopNode(at);
+    await nodes.startNode(1);
+    const etcd = nodes.client(1, { token: tokenOf('client'), hasleader: 'true' });
+    const watch = () => {
+      const stream = etcd.stream('Watch');
+      stream.send({ create_request: KEY });
+      return stream.next();
+    };
+    const starting = { code: 14, details: expect.stringContaining('this node is starting') };
+    await expect(Promise.any([watch(), etcd.stream('LeaseKeepAlive').next()])).rejects.toMatchObject({
+      errors: [starting, starting],
+    });
+    await nodes.startNode(0);
+    const retried = (): Promise<unknown> =>
+      watch().catch((error) => {
+        expect(error).toMatchObject(starting);
+        return retried();
+      });
+    expect(await retried()).toMatchObject({ created: true, header: { revision: header?.revision } });
   });
 });
 
