@@ -8,6 +8,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['etcd', 'etcd/compare.ts'],
   ['etcd-outages', 'etcd/outages.ts'],
   ['figures', 'figures.ts'],
+  ['fleet', 'etcd/fleet.ts'],
   ['limits', 'limits/run.ts'],
   ['messages', 'messages.ts'],
   ['million', 'million.ts'],

@@ -1,12 +1,14 @@
 /** The two stores, each up on this machine: opens clients, and tells which process has which role. */
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import type { BenchmarkTarget } from '../../src/lab/bench/load.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import type { MemberStatus } from '../../src/store/replica/status.ts';
 import type { Cleanup } from '../cleanup.ts';
 import { EtcdClient } from './etcd-client.ts';
 import { EtcdCluster } from './etcd-cluster.ts';
@@ -14,8 +16,21 @@ import type { Measurable, Servers } from './measure.ts';
 
 /** As many as this store's client opens on one connection. */
 const WATCHES_PER_CONNECTION = 64;
+const LEADER_MS = 60_000;
+
+export interface Leader {
+  readonly id: string;
+  readonly url: string;
+  readonly term: number;
+  /** Null for a port that speaks etcd's protocol. */
+  readonly token: string | null;
+  /** The URLs of the other members that run. */
+  readonly others: readonly string[];
+}
 
 export interface Contender extends Measurable {
+  /** Waits until there is one. */
+  leader(): Promise<Leader>;
   open(): Promise<Required<BenchmarkTarget> & { close(): void }>;
   /** Watches each key, spread over the nodes. Resolves, once all watches run, to the function that ends them. */
   watch(keys: readonly string[], onEvent: () => void): Promise<() => void>;
@@ -35,12 +50,21 @@ export async function startOurs(home: string, nodes: number, { etcdApi = false, 
   const token = await readAccessToken(dir, 'client');
   const open = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   const watcher = open();
+  const leader = async (): Promise<Leader> => {
+    const urlOf = ({ id, etcdApi }: MemberStatus): string => etcdApi?.url ?? file.nodes.find((node) => node.id === id)?.url ?? '';
+    for (const end = performance.now() + LEADER_MS; performance.now() < end; await sleep(20)) {
+      const asked = file.nodes.map(({ id }) => watcher.status(id as NodeId, { retry: false }).catch(() => []));
+      const statuses = (await Promise.all(asked)).flat();
+      const found = statuses.find(({ role }) => role === 'leader');
+      const others = statuses.filter((status) => status !== found).map(urlOf);
+      if (found !== undefined)
+        return { id: found.id, url: urlOf(found), term: found.term, token: etcdApi ? null : token, others };
+    }
+    throw new Error('no node leads');
+  };
   return {
-    open: async () => {
-      if (!etcdApi) return open();
-      const statuses = await Promise.all(file.nodes.map(({ id }) => watcher.status(id as NodeId)));
-      return new EtcdClient(statuses.find(({ role }) => role === 'leader')?.etcdApi?.url ?? '');
-    },
+    leader,
+    open: async () => (etcdApi ? new EtcdClient((await leader()).url) : open()),
     watch: async (keys, onEvent) => {
       const client = open();
       const { revision } = await client.get('any');
@@ -55,10 +79,11 @@ export async function startOurs(home: string, nodes: number, { etcdApi = false, 
       return () => client.close();
     },
     servers: async () => {
+      const leaderId = (await leader()).id;
       const all = await Promise.all(
         file.nodes.map(async ({ id }) => ({
           pid: (await findNodeProcess(dir, id)).pid ?? 0,
-          leads: (await watcher.status(id as NodeId)).role === 'leader',
+          leads: id === leaderId,
         })),
       );
       return byRole(all);
@@ -74,6 +99,10 @@ export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): 
   const cluster = EtcdCluster.launch(join(home, `etcd-${nodes}`), nodes, await freePort(2 * nodes), cleanup);
   await cluster.leader();
   return {
+    leader: async () => {
+      const { name, term, url } = await cluster.leader();
+      return { id: name, url, term, token: null, others: cluster.members.map((each) => each.url).filter((each) => each !== url) };
+    },
     open: async () => new EtcdClient((await cluster.leader()).url),
     watch: async (keys, onEvent) => {
       const clients: EtcdClient[] = [];

@@ -74,10 +74,12 @@ export class EtcdClient implements BenchmarkTarget {
       const stream = this.#session.request(headersOf('/etcdserverpb.Watch/Watch'));
       let created = 0;
       stream.on('error', reject);
+      stream.on('close', () => reject(new Error('the stream of watches was closed')));
       onMessages(stream, (response) => {
-        // WatchResponse: `created` is field 3, an event field 11.
+        // WatchResponse: `created` is field 3, the reason of a refusal field 6, an event field 11.
         for (const [number, content] of fieldsOf(response)) {
           if (number === 3) created += 1;
+          if (number === 6) reject(new Error(`a watch was refused: ${content}`));
           if (number === 11 && typeof content !== 'number' && valuesOf(content).length > 0) onEvent();
         }
         if (created === keys.length) resolve();

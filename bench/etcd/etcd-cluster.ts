@@ -12,7 +12,7 @@ export interface EtcdMember {
 }
 
 /** Of the answer to `maintenance/status`; identities are decimal text. */
-const STATUS = z.object({ leader: z.string(), header: z.object({ member_id: z.string() }) });
+const STATUS = z.object({ leader: z.string(), raftTerm: z.coerce.number(), header: z.object({ member_id: z.string() }) });
 const READY_MS = 30_000;
 const STOP_MS = 5_000;
 
@@ -62,9 +62,12 @@ export class EtcdCluster {
   }
 
   /** The member that leads, once there is one. */
-  async leader(): Promise<EtcdMember> {
+  async leader(): Promise<EtcdMember & { readonly term: number }> {
     for (const end = performance.now() + READY_MS; performance.now() < end; await sleep(20)) {
-      for (const member of this.members) if (await leads(member.url)) return member;
+      for (const member of this.members) {
+        const term = await termLedBy(member.url);
+        if (term !== null) return Object.assign(member, { term });
+      }
     }
     throw new Error('etcd has no leader after 30 s');
   }
@@ -90,7 +93,8 @@ export class EtcdCluster {
   }
 }
 
-async function leads(url: string): Promise<boolean> {
+/** Null unless the member leads. */
+async function termLedBy(url: string): Promise<number | null> {
   const status: unknown = await fetch(`${url}/v3/maintenance/status`, {
     method: 'POST',
     body: '{}',
@@ -99,7 +103,7 @@ async function leads(url: string): Promise<boolean> {
     .then((response) => response.json())
     .catch(() => null);
   const checked = STATUS.safeParse(status);
-  return checked.success && checked.data.leader === checked.data.header.member_id;
+  return checked.success && checked.data.leader === checked.data.header.member_id ? checked.data.raftTerm : null;
 }
 
 async function ended(child: ChildProcess): Promise<void> {

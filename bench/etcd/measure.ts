@@ -119,10 +119,14 @@ async function measure(trial: Trial, targets: readonly BenchmarkTarget[], option
 }
 
 /** User and system time of the processes (proc(5)); the kernel counts in hundredths of a second. */
-function cpuMicros(pids: readonly number[]): number {
+export function cpuMicros(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     return sum + (Number(fields[11]) + Number(fields[12])) * 10_000;
   }, 0);
+}
+
+export function residentMiB(pid: number): number {
+  return Math.round(Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_024);
 }

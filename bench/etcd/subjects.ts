@@ -1,6 +1,6 @@
 /** The two stores as somebody meets them who has to wait: launched, robbed of their leader, stopped and started again. */
 import { execFile } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -15,6 +15,7 @@ import { type Loss, leaderOf, lose, regain, untilCaughtUp } from '../leader-loss
 import { freePort } from './contenders.ts';
 import { EtcdClient } from './etcd-client.ts';
 import { EtcdCluster, type EtcdMember } from './etcd-cluster.ts';
+import { residentMiB } from './measure.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
 const run = promisify(execFile);
@@ -248,8 +249,4 @@ function take<T>(from: Iterator<T>, count: number): readonly T[] {
 
 async function together(work: (worker: number) => Promise<void>, workers: number): Promise<void> {
   await Promise.all(Array.from({ length: workers }, (_, worker) => work(worker)));
-}
-
-function residentMiB(pid: number): number {
-  return Math.round(Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_024);
 }

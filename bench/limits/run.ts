@@ -141,7 +141,7 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     const success = times(128, (at) => (at % 2 === 0 ? { type: 'delete', prefix: '' } : { type: 'range' }));
     await measure(cluster, '128 deletes and reads of the same 10,000 keys', () => cluster.call('kv.txn', { success }));
     await fill(cluster, count, (at) => ({ key: `d/${at}`, base64 }));
-    const ranges = times(LIMITS.watches - 1, (at) => (at < 2_000 ? { key: `d/${at}` } : { prefix: `idle/${at}` }));
+    const ranges = times(LIMITS.minWatches - 1, (at) => (at < 2_000 ? { key: `d/${at}` } : { prefix: `idle/${at}` }));
     const events = await watch(cluster, [...ranges, { prefix: '', prevKv: true }]);
     await measure(cluster, 'a delete of 10,000 keys with 4,096 watches', () =>
       Promise.all([cluster.call('kv.txn', { success: success.slice(0, 1) }), events(count + 2_000)]),

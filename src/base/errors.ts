@@ -48,7 +48,7 @@ export interface ErrorData {
   /** The oldest revision that can still be read. Set on COMPACTED errors. */
   readonly compactedBelow?: number;
   readonly detail?: string;
-  /** The rule that refused a member change, in one word (store/raft/members/change.ts). Set on MEMBERSHIP_REFUSED errors. */
+  /** The cause in one word, such as the rule that refused a member change (store/raft/members/change.ts). */
   readonly reason?: string;
 }
 
@@ -78,6 +78,11 @@ const KIND_BY_CODE = new Map<number, ErrorKind>(Object.entries(RPC_ERRORS).map((
 /** The error kind of a JSON-RPC error code; null for unknown codes. */
 export function errorKindFromRpcCode(code: number): ErrorKind | null {
   return KIND_BY_CODE.get(code) ?? null;
+}
+
+/** Whether a node has refused a connection or a watch because it has reached its limit of them. */
+export function isClientLimit(error: unknown): error is RpcError {
+  return error instanceof RpcError && error.data.reason === 'client-limit';
 }
 
 const TRANSIENT: readonly ErrorKind[] = ['NO_QUORUM', 'NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED', 'UNKNOWN_OUTCOME'];

@@ -86,8 +86,8 @@ export const LIMITS = {
   looseChanges: 128,
   /** Maximum number of versions of one key in a response to a key-history request. */
   historyRows: 1_000,
-  /** Maximum number of watches on one node. */
-  watches: 4_096,
+  /** A node with little memory still serves this many watches (store/node/capacity.ts). */
+  minWatches: 4_096,
   watchesPerConnection: 1_024,
   /** Maximum number of events in one watch notification. */
   watchEvents: 256,
@@ -221,8 +221,14 @@ export const LIMITS = {
    */
   maxCallWaitMs: 100,
   refusalShare: 1 / 3,
-  connections: 512,
-  unauthenticatedSockets: 64,
+  /** A node with little memory still serves this many connections (store/node/capacity.ts). */
+  minConnections: 512,
+  /** Places beyond the limit of connections: for admins, and for sockets that have not logged in yet. */
+  adminConnections: 32,
+  pendingConnections: 256,
+  /** Idle clients space their background calls by this much for each connection of the node, which bounds their total rate. */
+  pollPerConnectionMs: 3,
+  maxPollMs: 300_000,
   headerBytes: 8_192,
   handshakeMs: 3_000,
   pingMs: 5_000,

@@ -35,6 +35,16 @@ export function readProcFile(name: string): Buffer {
   }
 }
 
+/** How many files this process may have open. Node has raised the soft limit to the hard one at its start. */
+export function openFileLimit(): number {
+  // The diagnostic report has the limit on every system, but takes milliseconds.
+  const report = () =>
+    process.report.getReport() as { readonly userLimits?: { readonly open_files?: { readonly soft: unknown } } };
+  const limit =
+    /^Max open files +(\S+)/m.exec(readProcFile('self/limits').toString())?.[1] ?? report().userLimits?.open_files?.soft;
+  return Number(limit) || Number.POSITIVE_INFINITY;
+}
+
 /** The folder in which applications keep the user's data. */
 export function userDataDir(): string {
   if (PLATFORM === 'darwin') return join(homedir(), 'Library', 'Application Support');

@@ -1,7 +1,7 @@
 /** Sends one call of a client to the cluster: attempts, retries, and the final result or error. */
 
 import { errorMessageOf } from '../base/cluster-error.ts';
-import { type ErrorKind, RpcError } from '../base/errors.ts';
+import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts';
 import { isOtherCluster } from './cluster-pin.ts';
@@ -149,7 +149,7 @@ export class RetryingCallExecutor {
         ? unreachable(endpoint, 'no connection in time')
         : this.#ask(endpoint, connection, call);
     } catch (error) {
-      if (isOtherCluster(error)) return { type: 'unreachable', error };
+      if (isOtherCluster(error) || isClientLimit(error)) return { type: 'unreachable', error };
       return unreachable(endpoint, errorMessageOf(error), authErrorKindOf(error));
     }
   }
@@ -224,9 +224,9 @@ class Attempts {
     this.#last = outcome.error;
     if (outcome.type === 'unreachable') {
       this.#finder.dialFailed(endpoint);
-      if (authErrorKindOf(outcome.error) !== null) this.#refusedBy.add(endpoint);
+      if (authErrorKindOf(outcome.error) !== null || isClientLimit(outcome.error)) this.#refusedBy.add(endpoint);
       // A single node that rejects the client's token may be another program on an old port. If all nodes reject it, the token is
-      // wrong.
+      // wrong. If all are at their limit of connections, more attempts would only add to their load.
       const hopeless = this.#refusedBy.size >= this.#finder.endpoints.length;
       if (hopeless || this.#call.once) throw this.#final(outcome.error);
       return this.#askAround(endpoint);

@@ -1,11 +1,11 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
-import { RpcError } from '../base/errors.ts';
+import { isClientLimit, RpcError } from '../base/errors.ts';
 import { dialWebSocket } from '../store/net/connect.ts';
 import { connectionFeatures } from '../store/net/rpc/connection-features.ts';
 import type { NetworkLogger } from '../store/net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
 import { parseRpcResult } from '../store/wire/check.ts';
-import type { NodeConnection, NodeDialOptions } from './connection.ts';
+import type { NodeConnection, NodeDialer, NodeDialOptions } from './connection.ts';
 
 const NOTIFICATIONS = ['node.event', 'kv.event', 'trace.records'] as const;
 
@@ -19,6 +19,15 @@ export async function dialNode(request: NodeDialOptions): Promise<NodeConnection
     socket: new RpcSocket(open, { role: 'server', handlers, log: SILENT, onClose: () => onClose() }),
   }));
   return new OpenConnection(socket, clusterId ?? (isTold ? await askClusterId(socket, request) : undefined));
+}
+
+/** For the operator's commands: a node that has no room for more clients still admits the admin token. */
+export function withAdminFallback(dial: NodeDialer, adminToken: string): NodeDialer {
+  return (request) =>
+    dial(request).catch((error: unknown) => {
+      if (!isClientLimit(error) || request.token === adminToken) throw error;
+      return dial({ ...request, token: adminToken }).catch(() => Promise.reject(error));
+    });
 }
 
 /** Release 0.2.0 reports its cluster in `cluster.members` only. */

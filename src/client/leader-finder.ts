@@ -49,6 +49,7 @@ export class LeaderFinder {
   #learnedAt = performance.now();
   #idleTimer: NodeJS.Timeout | undefined;
   #troubles: readonly string[] = [];
+  #pollMs = 0;
 
   constructor(pool: NodeConnectionPool, endpoints: readonly NodeEndpoint[]) {
     this.#pool = pool;
@@ -60,6 +61,15 @@ export class LeaderFinder {
 
   get endpoints(): readonly NodeEndpoint[] {
     return this.#endpoints;
+  }
+
+  /** The least time between background calls. A node with many connections asks for more. */
+  get pollMs(): number {
+    return this.#pollMs;
+  }
+
+  get #learnEveryMs(): number {
+    return Math.max(LEARN_EVERY_MS, this.#pollMs);
   }
 
   /** Replaces the members that the client knows. Connections with unchanged URLs stay open. */
@@ -77,7 +87,7 @@ export class LeaderFinder {
   get target(): NodeEndpoint | null {
     const now = performance.now();
     if (this.#relay !== null && now > this.#relay.until) this.lost(this.#relay.endpoint);
-    if (now - this.#learnedAt > LEARN_EVERY_MS) this.#learnFrom([this.#target]);
+    if (now - this.#learnedAt > this.#learnEveryMs) this.#learnFrom([this.#target]);
     return this.#target;
   }
 
@@ -197,12 +207,13 @@ export class LeaderFinder {
     this.#unreachable.delete(from);
     // A client that makes no calls must hear of moves too. The timer is not renewed once no connection is open.
     clearTimeout(this.#idleTimer);
-    if (!this.#pool.closed) this.#idleTimer = setTimeout(() => this.refreshMembers(), LEARN_EVERY_MS).unref();
-    if (this.#endpoints.every(({ id }) => id !== null) && now - this.#learnedAt <= LEARN_EVERY_MS) return;
+    if (!this.#pool.closed) this.#idleTimer = setTimeout(() => this.refreshMembers(), this.#learnEveryMs).unref();
+    if (this.#endpoints.every(({ id }) => id !== null) && now - this.#learnedAt <= this.#learnEveryMs) return;
     this.#learnedAt = now;
     try {
-      const { self, members } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
+      const { self, members, pollMs } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
       from.id = self;
+      this.#pollMs = Math.min(pollMs, LIMITS.maxPollMs);
       this.#dropFormer(members);
       for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
       for (const member of members) this.#learnMember(member, from);
@@ -302,6 +313,7 @@ export class LeaderFinder {
 const Members = z.object({
   self: z.string().min(1).max(64),
   members: z.array(z.object({ id: z.string().min(1).max(64), url: z.string() })).max(MAX_ENDPOINTS),
+  pollMs: z.number().default(0),
 });
 
 /**

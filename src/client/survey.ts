@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { errorMessageOf } from '../base/cluster-error.ts';
-import { type ErrorKind, RpcError } from '../base/errors.ts';
+import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
@@ -30,7 +30,7 @@ export interface LeaderSurveyResult {
   readonly failed: readonly NodeEndpoint[];
   /** Reasons why nodes did not respond or cannot elect a leader, for the client's error messages. */
   readonly troubles: readonly string[];
-  /** The error if no node responded and at least one refused the token or belongs to another cluster; else null. */
+  /** The error if no node responded and at least one refused the token, is full or belongs to another cluster. */
   readonly refusal: RpcError | null;
 }
 
@@ -114,7 +114,7 @@ async function askOne(pool: NodeConnectionPool, endpoint: NodeEndpoint): Promise
 }
 
 function refusalOf(error: unknown): RpcError | null {
-  if (isOtherCluster(error)) return error;
+  if (isOtherCluster(error) || isClientLimit(error)) return error;
   const kind = authErrorKindOf(error);
   return kind === null ? null : new RpcError(kind);
 }

@@ -3,12 +3,13 @@ import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
 import { type ForwardedCallFaultDecision, LeaderForwarder } from '../../src/store/net/api/forwarder.ts';
 import { connectRpcSocket } from '../../src/store/net/connect.ts';
+import type { ConnectionTable } from '../../src/store/net/connection-table.ts';
 import type { AuthenticatedCaller } from '../../src/store/net/handshake.ts';
 import type { CallAdmissionController } from '../../src/store/net/rpc/call-admission.ts';
 import type { RpcHandler } from '../../src/store/net/rpc/rpc-handler.ts';
 import type { RpcConnectionLimits } from '../../src/store/net/rpc/rpc-limits.ts';
 import { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
-import { type NodeWebSocketServer, type ServerConnectionLimits, startWebSocketServer } from '../../src/store/net/server.ts';
+import { type NodeWebSocketServer, startWebSocketServer } from '../../src/store/net/server.ts';
 import type { VoterList } from '../../src/store/raft/member-list.ts';
 import { accessTokens } from './access-tokens.ts';
 import { FakeService } from './fake-service.ts';
@@ -21,7 +22,8 @@ export interface FakeNodeOptions {
   readonly log?: Parameters<typeof startWebSocketServer>[0]['log'];
   readonly id?: string;
   readonly service?: FakeService;
-  readonly serverLimits?: Partial<ServerConnectionLimits>;
+  readonly connections?: ConnectionTable;
+  readonly handshakeMs?: number;
   readonly rpcLimits?: Partial<RpcConnectionLimits>;
   readonly admission?: CallAdmissionController;
   readonly fate?: (from: NodeId, to: NodeId) => ForwardedCallFaultDecision;
@@ -60,7 +62,7 @@ export class FakeNode {
     const service = options.service ?? new FakeService(self);
     const { log = () => {} } = options;
     const fate = options.fate ?? (() => ({ delaysMs: [0] }));
-    const forwarder = new LeaderForwarder({ self, token: TOKENS.client, tls: null, fate, log });
+    const forwarder = new LeaderForwarder({ self, token: TOKENS.client, peerToken: TOKENS.peer, tls: null, fate, log });
     const handlers = options.handlers ?? createPublicRpcHandlers({ self, clusterId: 'c', service, admin: service, forwarder });
     const accepted: RpcSocket[] = [];
     const bugs: unknown[] = [];
@@ -88,7 +90,8 @@ export class FakeNode {
       ...(options.memberList === undefined ? {} : { memberList: options.memberList }),
       ...(options.onMembersTold === undefined ? {} : { onMembersTold: options.onMembersTold }),
       onConnection,
-      limits: options.serverLimits ?? {},
+      connections: options.connections,
+      handshakeMs: options.handshakeMs,
     });
     const node = new FakeNode(service, server, accepted, bugs, forwarder);
     service.known = { id: self, url: node.url };

@@ -1,5 +1,5 @@
 /** One watch. It moves from node to node, and delivers each change once and in order or ends with an error. */
-import { isTransient, RpcError } from '../../base/errors.ts';
+import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
 import { refuseIfGone } from '../cluster-pin.ts';
 import type { NodeEndpoint } from '../connection-pool.ts';
@@ -160,7 +160,9 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
 
   async #checkRefusal(node: NodeEndpoint, error: RpcError): Promise<void> {
     const { next } = this.#buffer;
-    if (this.#refusal?.next !== next) this.#refusal = isTransient(error) ? null : { error, next, tried: new Set() };
+    // A new watch learns at once that the nodes are full. One that has started waits for room.
+    const mayPass = isTransient(error) && (this.#hasStarted || !isClientLimit(error));
+    if (this.#refusal?.next !== next) this.#refusal = mayPass ? null : { error, next, tried: new Set() };
     if (this.#refusal === null) return;
     const { error: refusal, tried } = this.#refusal;
     tried.add(node);

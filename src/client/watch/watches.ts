@@ -70,7 +70,8 @@ export class Watches {
   /** Leaves each node that was behind the cluster at one check and has not advanced by the next. */
   async #checkNodes(signal: AbortSignal): Promise<void> {
     let behind = new Map<NodeEndpoint, number>();
-    for (await pause(CHECK_MS, signal); !signal.aborted; await pause(CHECK_MS, signal)) {
+    const wait = (): Promise<unknown> => pause(Math.max(CHECK_MS, this.#finder.pollMs), signal);
+    for (await wait(); !signal.aborted; await wait()) {
       const committed = await this.#committedRevision({ deadlineMs: CHECK_MS, signal }).catch(() => 0);
       this.#finder.refreshMembers();
       const applied = await Promise.all(

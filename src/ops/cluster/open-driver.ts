@@ -6,7 +6,8 @@ import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
-import { dialNode } from '../../client/dial.ts';
+import type { NodeDialer } from '../../client/connection.ts';
+import { dialNode, withAdminFallback } from '../../client/dial.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
@@ -22,7 +23,7 @@ import { localFaults } from './faults/local-faults.ts';
 import { findCluster } from './files/find-cluster.ts';
 import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
 import { readPrivateFile } from './files/private-files.ts';
-import { createLocalClusterClient } from './local-client.ts';
+import { loadClientOptions } from './local-client.ts';
 import { NativeDriver } from './native-driver.ts';
 
 export interface OpenLocalClusterOptions {
@@ -48,10 +49,9 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
   const owner = options.owner ?? (watch ? createConsoleOwnerId() : 'cli');
   const guard = options.guard !== undefined ? options.guard : owner === 'cli' ? null : await guardFor(dir, owner, ownsNodes);
   const nodes = file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url }));
-  const [client, admin] = await Promise.all([
-    createLocalClusterClient(dir, file, 'client'),
-    createLocalClusterClient(dir, file, 'admin'),
-  ]);
+  const [asClient, asAdmin] = await Promise.all([loadClientOptions(dir, file, 'client'), loadClientOptions(dir, file, 'admin')]);
+  const client = new ClusterClient({ ...asClient, dial: withAdminFallback(asClient.dial, asAdmin.token) });
+  const admin = new ClusterClient(asAdmin);
   const local = { dir, file, admin, faults: localFaults(dir, file, owner, admin), owner, guard };
   const driver = new NativeDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
   // Reads which node processes run. Without this call, the first cluster status would not show it.
@@ -113,7 +113,9 @@ export async function connectByUrls(
   const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
-  const answers = await Promise.all(urls.map((url) => identify({ url, token, ca, timeoutMs })));
+  const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
+  const dial = withAdminFallback(dialNode, adminToken);
+  const answers = await Promise.all(urls.map((url) => identify(dial, { url, token, ca, timeoutMs })));
   const found = answers.filter((answer) => 'id' in answer);
   const [first] = found;
   const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
@@ -124,8 +126,7 @@ export async function connectByUrls(
   }
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
-  const client = new ClusterClient({ endpoints: nodes, clusterId, token, ...tls });
-  const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
+  const client = new ClusterClient({ endpoints: nodes, clusterId, token, dial, ...tls });
   const admin = new ClusterClient({ endpoints: nodes, clusterId, token: adminToken, ...tls });
   return new NativeDriver({
     start: { ...start, dir: null, operatorDir: options.operatorDir },
@@ -176,14 +177,17 @@ function withOthers(found: readonly Identified[]): readonly MemberAddress[] {
 }
 
 /** Asks the node behind a URL for its id, its cluster and the other members, or returns why that failed. */
-async function identify(to: {
-  readonly url: string;
-  readonly token: string;
-  readonly ca: string | null;
-  readonly timeoutMs: number;
-}): Promise<Identified | { readonly url: string; readonly reason: string }> {
+async function identify(
+  dial: NodeDialer,
+  to: {
+    readonly url: string;
+    readonly token: string;
+    readonly ca: string | null;
+    readonly timeoutMs: number;
+  },
+): Promise<Identified | { readonly url: string; readonly reason: string }> {
   try {
-    const connection = await dialNode({ ...to, onNotification: () => {}, onClose: () => {} });
+    const connection = await dial({ ...to, onNotification: () => {}, onClose: () => {} });
     try {
       const status = parseRpcResult('node.status', await connection.request('node.status', {}, to.timeoutMs));
       const members = await connection

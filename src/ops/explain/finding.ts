@@ -18,6 +18,8 @@ export const FINDING_KINDS = [
   'certificate',
   'refused',
   'open-files',
+  'connections',
+  'watches',
   'credentials',
   'cut-off',
   'snapshot',

@@ -5,6 +5,7 @@
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
 import { findOutage } from './diagnosis/availability.ts';
+import { findClientLimits } from './diagnosis/client-limits.ts';
 import { findCredentialProblems } from './diagnosis/credentials.ts';
 import { findDrift } from './diagnosis/drift.ts';
 import { findHalts } from './diagnosis/halts.ts';
@@ -41,6 +42,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findUnreachableNodes(status, [...refused, ...status.nodes.map(({ id }) => id).filter(isExplained)]),
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
+    ...findClientLimits(status),
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),
   ];

@@ -5,7 +5,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
-import { CLIENT_FEATURE_HEADERS, rememberConnectionFeatures } from './rpc/connection-features.ts';
+import { CLIENT_FEATURE_HEADERS, LIMIT_HEADER, rememberConnectionFeatures } from './rpc/connection-features.ts';
 import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
 import { RpcSocket } from './rpc/rpc-socket.ts';
 import { webSocketLimitOptions, webSocketMaskOptions } from './ws-limits.ts';
@@ -82,7 +82,7 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
       const end = (): void => {
         request.destroy();
         settled();
-        reject(refusedBy(url, status));
+        reject(refusedBy(url, status, response.headers[LIMIT_HEADER]?.toString()));
       };
       if (onRefused === undefined || status !== FORBIDDEN) end();
       else
@@ -129,9 +129,9 @@ const REASON_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [503, 'it has no room for more connections'],
 ]);
 
-function refusedBy(url: string, status: number): RpcError {
+function refusedBy(url: string, status: number, limit?: string): RpcError {
   const kind = KIND_BY_STATUS.get(status) ?? 'NO_QUORUM';
-  const reason = REASON_BY_STATUS.get(status);
+  const reason = limit?.slice(0, MAX_REASON_LENGTH) ?? REASON_BY_STATUS.get(status);
   const detail = `${url} refused the connection (HTTP ${status})${reason === undefined ? '' : `: ${reason}`}`;
-  return new RpcError(kind, { detail });
+  return new RpcError(kind, limit === undefined ? { detail } : { detail, reason: 'client-limit' });
 }

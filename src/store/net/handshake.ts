@@ -44,6 +44,9 @@ export const PEER_HANDSHAKE_HEADERS = {
   urls: 'x-raftkv-urls',
 } as const;
 
+/** A follower sends its peer token in this header of the connection on which it forwards calls. That connection is never refused. */
+export const FORWARDER_HEADER = 'x-raftkv-forwarder';
+
 /** The voter list that a peer has sent in its handshake; null if it sent none. */
 export interface PeerReportedMembers {
   readonly peer: NodeId;

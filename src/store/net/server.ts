@@ -10,9 +10,11 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { VoterList } from '../raft/member-list.ts';
+import { ConnectionTable } from './connection-table.ts';
 import {
   type AccessToken,
   type AuthenticatedCaller,
+  FORWARDER_HEADER,
   type HandshakeAuthConfig,
   HandshakeAuthenticator,
   type HandshakeAuthResult,
@@ -21,7 +23,12 @@ import {
 } from './handshake.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
-import { CLUSTER_HEADER, rememberConnectionFeatures, SERVER_FEATURE_HEADER_LINES } from './rpc/connection-features.ts';
+import {
+  CLUSTER_HEADER,
+  LIMIT_HEADER,
+  rememberConnectionFeatures,
+  SERVER_FEATURE_HEADER_LINES,
+} from './rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';
 import { isLoopbackHost, webSocketLimitOptions } from './ws-limits.ts';
@@ -37,12 +44,6 @@ export interface TlsCredentials {
   readonly ca: string;
 }
 
-export interface ServerConnectionLimits {
-  readonly handshakeMs: number;
-  readonly connections: number;
-  readonly unauthenticatedSockets: number;
-}
-
 export interface PeerRefusal {
   readonly hint: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -53,7 +54,9 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   /** The port on which this node listens; 0 chooses a free one. */
   readonly port: number;
   readonly tls: TlsCredentials | null;
-  readonly limits?: Partial<ServerConnectionLimits>;
+  /** Default: a table of its own. */
+  readonly connections?: ConnectionTable | undefined;
+  readonly handshakeMs?: number | undefined;
   readonly log: NetworkLogger;
   /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
   readonly onMembersTold?: (peer: NodeId, list: VoterList | null) => void;
@@ -76,11 +79,6 @@ export class InsecureListenError extends Error {
   override readonly name = 'InsecureListenError';
 }
 
-/**
- * Number of a node's connections that are reserved for peers, so that many clients cannot keep the nodes from reaching each
- * other.
- */
-const RESERVED_FOR_PEERS = 32;
 const LOGGED_REFUSALS = 20;
 const GOING_AWAY = 1001;
 const CLOSE_MS = 1_000;
@@ -101,7 +99,8 @@ export async function startWebSocketServer(options: NodeWebSocketServerOptions):
 
 export class NodeWebSocketServer {
   readonly #options: NodeWebSocketServerOptions;
-  readonly #limits: ServerConnectionLimits;
+  readonly #connections: ConnectionTable;
+  readonly #handshakeMs: number;
   readonly #handshake: HandshakeAuthenticator;
   readonly #http: Server;
   readonly #clients = new WebSocketServer({ noServer: true, clientTracking: false, ...webSocketLimitOptions(LIMITS.frameBytes) });
@@ -111,13 +110,9 @@ export class NodeWebSocketServer {
     ...webSocketLimitOptions(LIMITS.peerFrameBytes),
   });
   readonly #open = new Map<WebSocket, { readonly identity: AuthenticatedCaller; readonly authorization: string | undefined }>();
-  /**
-   * Unauthenticated sockets in order of arrival, by remote address and port. The socket is not the key: under TLS, the
-   * accepted socket differs from that of the request.
-   */
-  readonly #strangers = new Map<string, { readonly socket: Socket; readonly timer: NodeJS.Timeout }>();
+  /** Sockets in their handshake, by remote address and port: under TLS, a request has another socket than the accepted one. */
+  readonly #pending = new Map<string, Socket>();
   #port = 0;
-  #clientCount = 0;
   #closing = false;
   /** Refused handshakes that were logged in the current minute, by address, node and reason, so that none is logged twice. */
   readonly #refusals = new Set<string>();
@@ -126,12 +121,8 @@ export class NodeWebSocketServer {
   constructor(options: NodeWebSocketServerOptions) {
     this.#options = options;
     const { tls } = options;
-    this.#limits = {
-      handshakeMs: LIMITS.handshakeMs,
-      connections: LIMITS.connections,
-      unauthenticatedSockets: LIMITS.unauthenticatedSockets,
-      ...options.limits,
-    };
+    this.#connections = options.connections ?? new ConnectionTable();
+    this.#handshakeMs = options.handshakeMs ?? LIMITS.handshakeMs;
     this.#handshake = new HandshakeAuthenticator({
       ...options,
       hostNames: [...options.hostNames, this.#listenName],
@@ -156,10 +147,6 @@ export class NodeWebSocketServer {
 
   get authenticator(): Pick<HandshakeAuthenticator, 'roleOf' | 'judgePage'> {
     return this.#handshake;
-  }
-
-  get connections(): number {
-    return this.#open.size;
   }
 
   start(): Promise<void> {
@@ -201,7 +188,7 @@ export class NodeWebSocketServer {
   async close(): Promise<void> {
     this.#closing = true;
     const closed = new Promise<void>((resolve) => this.#http.close(() => resolve()));
-    for (const { socket } of [...this.#strangers.values()]) socket.destroy();
+    for (const socket of this.#pending.values()) socket.destroy();
     flushQueuedWebSocketFrames();
     for (const socket of this.#open.keys()) socket.close(GOING_AWAY, 'the node is shutting down');
     const cut = setTimeout(() => {
@@ -213,7 +200,7 @@ export class NodeWebSocketServer {
   }
 
   #createHttp(tls: TlsCredentials | null): Server {
-    const { handshakeMs, connections, unauthenticatedSockets } = this.#limits;
+    const handshakeMs = this.#handshakeMs;
     const httpOptions: ServerOptions = {
       maxHeaderSize: LIMITS.headerBytes,
       headersTimeout: handshakeMs,
@@ -234,14 +221,12 @@ export class NodeWebSocketServer {
               { ...httpOptions, ...tls, minVersion: 'TLSv1.3', requestCert: true, rejectUnauthorized: false },
               answer,
             );
-    http.maxConnections = connections + unauthenticatedSockets;
     http.on('connection', (socket: Socket) => this.#arrived(socket));
     http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket, head));
     http.on('clientError', (_error, socket) => socket.destroy());
     return http;
   }
 
-  /** Registers a socket that has not authenticated yet. Their number and lifetime are limited; the oldest is closed first. */
   #arrived(socket: Socket): void {
     // Errors of an unauthenticated socket are ignored: the other end has reset the connection.
     socket.on('error', () => {});
@@ -250,16 +235,9 @@ export class NodeWebSocketServer {
       return;
     }
     const address = addressOf(socket);
-    this.#strangers.set(address, { socket, timer: setTimeout(() => socket.destroy(), this.#limits.handshakeMs) });
-    socket.once('close', () => this.#known(address));
-    if (this.#strangers.size <= this.#limits.unauthenticatedSockets) return;
-    const [oldest] = this.#strangers.values();
-    oldest?.socket.destroy();
-  }
-
-  #known(address: string): void {
-    clearTimeout(this.#strangers.get(address)?.timer);
-    this.#strangers.delete(address);
+    this.#pending.set(address, socket);
+    socket.once('close', () => this.#pending.get(address) === socket && this.#pending.delete(address));
+    this.#connections.add(socket, this.#handshakeMs);
   }
 
   async #answerPlain(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -294,17 +272,30 @@ export class NodeWebSocketServer {
       refuseHttp(socket, verdict.status, verdict.hint, this.#refusalHeaders(verdict));
       return;
     }
-    const isPeer = verdict.identity.role === 'peer';
-    if (this.#closing || (!isPeer && this.#clientCount >= this.#limits.connections - RESERVED_FOR_PEERS)) {
-      refuseHttp(socket, 503, 'no room for more connections', { 'Retry-After': '1' });
+    const address = addressOf(request.socket);
+    const accepted = this.#pending.get(address);
+    if (this.#closing || accepted === undefined) {
+      refuseHttp(socket, 503, 'the node is shutting down', { 'Retry-After': '1' });
       return;
     }
-    const server = isPeer ? this.#peers : this.#clients;
-    server.handleUpgrade(request, socket, head, (webSocket) => {
-      this.#known(addressOf(request.socket));
+    const { role } = verdict.identity;
+    const isForwarder = this.#handshake.roleOf(`Bearer ${request.headers[FORWARDER_HEADER] ?? ''}`) === 'peer';
+    const full = this.#connections.admit(accepted, isForwarder ? 'peer' : role);
+    if (full !== null) {
+      refuseHttp(socket, 503, full.message, { 'Retry-After': '1', [LIMIT_HEADER]: full.message });
+      return;
+    }
+    (role === 'peer' ? this.#peers : this.#clients).handleUpgrade(request, socket, head, (webSocket) => {
+      this.#pending.delete(address);
       rememberConnectionFeatures(webSocket, socket, request.headers);
       this.#admit(webSocket, verdict.identity, request.headers.authorization);
     });
+  }
+
+  #admit(webSocket: WebSocket, identity: AuthenticatedCaller, authorization: string | undefined): void {
+    this.#open.set(webSocket, { identity, authorization });
+    webSocket.once('close', () => this.#open.delete(webSocket));
+    this.#options.onConnection(webSocket, identity);
   }
 
   /** Creates the HTTP headers for a refused handshake. A refused peer gets this node's voter list. */
@@ -333,17 +324,6 @@ export class NodeWebSocketServer {
     this.#refusals.add(key);
     const name = typeof node === 'string' ? { peer: node.slice(0, 64) } : {};
     this.#options.log('info', 'handshake refused', { status, hint, address, ...name });
-  }
-
-  #admit(webSocket: WebSocket, identity: AuthenticatedCaller, authorization: string | undefined): void {
-    const counts = identity.role === 'peer' ? 0 : 1;
-    this.#open.set(webSocket, { identity, authorization });
-    this.#clientCount += counts;
-    webSocket.once('close', () => {
-      this.#open.delete(webSocket);
-      this.#clientCount -= counts;
-    });
-    this.#options.onConnection(webSocket, identity);
   }
 }
 

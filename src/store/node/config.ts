@@ -118,6 +118,14 @@ export const NodeConfig = z.strictObject({
     .min(1)
     .optional()
     .describe(`The size of all keys and values beyond which writes are refused. ${SAME} Default: no quota.`),
+  maxConnections: z
+    .int()
+    .min(1)
+    .optional()
+    .describe(
+      'The most connections of clients, on both ports together. Default: [what open files and memory allow](limits.md#connections-and-watches).',
+    ),
+  maxWatches: z.int().min(1).optional().describe('The most watches, on both ports together. Default: what the memory allows.'),
   heartbeatMs: z
     .int()
     .min(LIMITS.minHeartbeatMs)

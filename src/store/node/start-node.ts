@@ -22,13 +22,14 @@ import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../net/server.ts';
 import { describeStateDivergence, type StateDivergence } from '../replica/divergence.ts';
-import { StorageGrowthGuard } from '../replica/growth-guard.ts';
+import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
 import { KvReplica } from '../replica/replica.ts';
 import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
-import type { MemberStatus, StorageLimitWarning } from '../replica/status.ts';
+import type { MemberStatus } from '../replica/status.ts';
 import { StorageError } from '../storage/storage-error.ts';
 import { AddressKeeper } from './address-keeper.ts';
+import { type ClientLimits, countNodesHere, createClientLimits, createGrowthGuard } from './capacity.ts';
 import { clusterSettingsOf, initialMembership } from './config.ts';
 import { NodeCredentials } from './credentials.ts';
 import { readDivergenceFile, writeDivergenceFile } from './data/divergence-file.ts';
@@ -167,11 +168,6 @@ async function startParts(loaded: LoadedNodeConfig, hooks: PartsOptions): Promis
   }
 }
 
-/** Returns how many cluster members run on this machine and share its memory. */
-function countNodesHere({ listen, members }: LoadedNodeConfig['config']): number {
-  return listen.host === '127.0.0.1' ? members.filter(({ url }) => new URL(url).hostname === '127.0.0.1').length : 1;
-}
-
 class NodeParts implements RunningNode {
   readonly id: NodeId;
   readonly #loaded: LoadedNodeConfig;
@@ -187,6 +183,7 @@ class NodeParts implements RunningNode {
   readonly #trace: TracePublisher;
   readonly #loop = new EventLoopDelayMonitor();
   readonly #openFiles: OpenFileMonitor;
+  readonly #limits: ClientLimits;
   readonly #faults: PublishedFaults;
   readonly #forwarder: LeaderForwarder;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
@@ -220,13 +217,14 @@ class NodeParts implements RunningNode {
     this.#hooks = hooks;
     this.#credentials = new NodeCredentials(loaded, log);
     this.#openFiles = new OpenFileMonitor(log);
+    this.#limits = createClientLimits(config, this.#wireLog);
     this.#trace = new TracePublisher(this.id, createTraceClock());
     const { onRefill, outdatedDisk } = hooks;
     if (outdatedDisk !== undefined) this.#failures.outdatedDisk = outdatedDisk;
     this.#guard = new DiskGuard({ loaded, opened, log, replica: () => this.#replica, transport: () => this.#peers, onRefill });
     this.#peers = this.#createPeers(random);
     this.#membership = new PeerMembership(loaded, this.#peers, log);
-    this.#growth = this.#createGrowthGuard(memory);
+    this.#growth = createGrowthGuard(config, memory, log);
     this.#replica = this.#createReplica(random, recovered);
     this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
     const parts: ReplicaServiceOptions = {
@@ -245,8 +243,7 @@ class NodeParts implements RunningNode {
       certificateEndsAt: () => this.#credentials.certificateEndsAt,
       failures: () => (this.#openFiles.isExhausted ? { ...this.#failures, isOutOfFiles: true } : this.#failures),
     };
-    const settings = clusterSettingsOf(config);
-    this.#readStatus = () => ({ ...collectMemberStatus(parts), settings, ...(this.#etcd && { etcdApi: this.#etcd.status() }) });
+    this.#readStatus = this.#createStatusReader(parts);
     this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
     this.#forwarder = this.#createForwarder();
     this.#faults = new PublishedFaults({
@@ -256,10 +253,13 @@ class NodeParts implements RunningNode {
       log,
     });
     const service = new ReplicaService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
-    const shared = { pace: new ReadPacer().run, watches: new KeyWatchRegistry(service), forwarder: this.#forwarder };
+    const shared = {
+      pace: new ReadPacer().run,
+      watches: new KeyWatchRegistry(service, this.#limits.watches),
+      forwarder: this.#forwarder,
+    };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
-    const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
-    this.#handlers = this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, trace: this.#trace }));
+    this.#handlers = this.#createHandlers();
   }
 
   get port(): number {
@@ -289,6 +289,7 @@ class NodeParts implements RunningNode {
       judgeDisk: (peer, route) => this.#guard.judge(peer, route),
       leases: config.leaseReads === true,
       tokens: accessTokens,
+      connections: this.#limits.connections,
       log: this.#wireLog,
       pages,
       onConnection: (socket, identity) => {
@@ -383,14 +384,20 @@ class NodeParts implements RunningNode {
     if (level !== 'debug') this.#log(level, message, detail);
   };
 
-  #createGrowthGuard(memory: MemoryLimitMonitor): StorageGrowthGuard {
-    const { config } = this.#loaded;
-    return new StorageGrowthGuard({
-      id: config.id,
-      quotaBytes: config.quotaBytes ?? null,
-      now: () => systemClock.now(),
-      readMemory: (dataBytes) => memory.uses(dataBytes),
-      onChange: (shortage) => this.#tellShortage(shortage),
+  #createHandlers(): ReadonlyMap<string, RpcHandler> {
+    const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
+    const countConnections = (): number => this.#limits.connections.limit.used;
+    return this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, countConnections, trace: this.#trace }));
+  }
+
+  #createStatusReader(parts: ReplicaServiceOptions): () => MemberStatus {
+    const settings = clusterSettingsOf(this.#loaded.config);
+    return () => ({
+      ...collectMemberStatus(parts),
+      settings,
+      connections: this.#limits.connections.limit.status(),
+      watches: this.#limits.watches.status(),
+      ...(this.#etcd && { etcdApi: this.#etcd.status() }),
     });
   }
 
@@ -400,6 +407,9 @@ class NodeParts implements RunningNode {
       self: this.id,
       get token() {
         return credentials.current.tokens.client;
+      },
+      get peerToken() {
+        return credentials.current.tokens.peer;
       },
       get tls() {
         const { tls } = credentials.current;
@@ -550,12 +560,6 @@ class NodeParts implements RunningNode {
     };
     this.#metrics.loaded?.countSnapshotFailure();
     this.#log('warn', 'a snapshot failed and will be repeated', { error: message });
-  }
-
-  #tellShortage(shortage: StorageLimitWarning | null): void {
-    if (shortage === null) this.#log('info', 'below the quota again: writes are accepted');
-    else if (shortage.refusesWrites) this.#log('error', `${shortage.detail}: writes are refused, apart from deletes`);
-    else this.#log('warn', `${shortage.detail}: beyond it, writes are refused`);
   }
 
   #tellDivergence(divergence: StateDivergence | null): void {

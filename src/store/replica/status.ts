@@ -35,6 +35,18 @@ export interface StorageLimitWarning {
   readonly detail: string;
 }
 
+/** How much clients use of a node's limit of connections or watches. */
+export interface LimitUsage {
+  readonly used: number;
+  readonly limit: number;
+  /** What sets the limit: node.json, the file descriptors or the memory. */
+  readonly source: 'setting' | 'files' | 'memory';
+  /** Since the start. */
+  readonly refused: number;
+  /** Within the last minute. */
+  readonly hasRefusedLately: boolean;
+}
+
 /** The port for etcd's API. */
 export interface EtcdApiStatus {
   readonly url: string;
@@ -100,6 +112,9 @@ export interface MemberStatus extends RaftStatus {
   readonly settings?: ClusterSettings | undefined;
   /** Set while the process has no file descriptor left. */
   readonly isOutOfFiles?: boolean | undefined;
+  /** On both ports together. Absent from nodes before release 0.4.0. */
+  readonly connections?: LimitUsage | undefined;
+  readonly watches?: LimitUsage | undefined;
   /** Absent unless the node serves etcd's API. */
   readonly etcdApi?: EtcdApiStatus | undefined;
   /** How long the oldest unfinished write to the log has waited for the disk; absent below a second. */
@@ -135,6 +150,7 @@ export function problemSignature(status: MemberStatus): string {
       link.isFull,
     ]),
     [status.halted?.cause, status.outdatedDisk],
+    [status.connections?.hasRefusedLately, status.watches?.hasRefusedLately],
   ]);
 }
 

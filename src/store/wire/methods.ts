@@ -310,6 +310,10 @@ export const RPC_METHODS = {
             role: z.enum(['voter', 'learner', 'leaving']).optional().describe('Not given by release 0.1.0.'),
           }),
         ),
+        pollMs: z
+          .number()
+          .optional()
+          .describe('The least time that a client should leave between background calls. It grows with the connections.'),
       }),
     role: 'client',
     summary: 'Lists the members of the cluster with the urls at which this node reaches them.',

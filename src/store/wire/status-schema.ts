@@ -141,7 +141,18 @@ export const clusterSettingsSchema = lazyValue(() =>
   }),
 );
 
+const limitUsage = () =>
+  z.object({
+    used: nonNegativeIntSchema,
+    limit: nonNegativeIntSchema,
+    source: z.enum(['setting', 'files', 'memory']),
+    refused: nonNegativeIntSchema,
+    hasRefusedLately: z.boolean(),
+  });
+
 const configFields = () => ({
+  connections: limitUsage().optional().describe('Those of clients and admins on both ports, their limit, and the refusals.'),
+  watches: limitUsage().optional().describe('The same for watches.'),
   etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
   settings: clusterSettingsSchema().optional().describe('Those of node.json that all members should share.'),
 });

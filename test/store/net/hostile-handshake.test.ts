@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ClientLimit } from '../../../src/store/net/client-limit.ts';
 import { connectRpcSocket } from '../../../src/store/net/connect.ts';
+import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
 import { InsecureListenError, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
 import { CLUSTER, FakeNode, MEMBERS, TOKENS } from '../../support/fake-node.ts';
@@ -9,7 +11,7 @@ let node: FakeNode;
 const raw: RawClient[] = [];
 
 beforeEach(async () => {
-  node = await FakeNode.start({ serverLimits: { handshakeMs: 500 } });
+  node = await FakeNode.start({ handshakeMs: 500 });
 });
 
 /** Whatever was tried: the node serves an honest client afterwards, and no handler met a bug. */
@@ -108,6 +110,8 @@ describe('a peer is refused', () => {
   });
 });
 
+const tableFor = (limit: number) => new ConnectionTable(new ClientLimit('connections', { limit, source: 'setting' }), 8);
+
 describe('what is no handshake', () => {
   it.each(['GET', 'POST', 'PUT', 'OPTIONS'])('%s is told what this port speaks', async (method) => {
     const client = await say(`${method} / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n{}`);
@@ -138,7 +142,7 @@ describe('what is no handshake', () => {
   });
 
   it('may be 500 idle sockets: the oldest leave, and an honest client gets in', async () => {
-    const small = await FakeNode.start({ serverLimits: { connections: 40, unauthenticatedSockets: 8 } });
+    const small = await FakeNode.start({ connections: tableFor(8) });
     const idle: RawClient[] = [];
     for (let i = 0; i < 500; i += 1) idle.push(await RawClient.connect(small.server.port));
     const client = await small.client();
@@ -155,11 +159,22 @@ describe('what is no handshake', () => {
 
 describe('room', () => {
   it('runs out for clients, not for those inside', async () => {
-    const small = await FakeNode.start({ serverLimits: { connections: 33 } });
+    const small = await FakeNode.start({ connections: tableFor(1) });
     const first = await small.client();
     await expect(small.client()).rejects.toMatchObject({ kind: 'OVERLOADED', outcome: 'definite' });
     expect(await first.request('kv.put', { key: 'k', value: 'v' })).toMatchObject({ term: 1 });
     await small.stop();
+  });
+
+  it('is kept for a follower that forwards, but not for a client that only says so', async () => {
+    const [leader, follower] = [await FakeNode.start({ connections: tableFor(1) }), await FakeNode.start({ id: 'n2' })];
+    await leader.client();
+    follower.service.known = leader.service.known;
+    const put = (await follower.client()).request('kv.put', { key: 'k', value: 'v', forward: true });
+    expect(await put).toMatchObject({ term: 1 });
+    const pretender = { url: leader.url, token: TOKENS.client, headers: { 'x-raftkv-forwarder': TOKENS.client } };
+    await expect(connectRpcSocket(pretender, { handlers: new Map(), log: () => {} })).rejects.toThrow('maxConnections');
+    await Promise.all([leader.stop(), follower.stop()]);
   });
 });
 

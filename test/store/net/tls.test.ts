@@ -30,7 +30,7 @@ beforeEach(async () => {
     port: 0,
     tls: member('n1'),
     log: () => {},
-    limits: { handshakeMs: 200 },
+    handshakeMs: 200,
     onConnection: (socket: WebSocket, identity) => {
       identities.push(identity);
       new RpcSocket(socket, { role: identity.role, handlers: echo, log: () => {} });

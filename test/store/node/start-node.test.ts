@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import parsePrometheusText from 'parse-prometheus-text-format';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ClusterClient } from '../../../src/client/client.ts';
+import { dialNode, withAdminFallback } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket } from '../../../src/store/net/connect.ts';
 import type { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
@@ -61,6 +63,44 @@ async function dial(node: RunningNode, token = tokenOf('client')): Promise<RpcSo
   open.push({ close: () => socket.terminate() });
   return socket;
 }
+
+describe('a node at a limit of node.json', () => {
+  /** A deadline that no test reaches, so an error that waited for it would fail the test. */
+  const defaultDeadlineMs = 600_000;
+  function clientOf(node: RunningNode, dial = dialNode): ClusterClient {
+    const client = new ClusterClient({
+      endpoints: [`ws://127.0.0.1:${node.port}/`],
+      token: tokenOf('client'),
+      defaultDeadlineMs,
+      dial,
+    });
+    open.push(client);
+    return client;
+  }
+  const refusal = (words: string) => ({ kind: 'OVERLOADED', message: expect.stringContaining(words) });
+
+  it('refuses a further client at once, serves the operator, and counts the refusals', async () => {
+    const node = await start(await configFile(false, { maxConnections: 1, openMetrics: true }));
+    const first = await dial(node);
+    const limit = refusal('its limit of 1 connection (maxConnections in node.json)');
+    await expect(clientOf(node).put('k', 'v')).rejects.toMatchObject(limit);
+    await expect(clientOf(node).get('k', { consistency: 'stale' })).rejects.toMatchObject(limit);
+    await clientOf(node, withAdminFallback(dialNode, tokenOf('admin'))).put('k', 'v');
+    expect(await first.request('node.status', {})).toMatchObject({ connections: { used: 2, limit: 1, hasRefusedLately: true } });
+    expect(await first.request('cluster.members', {})).toMatchObject({ pollMs: 6 });
+    const metrics = await (await fetch(`http://127.0.0.1:${node.port}/metrics`)).text();
+    expect(metrics).toMatch(/^raftkv_connections_refused_total [1-9]/m);
+  });
+
+  it('refuses a further watch at once', async () => {
+    const node = await start(await configFile(false, { maxWatches: 2 }));
+    const socket = await dial(node);
+    for (const key of ['a', 'b']) await socket.request('kv.watch', { key });
+    const next = clientOf(node).watch({ key: 'c' })[Symbol.asyncIterator]().next();
+    await expect(next).rejects.toMatchObject(refusal('its limit of 2 watches (maxWatches in node.json)'));
+    expect(await socket.request('node.status', {})).toMatchObject({ watches: { used: 2, refused: 1 } });
+  });
+});
 
 describe('one node alone', () => {
   it('leads at once, takes a write, and has it again after a restart', async () => {

@@ -42,6 +42,8 @@ export interface PublicRpcHandlerDependencies {
   readonly trace?: TraceService;
   /** Default: the node reports none. */
   readonly credentials?: () => readonly CredentialFingerprint[];
+  /** How many clients are connected. Default: clients poll at their own pace. */
+  readonly countConnections?: () => number;
   /** Default: a registry of its own. */
   readonly watches?: KeyWatchRegistry;
 }
@@ -218,7 +220,8 @@ const DEFAULT_SEPARATORS = '/:.';
 
 type NodeMethodName = 'kv.usage' | 'node.status' | 'node.log' | 'node.subscribe' | 'cluster.members' | 'rpc.discover';
 
-function nodeMethods({ clusterId, self, service }: PublicRpcHandlerDependencies, pace: PaceRead): Pick<Methods, NodeMethodName> {
+function nodeMethods(options: PublicRpcHandlerDependencies, pace: PaceRead): Pick<Methods, NodeMethodName> {
+  const { clusterId, countConnections, self, service } = options;
   const subscriptions = new NodeEventSubscriptionRegistry(service);
   return {
     // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
@@ -230,7 +233,12 @@ function nodeMethods({ clusterId, self, service }: PublicRpcHandlerDependencies,
       subscriptions.replace(connection, topics);
       return { subscribed: topics };
     },
-    'cluster.members': () => ({ self, clusterId, members: [...service.members()] }),
+    'cluster.members': () => ({
+      self,
+      clusterId,
+      members: [...service.members()],
+      pollMs: countConnections && countConnections() * LIMITS.pollPerConnectionMs,
+    }),
     'rpc.discover': (_, connection) => pace(connection, getOpenRpcDocument),
   };
 }

@@ -3,6 +3,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
 import { connectRpcSocket, type WebSocketDialOptions } from '../connect.ts';
+import { FORWARDER_HEADER } from '../handshake.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 
@@ -16,6 +17,8 @@ export interface LeaderForwarderOptions {
    * client could.
    */
   readonly token: string;
+  /** Proves that the caller is a member, which a leader at its limit of connections still admits. */
+  readonly peerToken: string;
   readonly tls: WebSocketDialOptions['tls'];
   /** Decides whether injected link faults drop or delay a message of a forwarded call. */
   readonly fate: (from: NodeId, to: NodeId) => ForwardedCallFaultDecision;
@@ -67,12 +70,12 @@ export class LeaderForwarder {
     if (this.#closed) return Promise.reject(new RpcError('SHUTTING_DOWN'));
     const known = this.#sockets.get(leader.id);
     if (known !== undefined) return known;
-    const { token, tls, log } = this.#options;
+    const { token, peerToken, tls, log } = this.#options;
     const forget = (): void => {
       if (this.#sockets.get(leader.id) === opening) this.#sockets.delete(leader.id);
     };
     const opening = connectRpcSocket(
-      { url: leader.url, node: leader.id, token, tls: tls ?? null, timeoutMs },
+      { url: leader.url, node: leader.id, token, headers: { [FORWARDER_HEADER]: peerToken }, tls: tls ?? null, timeoutMs },
       { handlers: new Map(), log, onClose: forget },
     );
     this.#sockets.set(leader.id, opening);

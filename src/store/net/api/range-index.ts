@@ -1,15 +1,27 @@
-import { bisect, compareKeys, rankIn, smallestKeyAfter } from '../../kv/key-order.ts';
+import { compareKeys, rankIn, smallestKeyAfter } from '../../kv/key-order.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';
+
+/** The items that have the same range. */
+interface Group<Item> extends KeyRangeBounds {
+  readonly items: Set<Item>;
+}
+
+/** Bounds the sorting in one rebuild of the tree. */
+const MAX_RECENT = 2_048;
 
 /**
  * Finds the items whose key range contains a key. Single keys are in a map. Other ranges form an interval tree (CLRS §14.3),
- * stored as an array that is sorted by start: the middle of each part is its root.
+ * stored as an array that is sorted by start: the middle of each part is its root. A rebuild visits every range, so new ranges
+ * wait in a list until searching that list has cost as much, and unused ones stay until they are half of the tree.
  */
 export class RangeIndex<Item extends KeyRangeBounds> {
   readonly #byKey = new Map<string, Set<Item>>();
-  readonly #ranges: Item[] = [];
-  /** The greatest end below each root. Empty after a change, until the next search. */
+  readonly #groups = new Map<string, Group<Item>>();
+  #tree: Group<Item>[] = [];
+  /** The greatest end below each root. */
   #ends: (string | null)[] = [];
+  #recent: Group<Item>[] = [];
+  #recentVisits = 0;
 
   add(item: Item): void {
     const { start, end } = item;
@@ -17,9 +29,11 @@ export class RangeIndex<Item extends KeyRangeBounds> {
       this.#byKey.set(start, (this.#byKey.get(start) ?? new Set<Item>()).add(item));
       return;
     }
-    const place = bisect(0, this.#ranges.length, (at) => compareKeys(this.#ranges[at]?.start ?? '', start) <= 0);
-    this.#ranges.splice(place, 0, item);
-    this.#ends = [];
+    const id = idOf(item);
+    if (this.#groups.get(id)?.items.add(item) !== undefined) return;
+    const group = { start, end, items: new Set([item]) };
+    this.#groups.set(id, group);
+    if (this.#recent.push(group) >= MAX_RECENT) this.#rebuild();
   }
 
   delete(item: Item): void {
@@ -28,37 +42,53 @@ export class RangeIndex<Item extends KeyRangeBounds> {
       if (items.size === 0) this.#byKey.delete(item.start);
       return;
     }
-    const place = this.#ranges.indexOf(item);
-    if (place >= 0) this.#ranges.splice(place, 1);
-    this.#ends = [];
+    const id = idOf(item);
+    const group = this.#groups.get(id);
+    if (group?.items.delete(item) !== true || group.items.size > 0) return;
+    this.#groups.delete(id);
+    if (this.#groups.size < this.#tree.length / 2) this.#rebuild();
   }
 
   /** Visits each item once whose range has one of `keys`, which are sorted and distinct. */
   search(keys: readonly string[], visit: (item: Item) => void): void {
     if (this.#byKey.size > 0) for (const key of keys) for (const item of this.#byKey.get(key) ?? []) visit(item);
-    if (this.#ends.length < this.#ranges.length) {
-      this.#ends = this.#ranges.map(() => null);
-      this.#findEnds(0, this.#ranges.length);
-    }
-    this.#search(0, this.#ranges.length, keys, visit);
+    this.#recentVisits += this.#recent.length;
+    if (this.#recentVisits > this.#tree.length) this.#rebuild();
+    for (const group of this.#recent) visitGroup(group, keys, visit);
+    this.#search(0, this.#tree.length, keys, visit);
   }
 
   #search(from: number, to: number, keys: readonly string[], visit: (item: Item) => void): void {
     const root = (from + to) >>> 1;
-    const item = this.#ranges[root];
-    if (from >= to || item === undefined || !hasKey(keys, this.#ranges[from]?.start ?? '', this.#ends[root] ?? null)) return;
+    const group = this.#tree[root];
+    if (from >= to || group === undefined || !hasKey(keys, this.#tree[from]?.start ?? '', this.#ends[root] ?? null)) return;
     this.#search(from, root, keys, visit);
-    if (hasKey(keys, item.start, item.end)) visit(item);
+    visitGroup(group, keys, visit);
     this.#search(root + 1, to, keys, visit);
+  }
+
+  #rebuild(): void {
+    const groups = this.#tree.concat(this.#recent).filter(({ items }) => items.size > 0);
+    this.#tree = groups.sort((a, b) => compareKeys(a.start, b.start));
+    this.#recent = [];
+    this.#recentVisits = 0;
+    this.#ends = groups.map(() => null);
+    this.#findEnds(0, groups.length);
   }
 
   #findEnds(from: number, to: number): string | null {
     if (from >= to) return '';
     const root = (from + to) >>> 1;
-    const end = later(this.#ranges[root]?.end ?? null, later(this.#findEnds(from, root), this.#findEnds(root + 1, to)));
+    const end = later(this.#tree[root]?.end ?? null, later(this.#findEnds(from, root), this.#findEnds(root + 1, to)));
     this.#ends[root] = end;
     return end;
   }
+}
+
+const idOf = ({ start, end }: KeyRangeBounds): string => JSON.stringify([start, end]);
+
+function visitGroup<Item>({ start, end, items }: Group<Item>, keys: readonly string[], visit: (item: Item) => void): void {
+  if (hasKey(keys, start, end)) for (const item of items) visit(item);
 }
 
 function hasKey(keys: readonly string[], start: string, end: string | null): boolean {

@@ -9,6 +9,7 @@ import type { KeyChange, ReadonlyRevisionHistory } from '../../kv/history.ts';
 import { singleKeyRange } from '../../kv/key-order.ts';
 import { type KeyRangeBounds, resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import { ClientLimit } from '../client-limit.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { RangeIndex } from './range-index.ts';
 import type { NodeKvService } from './service.ts';
@@ -47,14 +48,12 @@ interface Watch extends KeyRangeBounds {
   told: number;
 }
 
-export interface KeyWatchServerTimings {
-  /** Interval in milliseconds at which key watches are retried that could not send, since their connection was full. */
-  readonly tickMs: number;
-  /** Milliseconds without a known leader after which key watches end, since this node may be cut off and miss changes. */
-  readonly leaderlessMs: number;
-}
-const TIMES: KeyWatchServerTimings = { tickMs: 50, leaderlessMs: 3_000 };
-
+/** Watches whose connection was full are retried this often. */
+const TICK_MS = 50;
+/** Watches end after this long without a known leader, since this node may be cut off and miss changes. */
+const LEADERLESS_MS = 3_000;
+/** Progress goes to this many connections in each tick. More get it when their last revision is about to be compacted. */
+const PROGRESS_CONNECTIONS = { usual: 32, urgent: 512 };
 /** A watch without events is sent the current revision this often, so that its client can resume from there. */
 const PROGRESS_MS = 1_000;
 /** A watch ends when it has needed compacted revisions for this long. */
@@ -64,7 +63,7 @@ const MAX_CHANGES_FED_AT_ONCE = 1_024;
 
 export class KeyWatchRegistry {
   readonly #service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'unfitness'>;
-  readonly #times: KeyWatchServerTimings;
+  readonly #limit: ClientLimit;
   readonly #watches = new Map<Connection, Map<number, Watch>>();
   readonly #index = new RangeIndex<Watch>();
   /** The revisions up to this one were looked up in the index. */
@@ -74,7 +73,8 @@ export class KeyWatchRegistry {
   /** Watches whose connection is full. */
   readonly #blocked = new Set<Watch>();
   #progress = { time: 0, revision: 0 };
-  #count = 0;
+  /** The connections that wait for their turn in this round of progress, and the revision of the round before. */
+  #round: { readonly due: Iterator<ReadonlyMap<number, Watch>, undefined>; readonly lastRevision: number } | null = null;
   #followers = 0;
   #stopListening: (() => void) | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -83,14 +83,14 @@ export class KeyWatchRegistry {
 
   constructor(
     service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'unfitness'>,
-    times: KeyWatchServerTimings = TIMES,
+    limit: ClientLimit = new ClientLimit('watches', { limit: LIMITS.minWatches, source: 'memory' }),
   ) {
     this.#service = service;
-    this.#times = times;
+    this.#limit = limit;
   }
 
   get count(): number {
-    return this.#count;
+    return this.#limit.used;
   }
 
   /**
@@ -102,11 +102,11 @@ export class KeyWatchRegistry {
     const next = params.fromRevision ?? history.newest + 1;
     this.#checkStart(next, history);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
-    if (mine.size >= LIMITS.watchesPerConnection || this.#count >= LIMITS.watches) {
+    if (this.#limit.isReached) throw this.#limit.refuse();
+    if (mine.size >= LIMITS.watchesPerConnection)
       throw new RpcError('OVERLOADED', {
-        detail: `at most ${LIMITS.watchesPerConnection} watches a connection, and ${LIMITS.watches} a node`,
+        detail: `a connection may have ${LIMITS.watchesPerConnection} watches: open another one`,
       });
-    }
     const id = params.watch ?? freeId(mine);
     if (mine.has(id)) throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
     const { key = null, start = '', end = null, prefix = null, prevKv = false } = params;
@@ -122,7 +122,7 @@ export class KeyWatchRegistry {
   /** Throws like `open`. Only the node's limit of watches applies. */
   follow(connection: Connection, follower: RangeFollower): FollowedRange {
     this.#checkStart(follower.from, this.#service.changes());
-    if (this.#count >= LIMITS.watches) throw new RpcError('OVERLOADED', { detail: `a node serves ${LIMITS.watches} watches` });
+    if (this.#limit.isReached) throw this.#limit.refuse();
     this.#followers += 1;
     const id = this.#followers;
     const { cursor } = this.#add(
@@ -140,7 +140,7 @@ export class KeyWatchRegistry {
   }
 
   #add(fixed: Omit<Watch, 'cursor' | 'told' | 'heldSince' | 'wantsProgress'>, next: number, prevKv: boolean): Watch {
-    if (this.#count === 0) this.#listen(this.#service.changes());
+    if (this.count === 0) this.#listen(this.#service.changes());
     const cursor = new WatchCursor(fixed, prevKv, next, this.#indexed);
     const watch = { ...fixed, cursor, told: next - 1, heldSince: null, wantsProgress: false };
     this.#index.add(watch);
@@ -148,7 +148,7 @@ export class KeyWatchRegistry {
     // A watch that begins in the past needs progress too, even if no revision follows.
     this.#progress.revision = Math.min(this.#progress.revision, next - 1);
     (this.#watches.get(watch.connection) ?? this.#enter(watch.connection)).set(watch.id, watch);
-    this.#count += 1;
+    this.#limit.used += 1;
     // The first events of a new key watch are sent in a later turn of the event loop, so that the client gets the response with
     // the watch's id first.
     this.#soon();
@@ -163,8 +163,8 @@ export class KeyWatchRegistry {
     this.#index.delete(watch);
     this.#ready.delete(watch);
     this.#blocked.delete(watch);
-    this.#count -= 1;
-    if (this.#count === 0) this.#stop();
+    this.#limit.used -= 1;
+    if (this.count === 0) this.#stop();
     return true;
   }
 
@@ -184,7 +184,7 @@ export class KeyWatchRegistry {
     this.#progress = { time: performance.now(), revision: history.newest };
     this.#leaderSeenAt = performance.now();
     this.#stopListening = this.#service.onChange(() => this.#changed());
-    this.#timer = setInterval(() => this.#tick(), this.#times.tickMs);
+    this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
   #stop(): void {
@@ -213,9 +213,13 @@ export class KeyWatchRegistry {
   #tick(): void {
     const now = performance.now();
     if (this.#service.leader() !== null) this.#leaderSeenAt = now;
-    if (now - this.#leaderSeenAt >= this.#times.leaderlessMs) {
+    if (now - this.#leaderSeenAt >= LEADERLESS_MS) {
       const detail = 'this node has not heard a leader for a while: what it knows may be old';
-      for (const watch of this.#all()) if ('notify' in watch.receiver) this.#end(watch, { kind: 'NO_QUORUM', detail });
+      for (const watch of this.#all()) {
+        if ('notify' in watch.receiver) this.#end(watch, { kind: 'NO_QUORUM', detail });
+        // The next tick continues, so that the election is not held up.
+        if (performance.now() - now > LIMITS.turnMs) break;
+      }
     }
     for (const watch of this.#blocked) this.#ready.add(watch);
     this.#blocked.clear();
@@ -226,13 +230,29 @@ export class KeyWatchRegistry {
   #requestProgress(now: number): void {
     const { compactedBelow, newest } = this.#service.changes();
     const { time, revision } = this.#progress;
-    if (newest <= revision || (now - time < PROGRESS_MS && compactedBelow <= revision)) return;
-    this.#progress = { time: now, revision: this.#indexed };
-    for (const mine of this.#watches.values()) this.#shareProgress(mine);
-    for (const watch of this.#all()) {
-      if (watch.told >= newest) continue;
-      watch.wantsProgress = true;
-      this.#ready.add(watch);
+    if (this.#round === null) {
+      if (newest <= revision || (now - time < PROGRESS_MS && compactedBelow <= revision)) return;
+      this.#progress = { time: now, revision: this.#indexed };
+      this.#round = { due: this.#watches.values(), lastRevision: revision };
+    }
+    const { due, lastRevision } = this.#round;
+    const isUrgent = compactedBelow > 0 && lastRevision < (compactedBelow + newest) / 2;
+    let left = isUrgent ? PROGRESS_CONNECTIONS.urgent : PROGRESS_CONNECTIONS.usual;
+    while (left > 0 && performance.now() - now <= LIMITS.turnMs) {
+      const { done, value: mine } = due.next();
+      if (done === true) {
+        this.#round = null;
+        return;
+      }
+      const [first] = mine.values();
+      if (first === undefined || !('notify' in first.receiver)) continue;
+      left -= 1;
+      this.#shareProgress(mine);
+      for (const watch of mine.values()) {
+        if (watch.told >= newest) continue;
+        watch.wantsProgress = true;
+        this.#ready.add(watch);
+      }
     }
   }
 
@@ -258,7 +278,7 @@ export class KeyWatchRegistry {
   #feedAll(): void {
     const unfitness = this.#service.unfitness();
     if (unfitness !== null) this.#endAll(unfitness.message);
-    if (this.#count === 0) return;
+    if (this.count === 0) return;
     const history = this.#service.changes();
     this.#lookUp(history);
     const startedAt = performance.now();
@@ -267,7 +287,7 @@ export class KeyWatchRegistry {
       this.#feed(watch, history, startedAt);
       if (performance.now() - startedAt > LIMITS.turnMs) break;
     }
-    if (this.#count === 0) return;
+    if (this.count === 0) return;
     let needed = this.#indexed + 1;
     for (const { cursor } of [...this.#ready, ...this.#blocked]) needed = Math.min(needed, cursor.next(this.#indexed));
     history.hold(needed - 1);

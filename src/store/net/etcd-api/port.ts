@@ -81,7 +81,7 @@ export class EtcdPort {
     const choice = { ALPNProtocols: ['http/1.1', 'h2'], requestCert: true, rejectUnauthorized: false };
     this.#tls = options.tls && createTlsServer({ ...options.tls, ...choice }, (socket) => this.#secured(socket));
     this.#tls?.on('tlsClientError', (_, socket) => socket.destroy());
-    this.#listener.maxConnections = LIMITS.connections + STRANGERS.count;
+    this.#listener.maxConnections = LIMITS.minConnections + STRANGERS.count;
   }
 
   /** Rejects with the system's error, such as EADDRINUSE. */

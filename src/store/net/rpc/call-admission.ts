@@ -54,7 +54,7 @@ export class CallAdmissionController {
   readonly #bounds: CallAdmissionLimits;
   readonly #clock: Pick<ReplicaClock, 'now' | 'soon' | 'after'>;
   /** Client connections with frames that wait for admission, in the order in which they are served. */
-  #waiting: ConnectionQueue[] = [];
+  readonly #waiting: ConnectionQueue[] = [];
   #calls = 0;
   #maxCalls: number;
   /** Number of client calls that have ended since `#endedSince`, from which the limit for calls in flight is computed. */
@@ -121,11 +121,6 @@ export class CallAdmissionController {
     this.#waiting.push(queue);
     this.#scheduleTurn();
     this.#armRefusals();
-  }
-
-  /** Removes the queue of a closed connection from admission control, so that its frames are no longer served. */
-  forget(queue: ConnectionQueue): void {
-    this.#waiting = this.#waiting.filter((each) => each !== queue);
   }
 
   /** Adds calls that have started to the number of client calls in flight. */
@@ -197,6 +192,7 @@ export class CallAdmissionController {
     for (let passedOver = 0; this.#framesLeft > 0 && passedOver < this.#waiting.length; ) {
       const queue = this.#waiting.shift();
       if (queue === undefined) return;
+      if (!queue.isWaiting) continue;
       if (this.#hasRoom(queue)) {
         passedOver = 0;
         this.#framesLeft -= 1;
@@ -239,6 +235,7 @@ export class CallAdmissionController {
     for (let passedOver = 0; passedOver < this.#waiting.length; ) {
       const queue = this.#waiting.shift();
       if (queue === undefined) return;
+      if (!queue.isWaiting) continue;
       const isLate = queue.waitsSince <= from - maxWaitMs && !kept.has(queue);
       if (isLate) queue.refuseNext();
       passedOver = isLate ? 0 : passedOver + 1;
@@ -256,7 +253,7 @@ export class CallAdmissionController {
     let room = Math.min(this.#turnFrames, this.#maxCalls - this.#calls);
     for (const queue of this.#waiting) {
       if (room <= 0) break;
-      if (!queue.hasRoom()) continue;
+      if (!queue.isWaiting || !queue.hasRoom()) continue;
       queues.add(queue);
       room -= queue.waitingFrames;
     }

@@ -40,7 +40,6 @@ export class CallDispatcher {
     this.#server.mapErrorToJSONRPCErrorResponse = (id, error) => this.#failure(id, error);
     this.#server.handleMethodNotFound = ({ id }) =>
       Promise.resolve(id === undefined ? null : errorResponse(id, 'METHOD_NOT_FOUND'));
-    for (const [name, handler] of options.handlers) this.#server.addMethod(name, handler);
   }
 
   /**
@@ -48,6 +47,7 @@ export class CallDispatcher {
    * have.
    */
   dispatch({ calls, batch, refused = [] }: RpcCallFrame, onEnd: (calls: number) => void): void {
+    for (const { method } of calls) this.#register(method);
     if (batch && !this.#options.answersSingly) {
       void this.#answerBatch(calls, refused).finally(() => onEnd(calls.length));
       return;
@@ -70,6 +70,12 @@ export class CallDispatcher {
     if (batch && !this.#options.answersSingly) {
       if (answers.length > 0) this.#reply(answers, false);
     } else for (const answer of answers) this.#reply(answer, true);
+  }
+
+  /** A method is registered at its first call, since each one costs memory on every connection. */
+  #register(method: string): void {
+    const handler = this.#server.hasMethod(method) ? undefined : this.#options.handlers.get(method);
+    if (handler !== undefined) this.#server.addMethod(method, handler);
   }
 
   async #answerBatch(calls: readonly JsonRpcRequest[], refused: readonly InvalidJsonRpcRequest[]): Promise<void> {

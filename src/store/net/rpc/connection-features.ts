@@ -5,6 +5,8 @@ import type { WebSocket } from 'ws';
 import { LIMITS } from '../../../base/limits.ts';
 
 export const CLUSTER_HEADER = 'x-raftkv-cluster';
+/** In a refused handshake: which limit of connections the node has reached, as a sentence. */
+export const LIMIT_HEADER = 'x-raftkv-limit';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
 const SHARED_NOTICES = 'x-raftkv-shared-notices';

@@ -20,8 +20,6 @@ interface AdmissionController {
   readonly admits: (queue: ConnectionQueue) => boolean;
   /** Registers the queue of a connection whose first frame waits for admission. */
   readonly enqueue: (queue: ConnectionQueue) => void;
-  /** Removes the queue of a closed connection from admission control, so that its frames are no longer served. */
-  readonly forget: (queue: ConnectionQueue) => void;
   readonly began: (calls: number, bytes: number) => void;
   readonly ended: (calls: number) => void;
 }
@@ -125,11 +123,11 @@ export class ConnectionQueue {
     this.#withNext(this.#handlers.refuse);
   }
 
+  /** Discards the waiting frames. The controller drops the queue at its next turn. */
   close(): void {
     this.#closed = true;
     this.#frames = [];
     this.#next = 0;
-    this.#controller.forget(this);
   }
 
   #withNext(run: (frame: Buffer) => void): void {

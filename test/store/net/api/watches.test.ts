@@ -361,6 +361,23 @@ describe('a watch', () => {
     connection.close();
   });
 
+  it('gets its progress in turns with thousands of other connections', () => {
+    vi.useFakeTimers();
+    const world = new World();
+    const watches = new KeyWatchRegistry(world);
+    const connections = Array.from({ length: 1_000 }, () => new Connection());
+    for (const connection of connections) watches.open(connection, { key: 'quiet' });
+    for (let i = 0; i < 3; i += 1) world.put('noisy');
+    world.turn();
+    const countServed = (): number => connections.filter(({ notices }) => notices.length === 1).length;
+    vi.advanceTimersByTime(1_000);
+    expect(countServed()).toBe(32);
+    world.apply({ type: 'compact', revision: world.machine.revision, request });
+    vi.advanceTimersByTime(100);
+    expect(countServed()).toBe(1_000);
+    for (const connection of connections) connection.close();
+  });
+
   it('shares its progress with the other idle watches of a client that accepts it', () => {
     vi.useFakeTimers();
     const world = new World();

@@ -1,0 +1,41 @@
+/** Finds nodes that have reached their limit of connections or watches, or are near it. Pure. */
+import { formatWithCommas } from '../../../base/text/wording.ts';
+import { describeLimit, LIMIT_SETTINGS, type LimitName } from '../../../store/net/client-limit.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import { byHand, type Finding } from '../finding.ts';
+import { onMachines } from './remedies.ts';
+import { isReporting, type ReportingNode } from './reports.ts';
+
+const NEAR_SHARE = 0.9;
+const USE_FEWER = { connections: 'close unused clients, and let each program share one', watches: 'end unused watches' };
+
+export function findClientLimits(cluster: ClusterStatus): readonly Finding[] {
+  return cluster.nodes
+    .filter(isReporting)
+    .flatMap((node) => [findLimit(cluster, node, 'connections') ?? [], findLimit(cluster, node, 'watches') ?? []].flat());
+}
+
+function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: LimitName): Finding | null {
+  const usage = status[name];
+  if (usage === undefined) return null;
+  const { hasRefusedLately, limit, refused, source, used } = usage;
+  if (!hasRefusedLately && used < NEAR_SHARE * limit) return null;
+  const isReached = used >= limit;
+  const state = isReached ? 'has reached' : hasRefusedLately ? 'was recently at' : 'is near';
+  const raise = {
+    setting: `raise ${LIMIT_SETTINGS[name]} in the node.json of ${id}`,
+    files: `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n)`,
+    memory: `give ${id} more memory, or set ${LIMIT_SETTINGS[name]} in its node.json`,
+  };
+  return {
+    kind: name,
+    severity: isReached && hasRefusedLately ? 'error' : 'warn',
+    nodes: [id],
+    text: `${id} ${state} ${describeLimit(name, usage)}.`,
+    evidence: [`Open ${name}: ${formatWithCommas(used)}. Refused since its start: ${formatWithCommas(refused)}.`],
+    remedy: [
+      onMachines(cluster, [id], `${raise[source]}, then restart ${id}`),
+      { ...byHand(USE_FEWER[name]), when: 'if there should not be so many' },
+    ],
+  };
+}

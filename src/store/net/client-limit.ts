@@ -1,0 +1,62 @@
+/** Counts what clients hold on a node, such as connections, against a limit. Refusals go to the log and to the status. */
+import { RpcError } from '../../base/errors.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import type { LimitUsage } from '../replica/status.ts';
+import type { NetworkLogger } from './rpc/rpc-handler.ts';
+
+export type LimitName = 'connections' | 'watches';
+export type LimitSize = Pick<LimitUsage, 'limit' | 'source'>;
+
+export const LIMIT_SETTINGS = { connections: 'maxConnections', watches: 'maxWatches' } as const;
+
+const SINGULAR = { connections: 'connection', watches: 'watch' };
+
+/** The status reports a refusal for this long, so that `doctor` also finds a limit that is reached in bursts. */
+const RECENT_MS = 60_000;
+
+/** Names a limit and what sets it: `its limit of 500 connections (maxConnections in node.json)`. */
+export function describeLimit(name: LimitName, { limit, source }: LimitSize): string {
+  const causes = {
+    setting: `${LIMIT_SETTINGS[name]} in node.json`,
+    files: 'from its limit of open files',
+    memory: `the default of ${LIMIT_SETTINGS[name]} for its memory`,
+  };
+  return `its limit of ${formatCountWithNoun(limit, SINGULAR[name], name)} (${causes[source]})`;
+}
+
+export class ClientLimit {
+  readonly #name: LimitName;
+  readonly #size: LimitSize;
+  readonly #log: NetworkLogger;
+  #refused = 0;
+  #refusedAt = Number.NEGATIVE_INFINITY;
+  used = 0;
+
+  constructor(name: LimitName, size: LimitSize, log: NetworkLogger = () => {}) {
+    this.#name = name;
+    this.#size = size;
+    this.#log = log;
+  }
+
+  get limit(): number {
+    return this.#size.limit;
+  }
+
+  get isReached(): boolean {
+    return this.used >= this.#size.limit;
+  }
+
+  /** Records a refusal, and returns the error for the caller. */
+  refuse(): RpcError {
+    const detail = `the node has reached ${describeLimit(this.#name, this.#size)}`;
+    this.#refused += 1;
+    this.#refusedAt = performance.now();
+    this.#log('warn', `${detail}: more are refused`);
+    return new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
+  }
+
+  status(): LimitUsage {
+    const hasRefusedLately = performance.now() - this.#refusedAt < RECENT_MS;
+    return { used: this.used, ...this.#size, refused: this.#refused, hasRefusedLately };
+  }
+}

@@ -1,0 +1,92 @@
+/** How many connections, watches and bytes of data a node takes. They follow from its resources, unless node.json sets them. */
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { LIMITS } from '../../base/limits.ts';
+import { openFileLimit } from '../../base/platform.ts';
+import { ClientLimit, describeLimit, type LimitSize } from '../net/client-limit.ts';
+import { ConnectionTable } from '../net/connection-table.ts';
+import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
+import { StorageGrowthGuard } from '../replica/growth-guard.ts';
+import type { NodeConfig } from './config.ts';
+import type { MemoryLimitMonitor } from './memory-limits.ts';
+import type { NodeLogger } from './node-log.ts';
+import { systemClock } from './real-clock.ts';
+
+/** Descriptors that clients never get: those of Node itself, the disk and the other members. */
+const OWN_FILES = 128;
+/** What the costliest idle connection (HTTP/2 over TLS) and watch (with a gRPC stream of its own) take, with a margin. */
+const CONNECTION_COST = { bytes: 64 * 1_024, heapBytes: 16 * 1_024 };
+const WATCH_COST = { bytes: 8 * 1_024, heapBytes: 6 * 1_024 };
+/** Connections may take this share of the memory, and so may watches. */
+const MEMORY_SHARE = 1 / 4;
+
+type Settings = Pick<NodeConfig, 'maxConnections' | 'maxWatches'>;
+
+export interface Resources {
+  readonly files: number;
+  readonly memoryBytes: number;
+  readonly heapBytes: number;
+}
+
+export interface Capacity {
+  readonly connections: LimitSize;
+  readonly watches: LimitSize;
+  /** Places that only sockets without a login use. */
+  readonly pendingPlaces: number;
+}
+
+export interface ClientLimits {
+  readonly connections: ConnectionTable;
+  readonly watches: ClientLimit;
+}
+
+/** A setting replaces the bound from the memory, but not that from the file descriptors: the disk needs its share of them. */
+export function deriveCapacity({ maxConnections, maxWatches }: Settings, { files, memoryBytes, heapBytes }: Resources): Capacity {
+  const sizeOf = (setting: number | undefined, least: number, cost: typeof WATCH_COST): LimitSize => {
+    if (setting !== undefined) return { limit: setting, source: 'setting' };
+    const fitting = MEMORY_SHARE * Math.min(memoryBytes / cost.bytes, heapBytes / cost.heapBytes);
+    return { limit: Math.max(least, Math.floor(fitting)), source: 'memory' };
+  };
+  const pendingPlaces = Math.min(LIMITS.pendingConnections, Math.ceil(files / 16));
+  const freeFiles = Math.max(1, files - OWN_FILES - LIMITS.adminConnections - pendingPlaces);
+  const wanted = sizeOf(maxConnections, LIMITS.minConnections, CONNECTION_COST);
+  return {
+    connections: wanted.limit <= freeFiles ? wanted : { limit: freeFiles, source: 'files' },
+    watches: sizeOf(maxWatches, LIMITS.minWatches, WATCH_COST),
+    pendingPlaces,
+  };
+}
+
+/** How many members run on this machine and share its memory. */
+export function countNodesHere({ listen, members }: NodeConfig): number {
+  return listen.host === '127.0.0.1' ? members.filter(({ url }) => new URL(url).hostname === '127.0.0.1').length : 1;
+}
+
+export function createClientLimits(config: NodeConfig, log: NetworkLogger): ClientLimits {
+  const { connections, pendingPlaces, watches } = deriveCapacity(config, {
+    files: openFileLimit(),
+    memoryBytes:
+      Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) / Math.max(1, countNodesHere(config)),
+    heapBytes: getHeapStatistics().heap_size_limit,
+  });
+  if (config.maxConnections !== undefined && connections.source === 'files')
+    log('warn', `maxConnections is too high: the node keeps ${describeLimit('connections', connections)}`);
+  return {
+    connections: new ConnectionTable(new ClientLimit('connections', connections, log), pendingPlaces, log),
+    watches: new ClientLimit('watches', watches, log),
+  };
+}
+
+export function createGrowthGuard(config: NodeConfig, memory: MemoryLimitMonitor, log: NodeLogger): StorageGrowthGuard {
+  return new StorageGrowthGuard({
+    id: config.id,
+    quotaBytes: config.quotaBytes ?? null,
+    now: () => systemClock.now(),
+    readMemory: (dataBytes) => memory.uses(dataBytes),
+    onChange: (shortage) => {
+      if (shortage === null) log('info', 'below the quota again: writes are accepted');
+      else if (shortage.refusesWrites) log('error', `${shortage.detail}: writes are refused, apart from deletes`);
+      else log('warn', `${shortage.detail}: beyond it, writes are refused`);
+    },
+  });
+}
