@@ -1,28 +1,54 @@
+import { LIMITS } from '../../base/limits.ts';
 import type { ClientSessionLimits } from '../kv/sessions.ts';
 import type { Disk } from './disk.ts';
-import type { DiskFullRetry, RetryDelayScheduler } from './disk-full-retry.ts';
-import type { DiskSpaceReserve } from './reserve.ts';
+import { DiskFullRetry, type RetryDelayScheduler } from './disk-full-retry.ts';
+import { DiskSpaceReserve } from './reserve.ts';
 import type { StorageOwner } from './wal/segment.ts';
 import type { LogSegmentSizeLimits } from './wal/segment-writer.ts';
 
-/** What all steps of opening a node's data directory need. */
-export interface DataDirectoryOpenContext {
-  readonly disk: Disk;
-  readonly dir: string;
-  readonly walDir: string;
-  readonly snapDir: string;
-  readonly identity: StorageOwner;
-  readonly sizes: LogSegmentSizeLimits;
-  readonly room: DiskFullRetry;
-  readonly reserve: DiskSpaceReserve;
+/** Zeros that are written ahead of the log's end, so that most writes need not extend the file. */
+export const LOG_PREALLOCATION_BYTES = 1_024 * 1_024;
+
+export interface DirectoryOptions {
+  readonly limits?: Partial<LogSegmentSizeLimits>;
+  /** Delays the next attempt to write to a full disk. Default: no retries; a full disk is an error. */
+  readonly pause?: RetryDelayScheduler;
+  /** Delays the next check whether the disk is full. Default: no checks. */
+  readonly watchPause?: RetryDelayScheduler;
+  /** Whether a full disk is tested for `takesDeletes`. Default: false. */
   readonly probesRoom?: boolean;
-  readonly markPause: RetryDelayScheduler | null;
-  readonly sessionLimits: ClientSessionLimits | undefined;
+  /** Disk space reserved for storing votes, which copy-on-write file systems need. Default: none. */
+  readonly reserveBytes?: number;
+  /** Delay from a sync of the log to the write of the durable mark. Default: none. */
+  readonly markPause?: RetryDelayScheduler;
+  readonly onProgress?: (progress: StorageOpenProgress) => void;
+  /** Called after each sync of the log, with its duration. */
+  readonly onSync?: (milliseconds: number) => void;
+  readonly sessionLimits?: ClientSessionLimits;
   /** Number of log entries before the newest snapshot that are read, for followers that lag a little. */
-  readonly tailEntries: number;
-  readonly onSync: ((milliseconds: number) => void) | undefined;
-  /** Called while the data directory is being read, so that the progress can be displayed. */
-  readonly onProgress: (progress: StorageOpenProgress) => void;
+  readonly tailEntries?: number;
+}
+
+/** What all steps of opening a data directory need. */
+export type DirectoryContext = Readonly<ReturnType<typeof createContext>>;
+
+export function createContext(disk: Disk, dir: string, identity: StorageOwner, options: DirectoryOptions) {
+  return {
+    disk,
+    dir,
+    walDir: `${dir}/wal`,
+    snapDir: `${dir}/snap`,
+    identity,
+    sizes: { segmentBytes: LIMITS.segmentBytes, aheadBytes: LOG_PREALLOCATION_BYTES, ...options.limits },
+    room: new DiskFullRetry(options.pause ?? null, options.watchPause ?? null),
+    reserve: new DiskSpaceReserve(disk, dir, options.reserveBytes ?? 0),
+    probesRoom: options.probesRoom === true,
+    markPause: options.markPause ?? null,
+    onProgress: options.onProgress ?? (() => {}),
+    onSync: options.onSync,
+    sessionLimits: options.sessionLimits,
+    tailEntries: options.tailEntries ?? LIMITS.logTailKept,
+  };
 }
 
 /**

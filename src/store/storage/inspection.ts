@@ -4,16 +4,14 @@ import { MembershipHistory } from '../raft/log/membership.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
 import type { HardState, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
-import { type DataDirectoryFileContents, readNodeDataDirectory } from './directory.ts';
-import type { DataDirectoryOpenContext } from './directory-context.ts';
+import { type DirectoryContents, readDirectory } from './directory.ts';
+import { createContext, type DirectoryContext } from './directory-context.ts';
 import type { Disk, ErrorFirstResultCallback } from './disk.ts';
-import { DiskFullRetry } from './disk-full-retry.ts';
 import { decodeHardStateCopy, HARD_STATE_FILE_NAMES, type HardStateCopy, readHardStateOwner } from './hard-state.ts';
 import { planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
-import { mergeSalvagedLogBatch } from './repair.ts';
-import { DiskSpaceReserve } from './reserve.ts';
-import { loadNamedItemsInSequence, onResult } from './sequence.ts';
-import { readVerifiedSnapshotFile } from './snapshots/snapshot-file.ts';
+import { mergeSalvaged } from './repair.ts';
+import { type Procedure, run, wait } from './sequence.ts';
+import { readSnapshot } from './snapshots/find-snapshots.ts';
 import { StorageError } from './storage-error.ts';
 import { lastScannedLogEntryId } from './wal/scan-result.ts';
 import { parseLogSegmentNumber, readLogSegmentOwner, type StorageOwner } from './wal/segment.ts';
@@ -58,28 +56,16 @@ export interface DataDirectoryInspection {
  * another release wrote them.
  */
 export function inspectDataDirectory(disk: Disk, dir: string, done: ErrorFirstResultCallback<DataDirectoryInspection>): void {
-  const fail = (error: Error): void => done(error, null);
-  const lenient = withMissingFolders(disk);
-  findOwner(
-    lenient,
-    dir,
-    onResult(fail, (owner) => {
-      const place = readingContext(lenient, dir, owner);
-      readNodeDataDirectory(
-        place,
-        false,
-        onResult(fail, (found) => {
-          const plan = planStorageRecovery(place, found, { alone: true, acceptLoss: true });
-          if (plan instanceof StorageError) return fail(plan);
-          checkOlderSnapshots(
-            place,
-            found,
-            onResult(fail, (older) => done(null, summarize(place, found, plan, older))),
-          );
-        }),
-      );
-    }),
-  );
+  run(inspect(withMissingFolders(disk), dir), done);
+}
+
+function* inspect(disk: Disk, dir: string): Procedure<DataDirectoryInspection> {
+  const owner = yield* findOwner(disk, dir);
+  const context = createContext(disk, dir, owner, { limits: { segmentBytes: 0 }, tailEntries: Number.MAX_SAFE_INTEGER });
+  const found = yield* readDirectory(context, false);
+  const plan = planStorageRecovery(context, found, { alone: true, acceptLoss: true });
+  if (plan instanceof StorageError) throw plan;
+  return summarize(context, found, plan, yield* checkOlderSnapshots(context, found));
 }
 
 /** Wraps a disk so that a directory that does not exist counts as one without files. */
@@ -93,87 +79,45 @@ const withMissingFolders = (disk: Disk): Disk => ({
     }),
 });
 
-function readingContext(disk: Disk, dir: string, identity: StorageOwner): DataDirectoryOpenContext {
-  return {
-    disk,
-    dir,
-    walDir: `${dir}/wal`,
-    snapDir: `${dir}/snap`,
-    identity,
-    sizes: { segmentBytes: 0, aheadBytes: 0 },
-    room: new DiskFullRetry(null, null),
-    reserve: new DiskSpaceReserve(disk, dir, 0),
-    markPause: null,
-    sessionLimits: undefined,
-    tailEntries: Number.MAX_SAFE_INTEGER,
-    onSync: () => {},
-    onProgress: () => {},
-  };
-}
-
 /** Finds the node to which a data directory belongs, from any undamaged file. */
-function findOwner(disk: Disk, dir: string, done: ErrorFirstResultCallback<StorageOwner>): void {
-  const fail = (error: Error): void => done(error, null);
-  const foundNone = new StorageError({ kind: 'corrupt', file: dir, offset: null, detail: 'no file here tells whose data it is' });
-  const listed = (files: readonly string[]): void => {
-    const tryNext = ([file, ...others]: readonly string[]): void => {
-      if (file === undefined) {
-        fail(foundNone);
-        return;
-      }
-      disk.read(
-        file,
-        onResult(fail, (bytes) => {
-          const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
-          if (owner === null) tryNext(others);
-          else done(null, owner);
-        }),
-      );
-    };
-    tryNext(files);
-  };
-  disk.list(
-    dir,
-    onResult(fail, (inDir) => {
-      disk.list(
-        `${dir}/wal`,
-        onResult(fail, (inWal) => {
-          const copies = HARD_STATE_FILE_NAMES.filter((name) => inDir.includes(name)).map((name) => `${dir}/${name}`);
-          const segments = inWal.filter((name) => parseLogSegmentNumber(name) !== null).map((name) => `${dir}/wal/${name}`);
-          listed([...copies, ...segments]);
-        }),
-      );
-    }),
-  );
+function* findOwner(disk: Disk, dir: string): Procedure<StorageOwner> {
+  const inDir = yield* wait<readonly string[]>((done) => disk.list(dir, done));
+  const inWal = yield* wait<readonly string[]>((done) => disk.list(`${dir}/wal`, done));
+  const copies = HARD_STATE_FILE_NAMES.filter((name) => inDir.includes(name)).map((name) => `${dir}/${name}`);
+  const segments = inWal.filter((name) => parseLogSegmentNumber(name) !== null).map((name) => `${dir}/wal/${name}`);
+  for (const file of [...copies, ...segments]) {
+    const bytes = yield* wait<Buffer>((done) => disk.read(file, done));
+    const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
+    if (owner !== null) return owner;
+  }
+  throw new StorageError({ kind: 'corrupt', file: dir, offset: null, detail: 'no file here tells whose data it is' });
 }
 
 type OlderSnapshot = DataDirectoryInspection['snapshots'][number] | StorageDamage;
 
 /** Verifies the snapshots that a node does not read at startup: all except the newest intact one. */
-function checkOlderSnapshots(
-  { disk, snapDir, identity }: DataDirectoryOpenContext,
-  { snapshots }: DataDirectoryFileContents,
-  done: ErrorFirstResultCallback<readonly OlderSnapshot[]>,
-): void {
-  const older = [...snapshots.names.slice(0, -1), ...snapshots.rotten.toReversed()].map((name) => `${snapDir}/${name}`);
-  const check = (path: string, next: ErrorFirstResultCallback<OlderSnapshot>): void =>
-    readVerifiedSnapshotFile({ disk, path, clusterId: identity.clusterId, restores: false }, (...[error, loaded]) => {
-      if (error === null) next(null, { file: path, last: loaded.snapshot.last, sizeBytes: loaded.snapshot.sizeBytes });
-      else if (error instanceof StorageError && error.kind === 'corrupt') next(null, damageOf(error));
-      else next(error, null);
-    });
-  loadNamedItemsInSequence(older, check, done);
+function* checkOlderSnapshots(
+  { disk, snapDir, identity }: DirectoryContext,
+  { snapshots }: DirectoryContents,
+): Procedure<readonly OlderSnapshot[]> {
+  const checked: OlderSnapshot[] = [];
+  for (const name of [...snapshots.names.slice(0, -1), ...snapshots.damaged.toReversed()]) {
+    const path = `${snapDir}/${name}`;
+    const loaded = yield* readSnapshot({ disk, path, clusterId: identity.clusterId, restores: false });
+    checked.push(loaded instanceof StorageError ? damageOf(loaded) : { ...loaded.snapshot, file: path });
+  }
+  return checked;
 }
 
 const damageOf = ({ file, offset, detail }: StorageError): StorageDamage => ({ file, offset, detail });
 
 function summarize(
-  place: DataDirectoryOpenContext,
-  found: DataDirectoryFileContents,
+  context: DirectoryContext,
+  found: DirectoryContents,
   plan: StorageRecoveryPlan,
   older: readonly OlderSnapshot[],
 ): DataDirectoryInspection {
-  const { dir, identity, snapDir } = place;
+  const { dir, identity, snapDir } = context;
   const { newest, names } = found.snapshots;
   const copies = found.copies.map((bytes, i) => copyOf(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity));
   const whole = copies.flatMap(({ copy }) => (copy === null ? [] : [copy]));
@@ -226,11 +170,10 @@ function logOf(
 ): Pick<DataDirectoryInspection, 'offset' | 'entries' | 'last'> {
   if (resetsLog && snapshot !== null) return { offset: snapshot, entries: [], last: snapshot };
   const { offset, salvaged } = scanned;
-  const first = salvaged[0]?.index ?? 0;
-  const fits = first > offset.index && first <= offset.index + scanned.entries.length + 1;
-  if (!fits) return { offset, entries: scanned.entries, last: lastScannedLogEntryId(scanned) };
+  const entries = mergeSalvaged(scanned, salvaged);
+  if (entries === null) return { offset, entries: scanned.entries, last: lastScannedLogEntryId(scanned) };
   const { index, term } = salvaged.at(-1) ?? offset;
-  return { offset, entries: mergeSalvagedLogBatch(scanned.entries, salvaged), last: { index, term } };
+  return { offset, entries, last: { index, term } };
 }
 
 const NO_MEMBERS: MembershipConfiguration = { voters: [], outgoing: [], learners: [] };

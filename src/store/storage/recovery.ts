@@ -1,9 +1,8 @@
-/** Checks the files of a node's data directory against each other, and repairs the end of its log. */
+/** Checks the files of a node's data directory against each other, and decides what to repair. */
 import { asTerm, nextTerm } from '../../base/brand.ts';
 import type { HardState, StoredSnapshot } from '../raft/stored-state.ts';
-import type { ErrorFirstCallback } from '../replica/ports.ts';
-import { type DataDirectoryFileContents, writeFileAtomically } from './directory.ts';
-import type { DataDirectoryOpenContext } from './directory-context.ts';
+import type { DirectoryContents } from './directory.ts';
+import type { DirectoryContext } from './directory-context.ts';
 import { decodeDurableMark } from './durable-mark.ts';
 import {
   type ChosenHardStateCopy,
@@ -13,7 +12,6 @@ import {
   HARD_STATE_FILE_NAMES,
   type HardStateCopy,
 } from './hard-state.ts';
-import { onResult, runInSequence } from './sequence.ts';
 import { StorageError } from './storage-error.ts';
 import { highestTermInLogSegments, scanLogSegments, unreadableLogScan } from './wal/scan.ts';
 import {
@@ -22,10 +20,10 @@ import {
   lastScannedLogEntryId,
   type RaftLogScanResult,
 } from './wal/scan-result.ts';
-import { decodeLogSegmentHeader, logSegmentFileName, type StorageOwner } from './wal/segment.ts';
+import { decodeLogSegmentHeader, type StorageOwner } from './wal/segment.ts';
 
 type Copies = readonly (HardStateCopy | null)[];
-type Segments = DataDirectoryFileContents['segments'];
+type Segments = DirectoryContents['segments'];
 
 /** How a node treats a damaged log at startup. */
 export interface LogDamagePolicy {
@@ -38,7 +36,7 @@ export interface LogDamagePolicy {
   readonly acceptLoss: boolean;
 }
 
-function decodeCopies({ dir, identity }: DataDirectoryOpenContext, copies: readonly Buffer[]): Copies | StorageError {
+function decodeCopies({ dir, identity }: DirectoryContext, copies: readonly Buffer[]): Copies | StorageError {
   const decoded: (HardStateCopy | null)[] = [];
   for (const [i, bytes] of copies.entries()) {
     const copy = decodeHardStateCopy(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity);
@@ -49,11 +47,11 @@ function decodeCopies({ dir, identity }: DataDirectoryOpenContext, copies: reado
 }
 
 /** Whether a data directory without log segments is new. Otherwise the log was lost. */
-export function isNewDataDirectory(place: DataDirectoryOpenContext, { copies, mark }: DataDirectoryFileContents): boolean {
-  const decoded = decodeCopies(place, copies);
+export function isNewDataDirectory(context: DirectoryContext, { copies, mark }: DirectoryContents): boolean {
+  const decoded = decodeCopies(context, copies);
   if (decoded instanceof StorageError) return false;
   const used = decoded.some((copy, i) => (copy === null ? copies[i]?.length !== 0 : copy.sequence > FIRST_HARD_STATE_SEQUENCE));
-  return !used && (mark.length === 0 || decodeDurableMark(mark, place.identity) === 0);
+  return !used && (mark.length === 0 || decodeDurableMark(mark, context.identity) === 0);
 }
 
 /** The content of a node's data directory after all checks, and the repairs that it needs. */
@@ -70,34 +68,34 @@ export interface StorageRecoveryPlan {
   /** True if the log ends before the snapshot or differs from it. The log must then begin anew after the snapshot. */
   readonly resetsLog: boolean;
   /** Log segments whose entries a snapshot has replaced, so that they can be deleted. */
-  readonly staleSegments: DataDirectoryFileContents['segments'];
+  readonly staleSegments: DirectoryContents['segments'];
   /** The log segment in which the log ends; null if no segment is left. */
-  readonly lastSegment: DataDirectoryFileContents['segments'][number] | null;
+  readonly lastSegment: DirectoryContents['segments'][number] | null;
   /** Log segments after the damage, which are no longer part of the log. */
-  readonly lostSegments: DataDirectoryFileContents['segments'];
+  readonly lostSegments: DirectoryContents['segments'];
   readonly damage: StorageError | null;
 }
 
 export function planStorageRecovery(
-  place: DataDirectoryOpenContext,
-  found: DataDirectoryFileContents,
+  context: DirectoryContext,
+  found: DirectoryContents,
   policy: LogDamagePolicy,
 ): StorageRecoveryPlan | StorageError {
-  const copies = decodeCopies(place, found.copies);
+  const copies = decodeCopies(context, found.copies);
   if (copies instanceof StorageError) return copies;
-  const mark = decodeDurableMark(found.mark, place.identity);
-  const vote = chooseNewestHardState(copies, `${place.dir}/${HARD_STATE_FILE_NAMES[0]}`);
+  const mark = decodeDurableMark(found.mark, context.identity);
+  const vote = chooseNewestHardState(copies, `${context.dir}/${HARD_STATE_FILE_NAMES[0]}`);
   const acceptsLoss = policy.alone && policy.acceptLoss;
   if (vote instanceof StorageError && !acceptsLoss) return vote;
   const chosen = vote instanceof StorageError ? LOST_VOTE : vote;
   const durableBatch = Math.max(mark ?? 0, chosen.copy.durableBatch);
   const snapshot = found.snapshots.newest?.snapshot ?? null;
-  const run = connectedRun(found.segments, place.identity, snapshot);
-  const scanned = withoutGap(place, found, scanFound(place, run, { durableBatch, complete: mark !== null }, snapshot));
+  const run = connectedRun(found.segments, context.identity, snapshot);
+  const scanned = withoutGap(context, found, scanFound(context, run, { durableBatch, complete: mark !== null }, snapshot));
   if (scanned instanceof StorageError) return scanned;
   const inLog = scanned.damage === null ? lastScannedLogEntryId(scanned).term : highestTermInLogSegments(found.segments);
   const highest = Math.max(inLog, snapshot?.last.term ?? 0);
-  if (highest > chosen.copy.hardState.term && !acceptsLoss) return forgottenVote(place, highest, chosen.copy.hardState);
+  if (highest > chosen.copy.hardState.term && !acceptsLoss) return forgottenVote(context, highest, chosen.copy.hardState);
   const damage = scanned.damage ?? (vote instanceof StorageError ? vote : null);
   if (damage !== null && policy.alone && !policy.acceptLoss) return damage;
   const hardState = nextState(chosen.copy.hardState, { damaged: damage !== null, highest, policy });
@@ -108,7 +106,7 @@ export function planStorageRecovery(
     repairCopies: chosen.repair || changed,
     repairMark: mark === null || damage !== null,
     scanned,
-    extents: [...found.spared, ...scanned.extents],
+    extents: [...found.skipped, ...scanned.extents],
     snapshot,
     resetsLog: snapshot !== null && !holdsEndOf(snapshot, scanned),
     staleSegments: scanned.damage === null ? found.segments.filter((segment) => !run.includes(segment)) : [],
@@ -144,8 +142,8 @@ function connectedRun(segments: Segments, identity: StorageOwner, snapshot: Stor
 
 /** Rejects a log that begins after the end of the newest snapshot: the entries in between are missing (redisraft#43). */
 function withoutGap(
-  { walDir }: DataDirectoryOpenContext,
-  { snapshots, segments }: DataDirectoryFileContents,
+  { walDir }: DirectoryContext,
+  { snapshots, segments }: DirectoryContents,
   scanned: RaftLogScanResult | StorageError,
 ): RaftLogScanResult | StorageError {
   const reaches = snapshots.newest?.snapshot.last.index ?? 0;
@@ -167,7 +165,7 @@ function holdsEndOf({ last }: StoredSnapshot, { entries, offset }: RaftLogScanRe
 }
 
 function scanFound(
-  { identity, tailEntries, walDir }: DataDirectoryOpenContext,
+  { identity, tailEntries, walDir }: DirectoryContext,
   segments: Segments,
   known: DurableBatchEvidence,
   snapshot: StoredSnapshot | null,
@@ -201,53 +199,7 @@ function nextState(
   return policy.acceptLoss && found.repairFrom !== null ? { ...found, repairFrom: null } : found;
 }
 
-function forgottenVote({ dir }: DataDirectoryOpenContext, highest: number, { term: known }: HardState): StorageError {
+function forgottenVote({ dir }: DirectoryContext, highest: number, { term: known }: HardState): StorageError {
   const detail = `the log has entries of term ${highest}, but the newest vote is of term ${known}`;
   return new StorageError({ kind: 'vote', file: `${dir}/${HARD_STATE_FILE_NAMES[0]}`, offset: null, detail });
 }
-
-/**
- * Repairs the end of the log: cuts off an incomplete last batch, or writes the last batch again if it is not proved to be
- * durable. After a failed sync, the kernel may treat cached data as written although the disk never received them (ATC'20), so it
- * is not enough to read them. A shortened log is written as a new file, since a lost truncation would leave no trace.
- */
-export function repairLogEnd(
-  { disk, dir, walDir }: DataDirectoryOpenContext,
-  { scanned, lastSegment, damage, newest }: StorageRecoveryPlan,
-  done: ErrorFirstCallback,
-): void {
-  const { torn, unprovedFrom, endBytes, segment } = scanned;
-  if (lastSegment === null || (torn === null && unprovedFrom === null)) {
-    done(null);
-    return;
-  }
-  const { file: path, bytes } = lastSegment;
-  if (torn === null) {
-    const from = unprovedFrom ?? endBytes;
-    disk.open(
-      path,
-      onResult(done, (file) => {
-        runInSequence([(next) => file.write(bytes.subarray(from, endBytes), from, next), (next) => file.sync(next)], (error) => {
-          file.close((closeError) => done(error ?? closeError));
-        });
-      }),
-    );
-    return;
-  }
-  const quarantine = `${dir}/quarantine`;
-  const name = quarantineFileName(damage === null ? null : newest, `${logSegmentFileName(segment)}-${endBytes}`);
-  const steps = [
-    (next: ErrorFirstCallback) => disk.makeDir(quarantine, next),
-    (next: ErrorFirstCallback) => writeFileAtomically(disk, quarantine, name, bytes.subarray(torn.from, torn.to), next),
-    (next: ErrorFirstCallback) =>
-      writeFileAtomically(disk, walDir, logSegmentFileName(segment), bytes.subarray(0, endBytes), next),
-  ];
-  runInSequence(steps, done);
-}
-
-/**
- * Returns the name under which a damaged file is kept in the folder `quarantine`. Files from a repair have its term in their
- * name, so that they never overwrite those of an earlier repair.
- */
-export const quarantineFileName = (repair: HardStateCopy | null, name: string): string =>
-  repair === null ? name : `term-${repair.hardState.term}-${name}`;

@@ -84,7 +84,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/wal/segment-file.ts',
-        find: '\n    (next: ErrorFirstCallback) => disk.syncDir(walDir, next),',
+        find: '\n  yield (done) => disk.syncDir(walDir, done);',
         replace: '',
       },
     ],
@@ -110,8 +110,8 @@ export const STORAGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/wal/read-segments.ts',
-        find: '(file, next) => disk.read(file, next),',
-        replace: '(file, next) => disk.read(file, (error, bytes) => next(null, error === null ? bytes : Buffer.alloc(0))),',
+        find: 'disk.read(file, done)',
+        replace: 'disk.read(file, (error, bytes) => done(null, error === null ? bytes : Buffer.alloc(0)))',
       },
     ],
     caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/, seed: 68 },
@@ -123,8 +123,8 @@ export const STORAGE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/wal/segment-file.ts',
-        find: '.tmp`, name, next),',
-        replace: '.tmp`, name, () => next(null)),',
+        find: '.tmp`, path, done);',
+        replace: '.tmp`, path, () => done(null));',
       },
     ],
     caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/, seed: 4 },

@@ -1,7 +1,6 @@
 /** Creates the files of log segments: first as a draft, then under their name. */
-import type { ErrorFirstCallback } from '../../replica/ports.ts';
-import type { Disk, DiskFile, ErrorFirstResultCallback } from '../disk.ts';
-import { onResult, runInSequence } from '../sequence.ts';
+import type { Disk, DiskFile } from '../disk.ts';
+import { type Procedure, run, runInSequence, type Step, wait } from '../sequence.ts';
 import {
   encodeLogSegmentHeader,
   LOG_SEGMENT_HEADER_BYTES,
@@ -11,60 +10,44 @@ import {
   type StorageOwner,
 } from './segment.ts';
 
-export interface NewLogSegmentFile {
+interface SegmentContext {
+  readonly disk: Disk;
+  readonly walDir: string;
+  readonly identity: StorageOwner;
+  readonly sizes: { readonly aheadBytes: number };
+}
+
+export interface NewSegment {
   readonly file: DiskFile;
   readonly seed: number;
   readonly allocatedBytes: number;
 }
 
-/** Writes a new log segment, its header followed by zeros, under a temporary name. The file is durable when `done` is called. */
-export function writeLogSegmentDraft(
-  disk: Disk,
-  walDir: string,
+/** Writes and syncs a segment under a temporary name: its header, followed by zeros. */
+export function* writeSegmentDraft(
+  { disk, walDir, identity, sizes }: SegmentContext,
   header: LogSegmentHeader,
-  identity: StorageOwner,
-  aheadBytes: number,
-  done: ErrorFirstResultCallback<NewLogSegmentFile>,
-): void {
-  disk.create(
-    `${walDir}/${logSegmentFileName(header.segment)}.tmp`,
-    onResult(
-      (error) => done(error, null),
-      (file) => {
-        const head = encodeLogSegmentHeader(header, identity);
-        const bytes = Buffer.concat([head], LOG_SEGMENT_HEADER_BYTES + aheadBytes);
-        runInSequence([(next) => file.write(bytes, 0, next), (next) => file.sync(next)], (error) => {
-          if (error === null) done(null, { file, seed: logSegmentChecksumSeed(head), allocatedBytes: bytes.length });
-          else file.close(() => done(error, null));
-        });
-      },
-    ),
-  );
+): Procedure<NewSegment> {
+  const file = yield* wait<DiskFile>((done) => disk.create(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, done));
+  const head = encodeLogSegmentHeader(header, identity);
+  const bytes = Buffer.concat([head], LOG_SEGMENT_HEADER_BYTES + sizes.aheadBytes);
+  yield closeOnError(file, (done) => runInSequence([(next) => file.write(bytes, 0, next), (next) => file.sync(next)], done));
+  return { file, seed: logSegmentChecksumSeed(head), allocatedBytes: bytes.length };
 }
 
-/** Gives a written log segment its own file name, which makes it a part of the log. */
-export function publishLogSegmentDraft(disk: Disk, walDir: string, segment: number, done: ErrorFirstCallback): void {
-  const name = `${walDir}/${logSegmentFileName(segment)}`;
-  const steps = [
-    (next: ErrorFirstCallback) => disk.rename(`${name}.tmp`, name, next),
-    (next: ErrorFirstCallback) => disk.syncDir(walDir, next),
-  ];
-  runInSequence(steps, done);
+/** Gives a draft its final name, which makes it a part of the log. */
+export function* publishSegment(disk: Disk, walDir: string, segment: number): Procedure {
+  const path = `${walDir}/${logSegmentFileName(segment)}`;
+  yield (done) => disk.rename(`${path}.tmp`, path, done);
+  yield (done) => disk.syncDir(walDir, done);
 }
 
-export function createLogSegmentFile(
-  disk: Disk,
-  walDir: string,
-  header: LogSegmentHeader,
-  identity: StorageOwner,
-  aheadBytes: number,
-  done: ErrorFirstResultCallback<NewLogSegmentFile>,
-): void {
-  writeLogSegmentDraft(disk, walDir, header, identity, aheadBytes, (error, created) => {
-    if (error !== null) return done(error, null);
-    publishLogSegmentDraft(disk, walDir, header.segment, (failed) => {
-      if (failed === null) done(null, created);
-      else created.file.close(() => done(failed, null));
-    });
-  });
+export function* createSegment(context: SegmentContext, header: LogSegmentHeader): Procedure<NewSegment> {
+  const created = yield* writeSegmentDraft(context, header);
+  yield closeOnError(created.file, (done) => run(publishSegment(context.disk, context.walDir, header.segment), done));
+  return created;
+}
+
+function closeOnError(file: DiskFile, step: Step): Step {
+  return (done) => step((error) => (error === null ? done(null) : file.close(() => done(error))));
 }

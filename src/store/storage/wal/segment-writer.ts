@@ -5,10 +5,10 @@ import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
 import type { DiskSpaceReserve } from '../reserve.ts';
-import { onResult, runInSequence } from '../sequence.ts';
+import { onResult, run, runInSequence } from '../sequence.ts';
 import type { LogSegmentHighestIndex } from './scan-result.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentFileName, type StorageOwner } from './segment.ts';
-import { createLogSegmentFile, type NewLogSegmentFile } from './segment-file.ts';
+import { createSegment, type NewSegment } from './segment-file.ts';
 import type { DiskSyncDurationStats } from './sync-times.ts';
 import { withSyncDurationRecording } from './sync-times.ts';
 
@@ -30,7 +30,7 @@ export interface SegmentWriterOptions {
   /** Whether to find out if a small group would fit when a large one does not. */
   readonly probesRoom: boolean;
   readonly segment: number;
-  readonly opened: NewLogSegmentFile;
+  readonly opened: NewSegment;
   readonly endBytes: number;
   readonly chain: number;
   /** The highest log index in each segment, which shows when a snapshot has replaced the segment. */
@@ -346,19 +346,15 @@ export class LogSegmentWriter {
       done(this.#lack);
       return;
     }
-    const { disk, walDir, identity, sizes } = this.#parts;
+    const { disk, walDir } = this.#parts;
     const header = { segment: this.#segment + 1, previous: this.#chain, batchesBefore: batch, last, isReset };
     const failed = (error: Error): void => {
       this.#noteRoom(error);
       // Removes the unfinished new log segment, so that it takes no space on the full disk.
       disk.unlink(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, () => done(error));
     };
-    createLogSegmentFile(
-      disk,
-      walDir,
-      header,
-      identity,
-      sizes.aheadBytes,
+    run(
+      createSegment(this.#parts, header),
       onResult(failed, (created) => {
         this.#noteRoom(null);
         const old = this.#file;
