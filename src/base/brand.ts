@@ -24,8 +24,6 @@ export const asRevision = (value: number): Revision => value as Revision;
 export const asMillis = (value: number): Millis => value as Millis;
 export const asWallClockTime = (value: number): WallClockTime => value as WallClockTime;
 
-/** The log index `count` (default 1) entries after `index`. */
 export const logIndexAfter = (index: LogIndex, count = 1): LogIndex => (index + count) as LogIndex;
-/** The log index one entry before `index`. */
 export const logIndexBefore = (index: LogIndex): LogIndex => (index - 1) as LogIndex;
 export const nextTerm = (current: Term): Term => (current + 1) as Term;

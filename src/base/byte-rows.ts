@@ -10,21 +10,17 @@ const FIRST_BYTES = 4 * 1_024;
 const PAGE_BYTES = 256 * 1_024;
 const PLACE_BYTES = 4;
 
-/** A buffer and a DataView of the same bytes. */
 export interface BufferWithView {
   readonly bytes: Buffer;
   readonly view: DataView;
 }
 
-/** Where a record is stored: its memory page, and its offset in the page. */
 export interface PackedRecordLocation extends BufferWithView {
   readonly at: number;
 }
 
 interface Page extends BufferWithView {
-  /**
-   * Number of the first record in this memory page. The records of a queue are numbered from 0 for as long as the queue exists.
-   */
+  /** Number of the first record in this page. Records are numbered from 0 for as long as the queue exists. */
   first: number;
   count: number;
   /** Offset in this memory page at which the next record will be written. */
@@ -45,7 +41,6 @@ export class PackedRecordQueue {
     return this.#next - this.#from;
   }
 
-  /** Total size in bytes of the queue's memory pages, including free pages. */
   get pageBytes(): number {
     return [...this.#pages, ...this.#spare].reduce((sum, { bytes }) => sum + bytes.length, 0);
   }
@@ -70,7 +65,6 @@ export class PackedRecordQueue {
     return { bytes, view, at: view.getUint32(bytes.length - PLACE_BYTES * (number - first + 1), true) };
   }
 
-  /** Removes the oldest `count` records from the queue. */
   drop(count: number): void {
     this.#from += Math.min(count, this.length);
     const kept = this.#pages.findIndex(({ first, count: held }) => first + held > this.#from);
@@ -146,9 +140,7 @@ function newPage(size: number): Page {
 const ENCODINGS = ['latin1', 'utf8', 'utf16le'] as const;
 const STEP = 4;
 
-/**
- * Returns the size of the encoded text in bytes and its encoding, combined in one number. `byteLengthFromPackedTextSize` extracts the size.
- */
+/** Returns the encoded size in bytes and the encoding, packed into one number. */
 export function packTextSizeAndEncoding(text: string): number {
   const bytes = Buffer.byteLength(text);
   if (bytes === text.length) return bytes * STEP;

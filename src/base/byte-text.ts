@@ -22,7 +22,6 @@ const SINGLE_JSON_BYTES = new Uint8Array(256)
   .with(QUOTE, 2)
   .with(BACKSLASH, 2);
 
-/** Whether the string represents bytes that are not valid UTF-8. */
 export function isNonUtf8ByteText(text: string): boolean {
   return !text.isWellFormed();
 }

@@ -13,7 +13,6 @@ export function systemErrorCodeOf(error: unknown): string | null {
   return isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : null;
 }
 
-/** Returns the message of a thrown value, which need not be an Error. */
 export function errorMessageOf(error: unknown): string {
   return isError(error) ? error.message : String(error);
 }

@@ -1,6 +1,5 @@
 /** Finds the first syntax error in a JSON text. The errors of JSON.parse do not always name a position. */
 export interface JsonSyntaxProblem {
-  /** Line number of the syntax error in the JSON text, from 1. */
   readonly line: number;
   readonly problem: string;
 }
@@ -12,7 +11,6 @@ const SHOWN_CHARACTERS = 20;
 
 type Expected = 'value' | 'first value' | 'name' | 'first name' | 'colon' | 'comma';
 
-/** Finds the first syntax error in a JSON text; null if the text is valid JSON. */
 export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
   const open: string[] = [];
   let expected: Expected | null = 'value';

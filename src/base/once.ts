@@ -1,7 +1,4 @@
-/**
- * Returns a function that computes a value on its first call and caches it. This keeps expensive, rarely needed values
- * out of the program's start.
- */
+/** Computes a value on the first call and caches it, which keeps expensive values out of the program's start. */
 export function lazyValue<Value>(make: () => Value): () => Value {
   let made: { readonly value: Value } | null = null;
   return () => {

@@ -13,10 +13,7 @@ export function isLibrary(): boolean {
   return import.meta.url.endsWith('.cjs');
 }
 
-/**
- * Returns the URL of a module that runs as a worker thread, such as `lab/commands/seed-thread`. It adds the file extension,
- * since the compiler rewrites extensions only in import statements.
- */
+/** The URL of a worker thread's module. Adds the extension, which the compiler rewrites only in import statements. */
 export function threadModuleUrl(name: string): URL {
   return packageFileUrl(import.meta.url.endsWith('.ts') ? `src/${name}.ts` : `dist/${name}.js`);
 }

@@ -6,10 +6,7 @@ const UNSAFE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]
 
 const NAMED: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r' };
 
-/**
- * Replaces control, bidi and invisible characters by visible escapes and leaves printable text unchanged. Idempotent; never
- * throws.
- */
+/** Replaces control, bidi and invisible characters by visible escapes. Idempotent; never throws. */
 export function escapeForTerminal(text: string): string {
   return text.replace(UNSAFE, escapeCharacter);
 }

@@ -26,7 +26,6 @@ export class TimeOrderedHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapI
     items[place] = added;
   }
 
-  /** Removes the item with the earliest time from the queue. */
   pop(): void {
     const items = this.#items;
     const last = items.pop();

@@ -1,7 +1,4 @@
-/**
- * An error for invalid command input; `next` says what to type instead. `column` counts UTF-16 units from 0 in the input line; it
- * is null if there is no such line.
- */
+/** `next` says what to type instead. `column` counts UTF-16 units from 0 in the input line, if there is one. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly column: number | null;

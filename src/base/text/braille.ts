@@ -7,10 +7,7 @@ const LEFT = [0x40, 0x04, 0x02, 0x01];
 const RIGHT = [0x80, 0x20, 0x10, 0x08];
 const BASE = 0x2800;
 
-/**
- * Draws a chart with `rows` lines of Braille characters. Each character shows two values; null leaves a gap. `top` is the value
- * at the upper edge.
- */
+/** Each character shows two values; null leaves a gap. `top` is the value at the upper edge. */
 export function drawBrailleChart(values: readonly (number | null)[], rows: number, top: number): readonly string[] {
   const heights = values.map((value) => heightOf(value, rows * 4, top));
   return Array.from({ length: rows }, (_, y) => {
@@ -24,9 +21,7 @@ export function drawBrailleChart(values: readonly (number | null)[], rows: numbe
   });
 }
 
-/**
- * Draws a chart for terminals without Braille characters: one value per cell, with `.` for half a cell at the top of a column.
- */
+/** For terminals without Braille: one value per cell, with `.` for half a cell at the top of a column. */
 export function drawAsciiChart(values: readonly (number | null)[], rows: number, top: number): readonly string[] {
   const heights = values.map((value) => heightOf(value, rows * 2, top));
   return Array.from({ length: rows }, (_, y) => {

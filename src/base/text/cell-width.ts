@@ -23,15 +23,10 @@ const SINGLES = singles(
   [0x2800, 0x28ff],
 );
 const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));
-/**
- * Maximum number of UTF-16 units that a text may have per terminal cell; longer graphemes contain only stacked marks and are cut.
- */
+/** A longer grapheme consists of stacked marks, and is cut. */
 const UNITS_PER_CELL = 16;
 
-/**
- * Creates a table with a 1 for each code unit in the ranges, which are drawn in one cell. Checking text with a loop over this
- * table is faster than with a regular expression.
- */
+/** A table with a 1 for each code unit in the ranges. A loop over it is faster than a regular expression. */
 function singles(...ranges: readonly (readonly [number, number])[]): Uint8Array {
   const table = new Uint8Array(0x2900);
   for (const [first, last] of ranges) table.fill(1, first, last + 1);
@@ -107,17 +102,12 @@ export function padStartToWidth(text: string, width: number): string {
   return ' '.repeat(Math.max(0, width - measureTextWidth(text))) + text;
 }
 
-/**
- * Escapes untrusted text for a line of `width` cells. Only as much of the text as may fit is processed, so that a large
- * value costs little.
- */
+/** Escapes text for a line of `width` cells. Reads only as much as may fit, so a large value costs little. */
 export function sanitizeUntrustedText(text: string, width: number): string {
   return escapeForTerminal(text.slice(0, (width + 1) * UNITS_PER_CELL));
 }
 
-/**
- * Wraps escaped text into lines of at most `width` terminal cells, without splitting graphemes. Returns at most `maxLines` lines.
- */
+/** Wraps escaped text into lines of at most `width` cells, without splitting graphemes. */
 export function wrapTextByGrapheme(text: string, width: number, maxLines: number): readonly string[] {
   const lines: string[] = [];
   let rest = text;
@@ -148,10 +138,7 @@ export function wrapTextByWord(text: string, width: number, ellipsis: string): r
 /** Matches the start of a line before its text: indentation, and a name in a column. */
 const LEAD = /^ *(?:\S+(?: \S+)* {2,})?/;
 
-/**
- * Wraps a line of output between words. Further rows are indented like its text, which begins after the indentation or in a
- * second column.
- */
+/** Wraps between words. Further rows are aligned with the text after the indentation, or with the second column. */
 export function wrapWithHangingIndent(text: string, width: number, ellipsis: string): readonly string[] {
   const named = LEAD.exec(text)?.[0] ?? '';
   const lead = measureTextWidth(named) * 2 <= width ? named : (/^ */.exec(text)?.[0] ?? '');

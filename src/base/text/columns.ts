@@ -1,4 +1,3 @@
-/** Aligns rows of text in columns. `right`: indexes of the right-aligned columns. */
 export function alignTextColumns(rows: readonly (readonly string[])[], right: readonly number[] = []): readonly string[] {
   const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
   return rows.map((row) =>

@@ -44,10 +44,7 @@ export function splitCommandLine(line: string): readonly CommandLineWord[] {
 
 const MAX_WORDS = 100_000;
 
-/**
- * Splits a typed command into words. `escapesBeforeSpace`: a single quote between a backslash and a space is text and does not
- * end the quoted word.
- */
+/** With `escapesBeforeSpace`, a single quote between a backslash and a space does not end the quoted word. */
 function readWords(line: string, escapesBeforeSpace: boolean): readonly CommandLineWord[] {
   const words: CommandLineWord[] = [];
   let at = skipSpace(line, 0);
@@ -161,10 +158,7 @@ function readEscape(line: string, start: number): { text: string; end: number } 
   return { text: characterOf(code, start), end: start + match[0].length };
 }
 
-/**
- * Reads a JSON escape (`\uXXXX`) in a typed command. JSON writes characters beyond U+FFFF as two escapes, a surrogate pair, which
- * are read together.
- */
+/** Reads `\uXXXX`, or two of them if they are a surrogate pair. */
 function readJsonEscape(line: string, start: number, first: number): { text: string; end: number } {
   const second = /^\\u(d[c-f][0-9a-f]{2})/i.exec(line.slice(start + 6, start + 12))?.[1];
   if (first >= 0xd800 && first <= 0xdbff && second !== undefined) {

@@ -3,10 +3,7 @@ import { UsageError } from '../usage-error.ts';
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 const LONGEST_MS = 24 * 3_600_000;
 
-/**
- * Parses a typed duration, such as `500ms`, `10s`, `1.5m` or `2h`, and returns milliseconds; a number alone is in milliseconds.
- * Throws UsageError.
- */
+/** Parses `500ms`, `10s`, `1.5m` or `2h` into milliseconds. A bare number is in milliseconds. Throws UsageError. */
 export function parseDuration(text: string, longestMs: number = LONGEST_MS): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text);
   const amount = match?.[1];
@@ -17,10 +14,7 @@ export function parseDuration(text: string, longestMs: number = LONGEST_MS): num
   return Math.round(ms);
 }
 
-/**
- * Parses a typed range of durations, such as `80ms..120ms` or `80..120ms`, or a single duration. Returns the least and the most,
- * in milliseconds. Throws UsageError.
- */
+/** Parses `80ms..120ms`, `80..120ms` or a single duration into bounds in milliseconds. Throws UsageError. */
 export function parseDurationRange(text: string): readonly [number, number] {
   const dots = text.indexOf('..');
   if (dots < 0) {

@@ -1,7 +1,6 @@
 /** Decodes files that people edit, so that their parsers see the same text whichever editor saved them. */
 
 export interface TextEncoding {
-  /** The name that TextDecoder reports. */
   readonly encoding: string;
   /** Length of the byte-order mark; 0 without one. */
   readonly markBytes: number;

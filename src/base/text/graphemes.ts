@@ -5,15 +5,11 @@
 import { lazyValue } from '../once.ts';
 
 const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));
-/**
- * Maximum number of code units searched for a grapheme boundary. A grapheme can have any number of marks, and a longer
- * search could block the editor.
- */
+/** Code units searched for a boundary. A grapheme can have any number of marks, which could block the editor. */
 const REACH = 64;
 // Searching only a slice of the text is safe, although the slice may begin or end inside a surrogate pair. The segmenter treats
 // each half as a separate segment, so no boundary is reported inside a complete pair.
 
-/** Returns the position after the grapheme that begins at `at`, where the cursor goes with the right arrow. */
 export function nextGraphemeBoundary(text: string, at: number): number {
   if (at >= text.length) return text.length;
   for (const { segment } of segmenter().segment(text.slice(at, at + REACH))) {
@@ -22,7 +18,6 @@ export function nextGraphemeBoundary(text: string, at: number): number {
   return text.length;
 }
 
-/** Returns the position before the grapheme that ends at `at`, where the cursor goes with the left arrow. */
 export function previousGraphemeBoundary(text: string, at: number): number {
   if (at <= 0) return 0;
   const from = Math.max(0, at - REACH);

@@ -38,7 +38,6 @@ export function parseKubernetesObjectName(value: string): KubernetesObjectName |
   return kind === '' || name === '' ? null : { kind, apiVersion, name, namespace: namespace === '' ? null : namespace };
 }
 
-/** Formats the name of a Kubernetes object: `Pod default/nginx (v1)`. */
 export function formatKubernetesObject({ apiVersion, kind, name, namespace }: KubernetesObjectName): string {
   return `${kind} ${namespace === null ? '' : `${namespace}/`}${name} (${apiVersion})`;
 }
@@ -47,10 +46,7 @@ const EMPTY = new Uint8Array();
 
 const textOf = (bytes: Uint8Array | undefined): string => (bytes === undefined ? '' : new TextDecoder().decode(bytes));
 
-/**
- * Reads the first length-delimited value of each protobuf field and skips other wire types. Stops where the bytes are
- * not valid protobuf.
- */
+/** Reads the first length-delimited value of each protobuf field. Skips other wire types, and stops at invalid bytes. */
 function readFields(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> {
   const fields = new Map<number, Uint8Array>();
   let at = 0;

@@ -26,9 +26,7 @@ const SIGNATURES: readonly (readonly [string, string])[] = [
   ['OggS', 'Ogg media'],
 ];
 const SIGNATURE_BYTES = 16;
-/**
- * Maximum number of bytes of a stored binary value that are displayed in hexadecimal; of longer values, only the size is shown.
- */
+/** A longer binary value is shown by its size only. */
 const SHOWN_BYTES = 16;
 
 /**

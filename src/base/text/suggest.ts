@@ -1,16 +1,10 @@
 /** Suggests the command or name that a user probably meant when a typed word is unknown. */
 import editDistance from 'damerau-levenshtein';
 
-/**
- * Maximum length of a typed word that is compared with known words: longer input is no misspelt name, and the comparison takes
- * time.
- */
+/** Longer input is not a misspelt name, and comparing it takes time. */
 const MAX_COMPARED_CHARACTERS = 64;
 
-/**
- * Returns at most `most` known words that are similar to the typed one, nearest first. Words that start with the typed text count
- * as near.
- */
+/** Nearest first. Words that start with the typed text count as near. */
 export function suggestSimilarWords(typed: string, known: readonly string[], most = 3): readonly string[] {
   const wanted = typed.toLowerCase();
   if (wanted.length === 0 || wanted.length > MAX_COMPARED_CHARACTERS) return [];
@@ -23,10 +17,7 @@ export function suggestSimilarWords(typed: string, known: readonly string[], mos
     .map(({ word }) => word);
 }
 
-/**
- * Returns a suggestion for an unknown typed word, such as `did you mean put or get?`, or null if no known word is similar.
- * `before`: prefix that must be typed before each word.
- */
+/** `did you mean put or get?`, or null if no known word is similar. `before` is put in front of each word. */
 export function didYouMean(typed: string, known: readonly string[], before = ''): string | null {
   const near = suggestSimilarWords(typed, known).map((word) => before + word);
   return near.length === 0 ? null : `did you mean ${near.join(' or ')}?`;
