@@ -28,7 +28,6 @@ interface Numbered {
 export interface RevisionConsistencyReport {
   /** Number of operations checked by their revisions: those that succeeded with a revision that can be interpreted. */
   readonly checked: number;
-  /** Consistency rules that the revisions in the responses violate; each rule appears at most once. */
   readonly violations: readonly ConsistencyViolation[];
 }
 
@@ -47,7 +46,6 @@ function numberedOf(operation: RecordedOperation): readonly Numbered[] {
   return isChange === null ? [] : [{ operation, revision, isChange }];
 }
 
-/** Sorts recorded operations by revision. Reads at a revision come after the write that created it. */
 function byRevisionThenChange(a: Numbered, b: Numbered): number {
   return a.revision - b.revision || Number(b.isChange) - Number(a.isChange);
 }
@@ -93,7 +91,6 @@ function violation(
   return { rule, keys: [...keys], text, operations };
 }
 
-/** State of one key while the checker replays a recorded history in the order of revisions. */
 interface Known {
   value: string | null;
   lease: string | null;
@@ -224,10 +221,7 @@ class Replay {
     return null;
   }
 
-  /**
-   * Checks that the replayed history allows the key any value except `value` at revision `at`. If only a write of unknown outcome
-   * can explain this, a later response determines which one.
-   */
+  /** Checks that the key may have another value than `value` at `at`. A later response decides which write set it. */
   #expectOther(operation: RecordedOperation, key: string, value: string | null, at: number): ConsistencyViolation | null {
     const known = this.#know(key);
     const fits =
@@ -237,10 +231,7 @@ class Replay {
     return fits ? null : this.#blame(operation, key, known);
   }
 
-  /**
-   * Tries to explain an unexpected value in a response: a write of unknown outcome may have set it at a revision that no response
-   * claims.
-   */
+  /** A write of unknown outcome may have set the value, at a revision that no response claims. */
   #explain(operation: RecordedOperation, key: string, value: string | null, known: Known, at: number): boolean {
     for (const write of this.#uncertain.of(key)) {
       if (write.value !== value || write.used || write.call > latestEffectMicros(operation)) continue;
@@ -257,10 +248,7 @@ class Replay {
     return false;
   }
 
-  /**
-   * Checks the response of a range read against the replayed history: returned keys have their values, and skipped keys do not
-   * exist.
-   */
+  /** Checks that the returned keys have their values, and that skipped keys do not exist. */
   #expectRows(operation: RecordedOperation & { op: 'range' }, at: number): ConsistencyViolation | null {
     const { range, result } = operation;
     if (result === null || range.countOnly) return null;

@@ -13,10 +13,7 @@ import { isLinearizableByRevision } from './suggested-order.ts';
 
 export type LinearizabilityVerdict = 'linearizable' | 'not-linearizable' | 'gave-up';
 
-/**
- * Maximum number of configurations (search states) that the linearizability searches of one history visit together: some seconds
- * of work. At the limit, the unfinished searches are given up.
- */
+/** For all searches of one history together: some seconds of work. At the limit, unfinished searches are given up. */
 export const MAX_SEARCH_STATES = 5_000_000;
 
 /** Counterexample to linearizability: a group of keys, and the longest valid order found for its operations. */
@@ -28,17 +25,11 @@ export interface Counterexample {
 export interface LinearizabilityReport {
   readonly verdict: LinearizabilityVerdict;
   readonly violations: readonly ConsistencyViolation[];
-  /**
-   * Counterexample to linearizability. Null if the history passes, the search was given up, or the violation has no such order:
-   * inconsistent revisions, or a stale read.
-   */
+  /** Null if the history passes, the search was given up, or the violation lies in revisions or in a stale read. */
   readonly culprit: Counterexample | null;
   readonly groups: number;
-  /** Key groups whose linearizability search ran out of budget or memory, each as the list of its keys. */
   readonly givenUp: readonly (readonly string[])[];
-  /** Number of configurations (search states) that the linearizability searches visited. */
   readonly states: number;
-  /** Number of operations in the history that were checked by their revisions. */
   readonly revisions: number;
 }
 
@@ -48,25 +39,16 @@ interface Task {
   search: LinearizationSearch | null;
 }
 
-/**
- * Configurations (search states) visited in the first step of each key group's linearizability search. Each later step is four
- * times as long, so that no group delays the others.
- */
+/** States visited in a group's first turn. Each later turn is four times as long, so no group delays the others. */
 const FIRST_TURN = 20_000;
 const TURN_GROWTH = 4;
-/**
- * Configurations (search states) that the linearizability checker visits before `advance` returns: about ten milliseconds of
- * work.
- */
+/** States visited before `advance` returns: about ten milliseconds of work. */
 const SLICE = 20_000;
-/**
- * Memory limit of all postponed linearizability searches together, in 4-byte words. A search that would exceed it is given up.
- */
+/** Memory of all postponed searches together, in 4-byte words. A search that would exceed it is given up. */
 const MAX_WORDS = 134_217_728;
-/** Maximum number of configurations (search states) visited only to draw a linearizability violation that is already proven. */
+/** States visited only to draw a violation that is already proven. */
 const TIMELINE_BUDGET = 200_000;
 
-/** Checks one recorded history for linearizability, in short steps between which the program can do other work. */
 export class LinearizabilityChecker {
   readonly #history: readonly RecordedOperation[];
   readonly #groups: readonly KeyGroup[];
@@ -89,10 +71,7 @@ export class LinearizabilityChecker {
     this.#groups = splitByKeys(history);
   }
 
-  /**
-   * Progress of the linearizability check: number of key groups whose check has ended, number of all groups, and number of
-   * visited search states.
-   */
+  /** `settled` counts the key groups whose check has ended. */
   get progress(): { readonly settled: number; readonly groups: number; readonly states: number } {
     return { settled: this.#settled, groups: this.#groups.length, states: this.#states };
   }
@@ -134,10 +113,7 @@ export class LinearizabilityChecker {
     this.#round = open.map((group) => ({ group, search: null }));
   }
 
-  /**
-   * Ends the linearizability check after a quick rule has proven a violation. It searches on only to find the longest valid
-   * order, which the drawing shows.
-   */
+  /** Called after a quick rule has proven a violation. Searches on only for the longest valid order, to draw it. */
   #draw(violation: ConsistencyViolation): void {
     // A stale read, which the caller permitted, may also violate a rule. It belongs to no key group, so there is no order to draw
     // for it.
@@ -209,7 +185,6 @@ export class LinearizabilityChecker {
   }
 }
 
-/** Checks a recorded history for linearizability in a single call, without pauses for other work. */
 export function checkLinearizability(
   history: readonly RecordedOperation[],
   options: { readonly budget?: number } = {},
@@ -219,10 +194,7 @@ export function checkLinearizability(
   return check.report();
 }
 
-/**
- * Returns the longest valid order found for a key group that is not linearizable. The normal search avoids dead ends and stops
- * before the contradiction. A second search with `patient: false` reaches it, so its order explains the violation better.
- */
+/** The normal search prunes dead ends and stops before the contradiction. A second one without pruning reaches it. */
 function longestOrder(group: KeyGroup, found: PartialLinearization): PartialLinearization {
   if (found.blocked === null) return found;
   const search = new LinearizationSearch(group, { prunes: false });

@@ -17,9 +17,7 @@ export class VisitedStates {
   /** Hash table of the visited search states: offsets of their records in the pool. 0 is an empty slot. */
   #slots = new Int32Array(FIRST_SLOTS);
   #pool = new Int32Array(FIRST_WORDS);
-  /**
-   * Offset after the last record in the pool of visited search states. Offset 0 stays unused, since it marks an empty hash slot.
-   */
+  /** The end of the last record in the pool. Offset 0 stays unused, since it marks an empty hash slot. */
   #end = 1;
   #count = 0;
 
@@ -32,10 +30,7 @@ export class VisitedStates {
     return this.#pool.length;
   }
 
-  /**
-   * Adds a configuration (placed operations and state) to the visited ones. Returns false if the linearizability search has
-   * visited it before.
-   */
+  /** Returns false if the search has visited this pair of placed operations and state before. */
   add(placed: Pick<LinearizedOperationSet, 'hash' | 'size' | 'write'>, state: number): boolean {
     const hash = mix(placed.hash ^ Math.imul(state + 1, 0x9e3779b1));
     this.#reserve(HEADER + placed.size);

@@ -17,26 +17,18 @@ import {
 export interface KeyGroup {
   /** Keys that are checked together for linearizability, sorted. Empty for range reads that touch no key of the history. */
   readonly keys: readonly string[];
-  /** Recorded operations on the group's keys, sorted by call time. */
   readonly operations: readonly RecordedOperation[];
-  /** Whether the group's operations include a range read, which needs a model of several keys. */
   readonly ranged: boolean;
 }
 
-/**
- * Whether the linearizability check must place the operation in its order. It need not place failed operations, permitted stale
- * reads, and reads without a response.
- */
+/** False for failed operations, permitted stale reads, and reads without a response. */
 export function mustBeLinearizable(operation: RecordedOperation): boolean {
   if (operation.outcome === 'failed') return false;
   const reads = operation.op === 'get' || operation.op === 'range';
   return !reads || (operation.outcome === 'ok' && !operation.stale);
 }
 
-/**
- * Splits a recorded history into groups of related keys, smallest first. Omits operations that cannot affect the linearizability
- * verdict.
- */
+/** Returns groups of related keys, smallest first. Omits operations that cannot affect the verdict. */
 export function splitByKeys(history: readonly RecordedOperation[]): readonly KeyGroup[] {
   const judged = history.filter(mustBeLinearizable);
   const leases = findLeaseKeys(judged);
@@ -92,10 +84,7 @@ function remembered(
   return known;
 }
 
-/**
- * What the recorded operations observed of one key: `values` (null: absent). `partly`: an operation observed less than the exact
- * value, such as its existence.
- */
+/** What operations observed of one key. A null value means absent; `partly` means less than the exact value. */
 interface Seen {
   readonly values: Set<string | null>;
   partly: boolean;
@@ -145,10 +134,7 @@ function observe(operation: SingleKeyOperation, seen: Seen | undefined): void {
   else seen.values.add(result.current);
 }
 
-/**
- * Records which values a transaction in the history observed. A comparison proves a value only if it tests for equality and the
- * transaction succeeded.
- */
+/** A comparison proves a value only if it tests for equality and the transaction succeeded. */
 function scanTransaction(operation: RecordedOperation & { op: 'txn' }, seen: ReadonlyMap<string, Seen>): void {
   const { compare, result } = operation;
   for (const { equal, key, value } of compare) {

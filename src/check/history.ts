@@ -3,10 +3,7 @@
  * operation is called and returns; its outcome is ok, failed or unknown.
  */
 
-/**
- * Outcome of a client's operation. ok: it happened, and the response is known. failed: it did not happen and never will. unknown:
- * it may have happened, or may still happen.
- */
+/** `ok`: it happened. `failed`: it did not and never will. `unknown`: it may have happened, or may still happen. */
 export type OperationOutcome = 'ok' | 'failed' | 'unknown';
 
 export interface RecordedRangeRow {
@@ -33,17 +30,11 @@ export interface RecordedRangeResult {
   readonly kvs: readonly RecordedRangeRow[];
   /** Number of keys in the whole range, including omitted ones; null if the store did not report it. */
   readonly count: number | null;
-  /**
-   * Whether the response omits keys of the range; null if the store does not report it. In that case only the request's `limit`
-   * can have caused omissions.
-   */
+  /** Whether the response omits keys. If the store does not report it (null), only `limit` can have caused omissions. */
   readonly more: boolean | null;
 }
 
-/**
- * A condition of a transaction: the key has this value (null: it does not exist). `equal` false: the key does not have
- * this value.
- */
+/** Holds if the key has this value (null: it does not exist), or with `equal` false, if it does not. */
 export interface RecordedTransactionComparison {
   readonly key: string;
   readonly value: string | null;
@@ -54,10 +45,7 @@ export type RecordedTransactionStep =
   | { readonly op: 'put'; readonly key: string; readonly value: string; readonly lease?: string }
   | { readonly op: 'get' | 'delete'; readonly key: string };
 
-/**
- * Recorded result of one step of a transaction: `value` of a get, `deleted` of a delete. A field is absent if the store does not
- * report it.
- */
+/** `value` of a get, `deleted` of a delete. A field is absent if the store does not report it. */
 export interface RecordedTransactionStepResult {
   readonly value?: string | null;
   readonly deleted?: boolean;
@@ -76,9 +64,7 @@ export type RecordedOperationArgsAndResult =
       /** Compare-and-swap: the value that the key must have for the swap; null if the key must not exist. */
       readonly expect: string | null;
       readonly value: string;
-      /**
-       * Result of a compare-and-swap. `current` is the key's value after the operation; absent if the store does not report it.
-       */
+      /** `current` is the key's value after the operation; absent if the store does not report it. */
       readonly result: { readonly swapped: boolean; readonly current?: string | null } | null;
     }
   | { readonly op: 'range'; readonly range: RecordedRangeQuery; readonly result: RecordedRangeResult | null }
@@ -91,17 +77,11 @@ export type RecordedOperationArgsAndResult =
       /** Result of a transaction. `results` has one result for each executed step. */
       readonly result: { readonly succeeded: boolean; readonly results: readonly RecordedTransactionStepResult[] } | null;
     }
-  /**
-   * A revocation ends a lease and deletes all keys whose last put named this lease. `deleted` is the number of these keys; null:
-   * not reported.
-   */
+  /** Deletes all keys whose last put named this lease. `deleted` is their number, or null if not reported. */
   | { readonly op: 'revoke'; readonly lease: string; readonly result: { readonly deleted: number | null } | null };
 
 export type RecordedOperation = RecordedOperationArgsAndResult & {
-  /**
-   * Name of the client process that called the operation. A process runs one operation at a time, and continues under a new name
-   * after an unknown outcome.
-   */
+  /** A process runs one operation at a time, and continues under a new name after an unknown outcome. */
   readonly process: string;
   /** Time at which the client called the operation, in microseconds on one monotonic clock for the whole history. */
   readonly call: number;
@@ -119,10 +99,7 @@ export function latestEffectMicros(operation: RecordedOperation): number {
   return operation.outcome === 'unknown' || operation.return === null ? Number.POSITIVE_INFINITY : operation.return;
 }
 
-/**
- * The value that a recorded operation leaves in its key if it succeeds; null if it deletes the key; undefined if it cannot write
- * or affects several keys.
- */
+/** Null if the operation deletes its key; undefined if it cannot write, or affects several keys. */
 export function writtenValue(operation: RecordedOperation): string | null | undefined {
   switch (operation.op) {
     case 'put':
@@ -136,7 +113,6 @@ export function writtenValue(operation: RecordedOperation): string | null | unde
   }
 }
 
-/** Encodes one recorded operation as a line of the history file format, without the newline. */
 export function encodeRecordedOperation(operation: RecordedOperation): string {
   const { process, call, outcome, revision, stale } = operation;
   return JSON.stringify({
@@ -175,10 +151,7 @@ function asked(operation: RecordedOperation): object {
   }
 }
 
-/**
- * Consistency rule that a history violates. `no-order`: no valid order of the operations exists, so the history is not
- * linearizable. Each other rule is sufficient proof of that.
- */
+/** `no-order`: no valid order of the operations exists. Each other rule is sufficient proof of that. */
 export type ConsistencyRule =
   | 'no-order'
   | 'never-written'

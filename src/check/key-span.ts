@@ -4,7 +4,6 @@
  */
 import type { RecordedRangeQuery } from './history.ts';
 
-/** Compares strings by code point, which is the byte order of their UTF-8. */
 export function compareByCodePoints(a: string, b: string): number {
   const left = a[Symbol.iterator]();
   const right = b[Symbol.iterator]();

@@ -11,10 +11,7 @@ import {
 } from './range-check.ts';
 import { TransactionModel } from './transaction-model.ts';
 
-/**
- * Creates the key-value model for the linearizability search of a key group. The state of a single key is its value; the state of
- * several keys joined by range reads is the number of a tuple of values.
- */
+/** The state of a single key is its value. That of keys joined by range reads is the number of a tuple of values. */
 export function createSequentialKvModel(group: KeyGroup): SequentialKvModel {
   if (group.operations.some(({ op }) => op === 'txn' || op === 'revoke')) return new TransactionModel(group);
   return group.ranged || group.keys.length !== 1 ? new TupleModel(group) : new RegisterModel(group);
@@ -78,7 +75,6 @@ class TupleModel implements SequentialKvModel {
   readonly #operations: SingleKeyOperationColumns;
   readonly #ranges = new Map<number, RangeConstraint>();
   readonly #states = new NumberedModelStates();
-  /** Cached transitions of the linearizability search's model: from a state and a written value to the next state. */
   readonly #steps = new Map<number, number>();
 
   constructor(group: KeyGroup) {

@@ -62,10 +62,7 @@ export class LinearizationSearch {
   #visited = 0;
   #result: LinearizationSearchStatus = 'open';
 
-  /**
-   * Prepares the linearizability search of a key group. `patient: false` overwrites values although an operation must still
-   * observe them. This is slower, but the search ends at a contradiction that is easier to understand.
-   */
+  /** Without `prunes` the search is slower, but it ends at a contradiction that is easier to understand. */
   constructor(group: KeyGroup, options: { readonly prunes?: boolean } = {}) {
     const { operations } = group;
     const count = operations.length;
@@ -88,12 +85,10 @@ export class LinearizationSearch {
     this.#node = this.#after(HEAD);
   }
 
-  /** Number of configurations (search states) that this linearizability search has visited. */
   get visited(): number {
     return this.#visited;
   }
 
-  /** Memory that the search uses for its visited configurations, in 4-byte words. */
   get words(): number {
     return this.#cache.words;
   }
@@ -122,10 +117,7 @@ export class LinearizationSearch {
     return { placed: [...placed], blocked, state: this.#model.describe(state) };
   }
 
-  /**
-   * Links the operations' calls and returns in a list sorted by time. At equal times calls come first, so that the two operations
-   * count as concurrent.
-   */
+  /** Links calls and returns by time. At equal times calls come first, so that the operations count as concurrent. */
   #link(): void {
     const operations = this.#operations;
     const ends = operations.map(latestEffectMicros);
@@ -177,10 +169,7 @@ export class LinearizationSearch {
     return overwritten !== null && this.#remaining.wouldStrandReader(overwritten, operation);
   }
 
-  /**
-   * Whether any operation that may be placed next could observe the effect of `operation`, which never returned. If none could,
-   * the search can place it later or never.
-   */
+  /** Whether an operation that may come next could observe `operation`, which never returned. If not, it can wait. */
   #isAwaited(operation: number): boolean {
     const count = this.#operations.length;
     for (let node = this.#after(HEAD); node !== HEAD && node <= count; node = this.#after(node)) {
@@ -189,10 +178,7 @@ export class LinearizationSearch {
     return false;
   }
 
-  /**
-   * Reverts the latest branch of the search, since operation `blocked` returned before the search could place it. Without a
-   * branch to revert, the history is not linearizable.
-   */
+  /** Reverts the latest branch, since `blocked` returned before it was placed. Without a branch, the search has failed. */
   #backtrack(blocked: number): void {
     const known = this.#operations.length - this.#left;
     if (known > this.#best.known) {
@@ -248,10 +234,7 @@ export class LinearizationSearch {
     return this.#next[node] ?? HEAD;
   }
 
-  /**
-   * Removes a call or return from the linked list. The node keeps its links to its neighbours, so removals can be reverted in
-   * reverse order.
-   */
+  /** The node keeps its links to its neighbours, so removals can be reverted in reverse order. */
   #unlink(node: number): void {
     const next = this.#next[node] ?? HEAD;
     const previous = this.#previous[node] ?? HEAD;

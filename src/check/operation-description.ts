@@ -29,10 +29,7 @@ export function formatModelValue(value: string | null): string {
   return value.length > LONGEST_VALUE ? `${JSON.stringify(value.slice(0, LONGEST_VALUE))}…` : JSON.stringify(value);
 }
 
-/**
- * Describes keys and their values for an explanation of the checker, for example `x = "5", y absent`. Includes at most the first
- * `most` keys.
- */
+/** For example `x = "5", y absent`. */
 export function formatModelState(state: readonly (readonly [string, string | null])[], most = 8): string {
   const words = state
     .slice(0, most)

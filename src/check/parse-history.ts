@@ -16,15 +16,9 @@ import type {
   RecordedTransactionStepResult,
 } from './history.ts';
 
-/**
- * Maximum length of a line in a history file, in UTF-16 units; a longer line is an error. A range response may contain a megabyte
- * of data, and each unit may be a six-character escape.
- */
+/** In UTF-16 units. A range response may hold a megabyte, and each unit may be a six-character escape. */
 export const MAX_LINE_LENGTH = 16_777_216;
-/**
- * Maximum number of operations in a history file; more are an error. The linearizability search needs some hundred bytes of
- * memory for each.
- */
+/** The search needs some hundred bytes of memory for each operation. */
 export const MAX_OPERATIONS = 2_000_000;
 
 /** The error for an invalid history file. `line` is the number of the invalid line, from 1. */
@@ -52,10 +46,7 @@ export class HistoryParser {
     for (const line of lines) this.#take(line);
   }
 
-  /**
-   * Ends the input and returns all operations of the history. The last newline is optional. A truncated line is an error, since a
-   * missing write would look like a fault of the store.
-   */
+  /** The last newline is optional. A truncated line is an error: a missing write would look like a fault of the store. */
   end(): readonly RecordedOperation[] {
     if (this.#rest !== '') this.#take(this.#rest);
     this.#rest = '';
@@ -81,7 +72,6 @@ export class HistoryParser {
   }
 }
 
-/** Parses the whole text of a history file. Throws HistoryParseError. */
 export function parseOperationHistory(text: string): readonly RecordedOperation[] {
   const reader = new HistoryParser();
   reader.push(text);
@@ -124,10 +114,7 @@ function outcomeOf(value: unknown): OperationOutcome {
   throw new Error('"outcome" must be "ok", "failed" or "unknown"');
 }
 
-/**
- * Reads an operation's `result` field from a line of the history file. It may be absent for operations without a result, such as
- * a put.
- */
+/** The field may be absent for operations without a result, such as a put. */
 function resultOf(fields: Fields): Fields {
   return object(fields['result'] ?? {}, '"result"');
 }
@@ -254,10 +241,7 @@ function text(value: unknown, name: string): string {
   return value;
 }
 
-/**
- * Reads a text or an explicit null from a line of the history file. An absent field is an error: it may be a forgotten value, not
- * an absent key.
- */
+/** An absent field is an error: it may be a forgotten value, not an absent key. */
 function textOrNull(value: unknown, name: string): string | null {
   if (value === null || typeof value === 'string') return value;
   throw new Error(`"${name}" must be a text or null`);

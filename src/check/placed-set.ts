@@ -14,17 +14,11 @@ export class LinearizedOperationSet {
   readonly #knownWords: number;
   /** Index of the first word of the bit set that is not full. Words before it need not be stored. */
   #from = 0;
-  /**
-   * Index after the last word of the bit set that is not empty, among operations with a known end. Later words need not be
-   * stored.
-   */
+  /** Index after the last word that is not empty, among operations with a known end. Later words need not be stored. */
   #to = 0;
   #hash = 0;
 
-  /**
-   * Creates an empty set of operations, which are numbered in call order. `unending[i]` is true if the end of operation i is
-   * unknown.
-   */
+  /** Operations are numbered in call order. `openEnded[i]` is true if the end of operation i is unknown. */
   constructor(openEnded: readonly boolean[]) {
     const known = openEnded.filter((each) => !each).length;
     this.#knownWords = Math.ceil(known / 32);
@@ -64,10 +58,7 @@ export class LinearizedOperationSet {
     return 2 + Math.max(0, this.#to - this.#from) + this.#words.length - this.#knownWords;
   }
 
-  /**
-   * Writes the set of placed operations to `target` at offset `at` and returns the offset after it. Equal sets, and only those,
-   * produce equal words.
-   */
+  /** Returns the offset after the written set. Equal sets, and only those, produce equal words. */
   write(target: Int32Array, at: number): number {
     const to = Math.max(this.#from, this.#to);
     target[at] = this.#from;

@@ -21,10 +21,7 @@ const CAS_REFUSED = 7;
 const RANGE = 8;
 const IMPOSSIBLE = 9;
 
-/**
- * Represents the values of each key as integers, for the linearizability search; different keys never share one. Integer s means
- * that the key in slot s is absent.
- */
+/** Numbers the values of each key; different keys never share a number. Number s means that slot s is absent. */
 export class ValueIds {
   readonly #numbers: Map<string, number>[];
   readonly #texts: (string | null)[];
@@ -51,14 +48,10 @@ export class ValueIds {
   }
 }
 
-/**
- * The single-key operations of a key group, stored as arrays of integers for the linearizability search: kind, key slot, value
- * and expected value.
- */
+/** The single-key operations of a key group, as arrays of integers. */
 export class SingleKeyOperationColumns {
   readonly #kinds: Int8Array;
   readonly #slots: Int32Array;
-  /** The value that each recorded operation wrote, read, or reported as current. */
   readonly #values: Int32Array;
   readonly #expected: Int32Array;
 
@@ -117,10 +110,7 @@ export class SingleKeyOperationColumns {
     return kind === PUT || kind === CAS_UNKNOWN || kind === CAS_SWAPPED ? (this.#values[operation] ?? null) : null;
   }
 
-  /**
-   * Returns the key's value after the operation, or NO_TRANSITION if the operation's response contradicts the value
-   * `current` before it.
-   */
+  /** Returns the key's value after the operation, or NO_TRANSITION if the response contradicts `current`. */
   step(current: number, operation: number): number {
     const value = this.#values[operation] ?? UNREPORTED_VALUE;
     const expected = this.#expected[operation] ?? UNREPORTED_VALUE;

@@ -23,10 +23,7 @@ interface KeyHistory {
   readonly seen: { readonly value: string | null; readonly by: RecordedOperation }[];
 }
 
-/**
- * Finds violations of linearizability that need no search. Returns the first `most` by time of call, at most one for each
- * operation.
- */
+/** Finds violations that need no search: the first `most` by call time, at most one for each operation. */
 export function findObviousViolations(history: readonly RecordedOperation[], most = 10): readonly ConsistencyViolation[] {
   const found = new Map<RecordedOperation | undefined, ConsistencyViolation>();
   const add = (violation: ConsistencyViolation | null): void => {
@@ -122,10 +119,7 @@ function judge(
   return violation('overwritten', `${describeOperation(change)} ${what}`, writer === undefined ? [change] : [change, writer]);
 }
 
-/**
- * Finds, of the writes called after a given time, the one that returned first. A read called after that return must not observe
- * an older value.
- */
+/** Finds the write that returned first among those called after a time. Later reads must not see an older value. */
 class ChangeFinder {
   readonly #calls: Float64Array;
   /** Suffix minimum over the writes sorted by call time: of all writes from an index on, the one that returned first. */

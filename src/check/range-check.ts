@@ -10,22 +10,15 @@ import { UNREPORTED_VALUE, type ValueIds } from './point-operations.ts';
 export interface RangeConstraint {
   /** Slots (key numbers) of the keys that the range read covers, in the order of its result. */
   readonly slots: Int32Array;
-  /**
-   * Slot (key number) of each row that the range read returned. `rowValues` has the values; UNREPORTED_VALUE means that the key
-   * exists with an unknown value.
-   */
+  /** The slot of each returned row. In `rowValues`, UNREPORTED_VALUE means that the key exists with an unknown value. */
   readonly rowSlots: Int32Array;
   readonly rowValues: Int32Array;
-  /** Number of keys in the range according to the recorded response; null if not reported. */
   readonly count: number | null;
   /** Maximum number of rows that the range read asked for; infinite without a limit. */
   readonly limit: number;
   readonly more: boolean | null;
   readonly rows: boolean;
-  /**
-   * What the response of a range read proves for each key slot: a value, UNREPORTED_VALUE if it proves none, or UNTOUCHED if the
-   * key is outside of the range.
-   */
+  /** For each slot: the proven value, UNREPORTED_VALUE if there is none, or UNTOUCHED outside of the range. */
   readonly reported: Int32Array;
 }
 
@@ -61,7 +54,6 @@ export function createRangeConstraint(
   };
 }
 
-/** Values that a range read certainly observed according to its response. */
 export const valuesReadByRange = ({ reported }: RangeConstraint): readonly number[] =>
   [...reported].filter((value) => value >= 0);
 

@@ -1,7 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { RecordedOperation, RecordedOperationArgsAndResult, RecordedRangeQuery, RecordedRangeResult } from './history.ts';
 
-/** Arguments of an operation that a client process is about to call, for the recorded history. */
 export type RecordedOperationRequest =
   | { readonly op: 'put'; readonly key: string; readonly value: string; readonly lease?: string }
   | { readonly op: 'get' | 'delete'; readonly key: string }
@@ -10,16 +9,13 @@ export type RecordedOperationRequest =
   | Omit<RecordedOperationArgsAndResult & { op: 'txn' }, 'result'>
   | Omit<RecordedOperationArgsAndResult & { op: 'revoke' }, 'result'>;
 
-/** Response to a client's operation, for the recorded history. Fields that its type of operation does not have are absent. */
 export interface RecordedOperationResponse {
-  /** Value that a get returned; null if the key does not exist. */
   readonly value?: string | null;
   readonly deleted?: boolean;
   readonly swapped?: boolean;
   readonly current?: string | null;
   readonly range?: RecordedRangeResult;
   readonly transaction?: NonNullable<(RecordedOperationArgsAndResult & { op: 'txn' })['result']>;
-  /** Number of keys that were deleted with a revoked lease. */
   readonly ended?: number;
   readonly revision?: number;
 }

@@ -63,10 +63,7 @@ export class HighestRevisionByTime {
 export interface UnknownOutcomeWrite {
   readonly value: string | null;
   readonly lease: string | null;
-  /**
-   * Whether the write of unknown outcome belongs to a transaction or a lease revocation, which may change several keys at one
-   * revision.
-   */
+  /** Whether the write belongs to a transaction or a revocation, which may change several keys at one revision. */
   readonly isShared: boolean;
   readonly call: number;
   /** Highest revision reported before the write was called. If the write was applied, its own revision is higher. */

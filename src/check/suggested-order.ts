@@ -7,16 +7,10 @@ import { latestEffectMicros, type RecordedOperation } from './history.ts';
 import { createSequentialKvModel } from './kv-model.ts';
 import { NO_TRANSITION, type SequentialKvModel } from './model.ts';
 
-/**
- * Maximum number of writes of unknown outcome in a key group. With more of them, its operations are not tried in revision order
- * before the linearizability search, since each write may have to be compared with each.
- */
+/** With more writes of unknown outcome, revision order is not tried: each write may have to be compared with each. */
 const MAX_UNANSWERED = 2_000;
 
-/**
- * Whether the operations of a key group, in the order of their revisions, explain all responses. False proves nothing: another
- * order may explain them, which the linearizability search finds.
- */
+/** Whether the order of revisions explains all responses. False proves nothing, since another order may. */
 export function isLinearizableByRevision(group: KeyGroup): boolean {
   const { operations } = group;
   /** Indexes of the key group's operations whose response has a revision. */
@@ -52,10 +46,7 @@ class SuggestedOrder {
     this.#unanswered = new Set(unanswered);
   }
 
-  /**
-   * Appends an operation to the tried order, preceded by the writes of unknown outcome that it observed. Returns false if its
-   * response does not match.
-   */
+  /** Appends an operation, after the writes of unknown outcome that it observed. False if its response does not match. */
   place(at: number): boolean {
     if (this.#placeNext(at)) return true;
     const seen = this.#model.valuesSeen(at);
@@ -65,10 +56,7 @@ class SuggestedOrder {
     return this.#placeNext(at);
   }
 
-  /**
-   * Whether operation `viewer` may have observed a value of `writer` that the current state does not contain. The write `writer`
-   * must then be placed first.
-   */
+  /** Whether `viewer` may have observed a value of `writer` that the state lacks. Then `writer` must be placed first. */
   #isMissing(writer: number, viewer: number, seen: readonly number[]): boolean {
     const missing = this.#model.valuesWritten(writer).filter((value) => !this.#model.holds(this.#state, value));
     if (missing.length === 0) return false;
@@ -76,10 +64,7 @@ class SuggestedOrder {
     return this.#model.mayNotice(viewer, writer) && this.#next(viewer) === NO_TRANSITION;
   }
 
-  /**
-   * Returns the state after the operation, or NO_TRANSITION. A write of unknown outcome that changes nothing explains no
-   * response, so it is also impossible.
-   */
+  /** The next state, or NO_TRANSITION, also for a write of unknown outcome that changes nothing and so explains nothing. */
   #next(at: number): number {
     const next = this.#model.step(this.#state, at);
     const isUnanswered = latestEffectMicros(this.#operations[at] as RecordedOperation) === Number.POSITIVE_INFINITY;

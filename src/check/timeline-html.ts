@@ -22,9 +22,7 @@ td { padding: 0 1em 0 0; vertical-align: top; white-space: pre-wrap; } tr.guilty
 `;
 
 export interface TimelineHtmlOptions {
-  /** Title of the HTML page: the name of the file or cluster from which the checked history came. */
   readonly title: string;
-  /** Summary lines of the linearizability verdict, as the command prints them. */
   readonly lines: readonly string[];
 }
 

@@ -20,13 +20,9 @@ export interface TimelineBar {
 }
 
 export interface TimelineLayout {
-  /**
-   * Labels of the timeline's rows. Each row belongs to one client process; a process with concurrent operations has several rows.
-   */
+  /** One row for each client process, or several if it has concurrent operations. */
   readonly lanes: readonly string[];
-  /**
-   * Bars of the timeline: operations of the longest valid order in that order, then the others, those of the contradiction first.
-   */
+  /** First the longest valid order, then the operations of the contradiction, then the others. */
   readonly bars: readonly TimelineBar[];
   readonly columns: number;
   /** Number of operations on the same keys for which the timeline has no space. */
@@ -74,10 +70,7 @@ export function layoutTimeline(report: LinearizabilityReport, maxColumns: number
   };
 }
 
-/**
- * Keys of the operations that contradict each other. Null if one of them acts on several keys: the timeline then shows all
- * operations of the group.
- */
+/** Null if an operation acts on several keys: the timeline then shows all operations of the group. */
 function keysOf(violating: readonly RecordedOperation[]): ReadonlySet<string> | null {
   const keys = violating.flatMap((operation) => (isSingleKeyOperation(operation) ? [operation.key] : []));
   return keys.length === violating.length ? new Set(keys) : null;
@@ -88,10 +81,7 @@ function concerns(operation: RecordedOperation, keys: ReadonlySet<string>): bool
   return [...keys].some((key) => isKeyInRecordedRange(key, operation.range));
 }
 
-/**
- * Operations that contradict each other: the one at which the longest valid order ends, and those that a violated rule names
- * together with it.
- */
+/** The operation at which the longest valid order ends, and those that a violated rule names with it. */
 function violatingOperations({ violations, culprit }: LinearizabilityReport): readonly RecordedOperation[] {
   const blocked = culprit?.order.blocked ?? null;
   const operation = blocked === null ? undefined : culprit?.group.operations[blocked];

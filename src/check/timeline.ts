@@ -11,7 +11,6 @@ import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from
 export interface TimelineTextOptions {
   /** Maximum width of the drawn timeline in terminal cells; less than 24 counts as 24. */
   readonly width: number;
-  /** Whether the timeline is drawn with ASCII characters only. */
   readonly ascii: boolean;
 }
 
@@ -29,17 +28,11 @@ const ASCII: Glyphs = { call: '|', end: '|', line: '-', violatingLine: '=', open
 
 const MIN_WIDTH = 24;
 const MAX_NAME = 14;
-/**
- * Width in terminal cells that the timeline plans for each column: enough for both ends of an operation's bar and a number. With
- * few columns, each is up to three times as wide.
- */
+/** Cells per column: enough for both ends of a bar and a number. With few columns, each is up to three times as wide. */
 const PITCH = 5;
 const MAX_BARS = 26;
 
-/**
- * Draws a linearizability violation as lines that are safe to print in a terminal, of at most `width` cells (at least 24). Empty
- * for a history without a violation.
- */
+/** The lines are safe to print in a terminal. Empty for a history without a violation. */
 export function renderTimelineText(report: LinearizabilityReport, { width, ascii }: TimelineTextOptions): readonly string[] {
   if (report.violations.length === 0) return [];
   const glyphs = ascii ? ASCII : DRAWN;
@@ -104,7 +97,6 @@ function plain(line: string): string {
   return line.replaceAll('→', '->').replaceAll('…', '~');
 }
 
-/** Truncates text to at most `width` terminal cells, on character boundaries. */
 function cut(text: string, width: number, ellipsis: string): string {
   if (stringWidth(text) <= width) return text;
   let kept = '';

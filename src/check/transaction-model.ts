@@ -46,10 +46,7 @@ interface Revocation {
 
 /** What a recorded operation observes and writes. It tells the linearizability search which orders it need not try. */
 interface Footprint {
-  /**
-   * For each key slot that the operation observes, the value it requires; ANY_VALUE if the response depends on the value in
-   * another way.
-   */
+  /** The value required of each observed slot; ANY_VALUE if the response depends on it in another way. */
   readonly observed: ReadonlyMap<number, number>;
   readonly written: readonly number[];
   readonly writtenSlots: ReadonlySet<number>;

@@ -5,7 +5,6 @@ import { type RecordedOperation, type RecordedTransactionStep, writtenValue } fr
 export interface PossibleWrite {
   readonly key: string;
   readonly value: string | null;
-  /** The lease that the write attaches to the key; null for none. */
   readonly lease: string | null;
 }
 
@@ -41,7 +40,6 @@ export function findLeaseKeys(history: readonly RecordedOperation[]): ReadonlyMa
 
 export type KeysOfLeases = ReturnType<typeof findLeaseKeys>;
 
-/** Lists all writes that a recorded operation may have carried out. */
 export function possibleWrites(operation: RecordedOperation, leases: KeysOfLeases): readonly PossibleWrite[] {
   switch (operation.op) {
     case 'range':
@@ -94,10 +92,7 @@ export function hasOperationChangedStore(operation: RecordedOperation): boolean 
   }
 }
 
-/**
- * Values of keys before a recorded transaction, as its response proves them: by comparisons that held, and by reads of keys that
- * it did not write.
- */
+/** Values before the transaction, as proven by comparisons that held and by reads of keys that it did not write. */
 export function valuesSeenByTransaction(operation: Transaction): readonly (readonly [key: string, value: string | null])[] {
   const { compare, result } = operation;
   if (result === null) return [];

@@ -6,15 +6,10 @@
 import type { SequentialKvModel } from './model.ts';
 
 export class UnlinearizedOperations {
-  /**
-   * Values that the operations observed, one operation after the other. Those of operation i start at index `#seenFrom[i]` and
-   * end where those of the next one start.
-   */
+  /** The values that operation i observed are those from `#seenFrom[i]` up to `#seenFrom[i + 1]`. */
   readonly #seen: Int32Array;
   readonly #seenFrom: Int32Array;
-  /**
-   * Values that the operations may write, one operation after the other. Those of operation i start at index `#writtenFrom[i]`.
-   */
+  /** The same for the values that it may write, with `#writtenFrom`. */
   readonly #written: Int32Array;
   readonly #writtenFrom: Int32Array;
   /** For each value, the number of operations that observed it and that the linearizability search has not placed. */
@@ -42,10 +37,7 @@ export class UnlinearizedOperations {
     this.#count(operation, 1);
   }
 
-  /**
-   * Whether another unplaced operation must still observe `value`, but never could once `operation` has replaced it. The
-   * linearizability search then does not place `operation` yet.
-   */
+  /** Whether an unplaced operation must still observe `value`, but never could once `operation` has replaced it. */
   wouldStrandReader(value: number, operation: number): boolean {
     if (this.#writers[value] !== 0) return false;
     const from = this.#seenFrom[operation] ?? 0;

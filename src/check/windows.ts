@@ -23,12 +23,8 @@ type OfKey = SingleKeyOperation & { readonly revision: number };
 type Answered = OfKey | (RecordedOperation & { readonly op: 'range'; readonly revision: number });
 
 export interface HistoryWindow {
-  /**
-   * Operations of the window; linearizable if the store is. Puts of the process INITIAL_STATE_PROCESS write the initial state,
-   * and range reads appear as gets.
-   */
+  /** Linearizable if the store is. Puts of INITIAL_STATE_PROCESS write the initial state; range reads appear as gets. */
   readonly history: readonly RecordedOperation[];
-  /** Number of recorded operations in this history window, without the synthetic puts of the initial state. */
   readonly answers: number;
 }
 
@@ -58,18 +54,13 @@ export function splitHistoryIntoWindows(operations: readonly RecordedOperation[]
 }
 
 export interface WindowedVerdict {
-  /** Number of operations in history windows that were found linearizable. */
   readonly linearizable: number;
-  /** Number of operations in history windows whose linearizability search was given up. */
   readonly gaveUp: number;
   /** Report on the first history window that is not linearizable; null if there is none. */
   readonly culprit: LinearizabilityReport | null;
 }
 
-/**
- * Checks each window of a recorded history for linearizability, up to the first violation. `budget` is the maximum number of
- * configurations (search states) that the search visits in one window.
- */
+/** Stops at the first violation. `budget` is the number of states that the search may visit in one window. */
 export function checkInWindows(operations: readonly RecordedOperation[], budget: number): WindowedVerdict {
   let linearizable = 0;
   let gaveUp = 0;
@@ -106,10 +97,7 @@ function written(key: string, value: string, begin: number): RecordedOperation {
   return { process: INITIAL_STATE_PROCESS, op: 'put', key, value, call: begin - 2, return: begin - 1, ...nothing };
 }
 
-/**
- * Sorts operations by the revision whose state they observed. At the same revision, reads come before the write that replaced the
- * state.
- */
+/** Sorts by the revision that an operation observed. Reads come before the write that replaced that state. */
 function byState(a: OfKey, b: OfKey): number {
   return stateSeen(a) - stateSeen(b) || Number(isChange(a)) - Number(isChange(b));
 }
@@ -132,9 +120,7 @@ function seenBy(operation: OfKey): string | null | undefined {
   }
 }
 
-/**
- * Converts a recorded range read into gets of single keys. This checks less, since the gets need not happen at the same instant.
- */
+/** Converts a range read into gets. This checks less, since the gets need not happen at the same instant. */
 function gets(operation: Answered & { readonly op: 'range' }, touched: ReadonlySet<string>): readonly OfKey[] {
   const { range, result, op: _, ...rest } = operation;
   if (result === null || range.keysOnly || range.countOnly) return [];
