@@ -14,10 +14,7 @@ export function readBenchmarkBaseline(file: string): BenchmarkResult {
   }
 }
 
-/**
- * Throws a UsageError if two benchmark runs have different settings, since their results could not be compared. The error names
- * the differing settings. Called before anything is measured.
- */
+/** Throws a UsageError that names the differing settings, since the results could not be compared. */
 export function assertSameBenchmarkLoad(wanted: BenchmarkLoadSettings, baseline: BenchmarkResult, file: string): void {
   const unlike = differingOptions(wanted, baseline);
   if (unlike.length === 0) return;
@@ -37,10 +34,7 @@ const ROWS: readonly Row[] = [
   ['client us/op', (result) => microsOf(result, 'this client'), 1],
 ];
 
-/**
- * Mean processor time per operation, in microseconds, of all processes with this role (leader, follower, client); null if
- * unknown.
- */
+/** Mean processor time per operation of all processes with this role; null if unknown. */
 function microsOf({ usage }: BenchmarkResult, role: string): number | null {
   const known = usage.flatMap((each) =>
     each.role === role && each.microsPerOperation !== null ? [each.microsPerOperation] : [],

@@ -36,10 +36,7 @@ export class LatencyHistogram {
     return Math.min(this.#maxMs, this.#nanosecondsAt(Math.max(1, Math.ceil(fraction * this.count))) / NS_PER_MS);
   }
 
-  /**
-   * The distribution of latencies, for a plot: their number in each of `cells` logarithmic steps from the smallest to the
-   * largest.
-   */
+  /** Counts the latencies in each of `cells` logarithmic steps from the smallest to the largest. */
   shape(cells: number): readonly { readonly upTo: number; readonly count: number }[] {
     if (this.count === 0) return [];
     const least = this.#nanosecondsAt(1);

@@ -11,7 +11,6 @@ import { type BenchmarkMeasurements, BenchmarkRecorder } from './tally.ts';
 /** Kinds of benchmark load. `lease` reads under a leader lease; `keep-alive` renews leases of keys. */
 export type BenchmarkOperationMix = (typeof BENCH_MIXES)[number];
 
-/** The store operations that a benchmark calls. */
 export interface BenchmarkTarget {
   put(key: string, value: string | Uint8Array, options?: WriteOptions): Promise<unknown>;
   get(key: string, options?: ReadOptions): Promise<unknown>;
@@ -27,10 +26,7 @@ export interface BenchmarkOptions {
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly mix: BenchmarkOperationMix;
-  /**
-   * Operations that the benchmark starts per second. Null: each client starts its next operation as soon as its last one has
-   * ended.
-   */
+  /** Operations started per second. Null: each client starts its next operation when its last one has ended. */
   readonly rate: number | null;
   readonly valueBytes: number;
   readonly keys: number;
@@ -38,13 +34,9 @@ export interface BenchmarkOptions {
   readonly signal: AbortSignal;
 }
 
-/** Callbacks of the load generator, called while a benchmark runs. */
 export interface BenchmarkCallbacks {
   progress?(elapsedMs: number, operations: number): void;
-  /**
-   * Called when the measured period of a benchmark begins or ends. `completed` is the number of successful operations so far. The
-   * load continues meanwhile.
-   */
+  /** Called when the measured period begins or ends, with the number of successes so far. The load continues. */
   measured?(phase: 'begin' | 'end', completed: number): Promise<void>;
 }
 
@@ -56,7 +48,6 @@ const LEASE_TTL_MS = 60_000;
 
 export type BenchmarkOperation = (kv: BenchmarkTarget) => Promise<unknown>;
 
-/** Writes the keys that the benchmark will read. */
 export async function prefillBenchmarkKeys(
   kv: BenchmarkTarget,
   options: BenchmarkOptions,
@@ -162,7 +153,6 @@ function operations(options: BenchmarkOptions): BenchmarkOperation {
   }
 }
 
-/** The operation of the benchmark load `keep-alive`: renews a lease. Each connection has one lease. */
 function keepAliveOperation(calls: CallOptions): BenchmarkOperation {
   const leases = new Map<BenchmarkTarget, Promise<{ readonly id: number }>>();
   return async (kv) => {

@@ -3,10 +3,7 @@
 export interface BenchmarkPacer {
   /** The time at which the next benchmark operation is due, which may be past; null at the end of the load. */
   next(now: number): number | null;
-  /**
-   * Benchmark operations that were due but never sent, in groups, oldest first. A group has `times` operations, the first one due
-   * at `due`.
-   */
+  /** Operations that were due but never sent, oldest first, in groups of `times` that begin at `due`. */
   leftOver(): Iterable<{ readonly due: number; readonly times: number }>;
 }
 
@@ -15,10 +12,7 @@ export function createClosedLoopPacer(endsAt: number): BenchmarkPacer {
   return { next: (now) => (now < endsAt ? now : null), leftOver: () => [] };
 }
 
-/**
- * Milliseconds after the measured period of a benchmark during which overdue operations are still sent. The rest count as never
- * sent.
- */
+/** Overdue operations are still sent for this long after the measured period. The rest count as never sent. */
 const DRAIN_MS = 1_000;
 const MAX_GROUPS = 1_000;
 

@@ -54,7 +54,6 @@ function failureLines(slowest: BenchmarkMeasurements['slowestFailure']): readonl
   return [`The latencies leave them out. The slowest failed after ${took} ms: ${escapeForTerminal(slowest.message)}`];
 }
 
-/** Report lines about delays that the benchmark program itself caused, and about operations that it never sent. */
 function paceLines({ latenessMs, neverSent, rate }: BenchmarkResult): readonly string[] {
   if (rate === null) return [];
   const late = `the generator itself was late by p50 ${latenessMs.p50.toFixed(2)} ms, p99 ${latenessMs.p99.toFixed(2)} ms`;

@@ -4,7 +4,6 @@ import type { ClusterDriver, ObservedNode } from '../../ops/cluster/driver.ts';
 
 /** Resource usage of one node, or of the benchmark program itself, during the measured period. Unknown numbers are null. */
 export interface ProcessResourceUsage {
-  /** Id of the measured node; null for the benchmark program itself. */
   readonly node: NodeId | null;
   readonly role: string;
   /** Share of one processor core that the process used: 1 is a core that was always busy. Null if unknown. */
@@ -35,7 +34,6 @@ interface Sample {
 
 const TIMEOUT_MS = 2_000;
 
-/** Measures processor time and memory of the nodes and of this program during the measured period of a benchmark. */
 export class ResourceUsageMeter {
   readonly #driver: Pick<ClusterDriver, 'status' | 'refresh'>;
   readonly #samples: Sample[] = [];

@@ -7,23 +7,17 @@ export const BENCHMARK_SLICE_COUNT = 60;
 
 /** Throughput and latency in one sixtieth of a benchmark's measured period: one point of the charts over time. */
 export interface BenchmarkTimeSlice {
-  /** Throughput in this time slice: operations that succeeded in it, per second. */
   readonly perSecond: number;
   readonly p99Ms: number;
 }
 
 export interface BenchmarkMeasurements {
-  /** Number of successful operations in the measured period of the benchmark. */
   readonly operations: number;
   readonly seconds: number;
-  /** Throughput of the benchmark: operations that succeeded within the measured period, per second. */
   readonly perSecond: number;
   /** Latencies of the benchmark's operations in milliseconds, from when an operation was due until its response. */
   readonly latency: LatencyHistogram;
-  /**
-   * Number of benchmark operations that were due but never sent, since all clients were busy. `latency` includes their waiting
-   * time.
-   */
+  /** Operations that were due while all clients were busy, and never sent. `latency` includes their waiting time. */
   readonly neverSent: number;
   /** Delay caused by the load generator: milliseconds from when an operation was due and a client was free until it was sent. */
   readonly lateness: LatencyHistogram;
@@ -33,10 +27,7 @@ export interface BenchmarkMeasurements {
   readonly slices: readonly BenchmarkTimeSlice[];
 }
 
-/**
- * Records the results of a benchmark. All times are milliseconds of one clock. Operations due before `measureFrom` are
- * warm-up and not measured.
- */
+/** All times are milliseconds of one clock. Operations due before `measureFrom` are warm-up and not measured. */
 export class BenchmarkRecorder {
   readonly #measureFrom: number;
   readonly #endsAt: number;
@@ -57,7 +48,6 @@ export class BenchmarkRecorder {
     this.#sliceMs = (endsAt - measureFrom) / BENCHMARK_SLICE_COUNT;
   }
 
-  /** Number of successful benchmark operations in the measured period, without the warm-up. */
   get operations(): number {
     return this.#operations;
   }
@@ -91,10 +81,7 @@ export class BenchmarkRecorder {
     this.#errors.set(kind, (this.#errors.get(kind) ?? 0) + 1);
   }
 
-  /**
-   * Adds benchmark operations that were due but never sent. Without them, the slowest moments would be missing from the
-   * latencies.
-   */
+  /** Without the operations that were never sent, the slowest moments would be missing from the latencies. */
   wasNeverSent(due: number, now: number, times: number): void {
     if (due < this.#measureFrom) return;
     this.#neverSent += times;
