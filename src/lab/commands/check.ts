@@ -56,9 +56,7 @@ async function openPage(path: string): Promise<FileHandle> {
   }
 }
 
-/**
- * Reads a recorded history for `check`. Throws a UsageError if it is unreadable, so that this is not reported as a failed check.
- */
+/** Throws a UsageError if the history is unreadable, so that this is not reported as a failed check. */
 async function read(path: string, io: CliIo, progress: ProgressBar): Promise<readonly RecordedOperation[]> {
   const reader = new HistoryParser();
   const decoder = new TextDecoder('utf-8', { fatal: true });

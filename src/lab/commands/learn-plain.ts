@@ -29,10 +29,7 @@ export interface PlainTextLessonOptions {
 /** The source of the user's answers in a lesson: the input or a given list. Null ends the lesson. */
 type Answer = (page: LessonPage) => Promise<LessonUserInput | null>;
 
-/**
- * Runs a lesson as plain text. Resolves with the exit code: 130 if the user left early, 5 if a step failed and could not be
- * repeated.
- */
+/** Resolves with the exit code: 130 if the user left early, 5 if a step failed and could not be repeated. */
 export async function runPlainTextLesson(
   invocation: CliCommandInvocation<'learn'>,
   plain: PlainTextLessonOptions,
@@ -64,7 +61,6 @@ export async function runPlainTextLesson(
 }
 
 interface Ways {
-  /** Whether to start the lesson at its first page and ignore the saved progress. */
   readonly restart: boolean;
   readonly answer: Answer;
   readonly onShown: (page: LessonPage) => void;
@@ -114,10 +110,7 @@ function fromList(list: readonly string[]): Answer {
   };
 }
 
-/**
- * Parses a line typed on a lesson page: a choice (letter or number), a guessed number, or an empty line for "continue". Null for
- * input that the page does not accept.
- */
+/** Parses a choice (letter or number), a guess, or an empty line to continue. Null if the page does not accept it. */
 export function parseLessonInput(line: string, { kind, choices }: LessonPage): LessonUserInput | null {
   const word = line.trim().toLowerCase();
   if (word === '') return { type: 'next' };
@@ -130,10 +123,7 @@ export function parseLessonInput(line: string, { kind, choices }: LessonPage): L
   return kind === 'guess' && /^\d{1,6}$/.test(word) ? { type: 'guess', value: Number(word) } : null;
 }
 
-/**
- * Reads one line of input for each lesson page. After the end of the input, a page without a question continues by
- * itself; a question ends the lesson.
- */
+/** One line for each page. After the end of the input, a question ends the lesson and other pages continue. */
 class Lines {
   readonly #reader: Interface;
   readonly #waiting: string[] = [];

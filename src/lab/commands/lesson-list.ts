@@ -12,7 +12,6 @@ import { EXERCISES } from './scenario-files.ts';
 const DONE = bilingual('done', '已完成');
 const NEW = bilingual('not started', '未开始');
 
-/** Maximum width of a line in the lesson list, in columns. */
 const WIDEST = 74;
 
 const LESSONS_HEAD = bilingual(
@@ -46,7 +45,6 @@ export function formatLessonMenu(progress: LessonProgressStore, language: Lesson
 export const findExercise = (word: string): string | undefined =>
   EXERCISES.find((name, i) => name === word || String(LESSONS.length + i + 1) === word);
 
-/** Formats the list of lessons: name, summary and questions of each, in lines that fit a narrow terminal. */
 export function formatLessonList(progress: LessonProgressStore, language: LessonLanguage): readonly string[] {
   const names = Math.max(...LESSONS.map(({ name }) => name.length));
   const states = LESSONS.map((lesson) => stateOf(lesson, progress, language));

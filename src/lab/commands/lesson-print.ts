@@ -29,7 +29,6 @@ export class LessonPagePrinter {
     this.#write = write;
   }
 
-  /** Resolves when all lesson pages shown so far are written to the output. */
   get done(): Promise<void> {
     return this.#done;
   }

@@ -9,7 +9,6 @@ import { type LessonProgressState, parseLessonProgress } from '../lesson/progres
 export class LessonProgressStore {
   /** The file with the user's lesson progress. Null when it is damaged: the file is left unchanged, and no progress is saved. */
   readonly #store: Conf<Record<string, unknown>> | null;
-  /** Position (FILE:LINE) and description of an error in the lesson progress file; null if there is none. */
   readonly problem: string | null;
 
   constructor(env: Readonly<Record<string, string | undefined>>) {

@@ -35,10 +35,7 @@ function shippedNames(): readonly string[] {
   return files.map(scenarioNameFromPath).sort();
 }
 
-/**
- * Returns the path of a scenario file, given by path or by the name of a scenario shipped with the program. Throws a UsageError
- * if no such scenario is shipped.
- */
+/** Takes a path or the name of a bundled scenario. Throws a UsageError for an unknown name. */
 export function resolveScenarioPath(name: string): string {
   if (/[/.\\]/.test(name)) return name;
   const names = shippedNames();

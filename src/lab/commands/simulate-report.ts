@@ -13,7 +13,6 @@ import type { ShrunkSimFaultSchedule } from '../sim/shrink.ts';
 /** Totals of all seeds that `simulate` ran. Milliseconds are virtual time, except `elapsedMs`. */
 export interface SimulationTotals {
   readonly seeds: number;
-  /** Number of seeds that were simulated concurrently. */
   readonly jobs: number;
   readonly elapsedMs: number;
   readonly virtualMs: number;
@@ -31,15 +30,10 @@ export interface SimulationTotals {
   readonly repairsDone: number;
   readonly snapshotsTaken: number;
   readonly snapshotsInstalled: number;
-  /** Number of simulated histories whose linearizability check was stopped without a result. All others are linearizable. */
   readonly historiesGivenUp: number;
-  /** The first simulation seeds whose linearizability check was stopped without a result. */
   readonly givenUpSeeds: readonly number[];
   readonly slowest: { readonly seed: number; readonly recoveryMs: number } | null;
-  /**
-   * 99th percentile, over the simulated seeds that recovered, of the time from healing the faults until every client was served
-   * again.
-   */
+  /** Over the seeds that recovered: the time from healing the faults until every client was served again. */
   readonly recoveryP99Ms: number | null;
   /** Upper limit of `recoveryP99Ms`, above which the simulation run fails; null when there are too few seeds to judge it. */
   readonly recoveryLimitMs: number | null;
@@ -59,10 +53,7 @@ export function simulationVerdict({
   return historiesGivenUp > 0 ? 'gave-up' : 'kept';
 }
 
-/**
- * Whether a simulation run without invariant violations has passed. `givenUp`: the number of histories that may remain without a
- * check result.
- */
+/** For a run without violations. `givenUp` is the number of histories that may remain undecided. */
 export function hasSimulationPassed(totals: SimulationTotals, givenUp: number): boolean {
   return ['kept', 'gave-up'].includes(simulationVerdict(totals)) && totals.historiesGivenUp <= givenUp;
 }
@@ -195,10 +186,7 @@ export function simulationResultsJson(results: readonly SimResult[], totals: Sim
   return { verdict: simulationVerdict(totals), ...single, ...totals };
 }
 
-/**
- * The report of a failed simulation seed: the violated invariant, the last events, the needed faults and the command that repeats
- * it.
- */
+/** Reports the violated invariant, the last events, the needed faults and the command that repeats the seed. */
 export function formatSimulationFailure(
   failed: SimResult,
   { schedule, result, runs }: ShrunkSimFaultSchedule,

@@ -23,9 +23,7 @@ import {
 } from './simulate-report.ts';
 import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './simulation-workers.ts';
 
-/**
- * Exit code of `simulate` when no invariant was violated, but recovery was slow, a window missed or histories undecided.
- */
+/** No invariant was violated, but recovery was slow, a window was missed or histories are undecided. */
 const NOT_PASSED = 1;
 const BROKEN = 5;
 const INTERRUPTED = 130;
@@ -58,10 +56,7 @@ export async function runSimulationCommand({ io, globals, flags }: CliCommandInv
   return hasSimulationPassed(totals, wanted.givenUp) ? 0 : NOT_PASSED;
 }
 
-/**
- * Simulates seeds until one violates an invariant, all have passed, or the user interrupts. After an interruption, finished seeds
- * still count.
- */
+/** Stops at the first violation or at an interruption. Finished seeds count in either case. */
 async function runAll(
   { seed, seeds, jobs, overrides }: Wanted,
   progress: ProgressBar,
@@ -101,7 +96,6 @@ function wantedOf(flags: ProgramFlags['simulate']): Wanted {
   };
 }
 
-/** Simulates a seed again and writes its trace to a file. */
 function writeTrace(path: string, seed: number, overrides: SimOptionOverrides): void {
   const file = openSync(path, 'w');
   const lines: string[] = [];

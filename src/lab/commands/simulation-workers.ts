@@ -16,7 +16,6 @@ export interface SimulationSeedRange {
   readonly count: number;
   /** Ends the simulation run. Seeds that are under way are not counted. */
   readonly signal: AbortSignal;
-  /** Called with the number of seeds simulated so far. */
   readonly onDone: (done: number) => void;
 }
 
