@@ -28,7 +28,6 @@ export class DebugRun {
   readonly #requests = new Map<string, string>();
   /** What statements printed, by the position of their move. */
   readonly outputs = new Map<number, readonly string[]>();
-  /** Number of moves played. */
   step = 0;
   /** When the last move ended, and the whole milliseconds since. */
   movedAt = 0;

@@ -83,5 +83,4 @@ async function load(timeline: Timeline, { statement, text }: ScenarioLine): Prom
   }
 }
 
-/** A name for a request that begins at the timeline's position. */
 export const requestName = ({ run }: Timeline): string => `request-${run.step + 1}`;

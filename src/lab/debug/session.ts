@@ -118,7 +118,6 @@ export class DebugSession implements ClusterDebugger {
     return back.done;
   }
 
-  /** Runs a command that takes no time. */
   act(line: string): Promise<CommandResult | null> {
     return this.#inTurn(async () => {
       await this.#act(line);
@@ -144,7 +143,6 @@ export class DebugSession implements ClusterDebugger {
     return promise.finally(() => signal.removeEventListener('abort', abort));
   }
 
-  /** Resolves when all requests are done. */
   async idle(): Promise<void> {
     for (let queue = null; queue !== this.#queue; await queue) queue = this.#queue;
   }

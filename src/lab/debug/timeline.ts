@@ -33,7 +33,6 @@ export class Timeline {
   #traces: { readonly step: number; readonly log: MessageLog }[] = [];
   #run: DebugRun;
   rewinds = 0;
-  /** Of the scenario that the moves were loaded from. */
   title = '';
   exercise: Exercise | null = null;
 
