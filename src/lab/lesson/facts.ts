@@ -6,9 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 
-/**
- * A command that the lesson has executed. `from` and `to` are its start and end in milliseconds, on the same clock as the events.
- */
+/** `from` and `to` are in milliseconds, on the same clock as the events. */
 export interface ExecutedLessonStatement {
   /** The command as the lesson contains it, with names instead of node ids, such as `kill $first`. */
   readonly statement: string;
@@ -60,23 +58,16 @@ export class LessonObservations {
     return this.#status();
   }
 
-  /** Returns the node to which the lesson has given a name such as `first`. */
   node(name: string): string {
     return this.#fill(`$${name}`);
   }
 
-  /**
-   * Returns the newest executed command of the lesson that starts with `words`; null if there is none, for example after resuming
-   * the lesson in the middle.
-   */
+  /** The newest executed command that starts with `words`; null if there is none, as after resuming a lesson. */
   statement(words: string): ExecutedLessonStatement | null {
     return this.#done.findLast(({ statement }) => statement.startsWith(words)) ?? null;
   }
 
-  /**
-   * Returns what a command of the lesson printed, in one line: `OK`, `refused: it did not happen`, `unknown: it may have
-   * happened`. `words`: how the command begins.
-   */
+  /** What the command printed, in one line: `OK`, `refused: it did not happen`, `unknown: it may have happened`. */
   answer(words: string): string | null {
     const done = this.statement(words);
     return done === null ? null : done.lines.join(' ').replace(/^[a-z][a-z0-9-]*: (?=unknown|refused|no answer|OK|")/, '');
@@ -88,7 +79,6 @@ export class LessonObservations {
     return done === null ? null : done.to - done.from;
   }
 
-  /** Stores a number that the lesson has counted or measured, for its later texts. */
   note(name: string, value: number): void {
     this.#notes.set(name, value);
   }
@@ -97,7 +87,6 @@ export class LessonObservations {
     return this.#notes.get(name) ?? null;
   }
 
-  /** Stores words that the lesson has found, for example keys, for its later texts. */
   keep(name: string, words: readonly string[]): void {
     this.#words.set(name, words);
   }
@@ -106,9 +95,7 @@ export class LessonObservations {
     return this.#words.get(name) ?? [];
   }
 
-  /**
-   * Returns the first leader elected after a command of the lesson began; null if there is none. `words`: how the command begins.
-   */
+  /** The first leader elected after the command that starts with `words` began. */
   leaderAfter(words: string): ElectedLeader | null {
     const from = this.statement(words)?.from;
     if (from === undefined) return null;

@@ -4,10 +4,7 @@
  */
 import type { BilingualText } from './text.ts';
 
-/**
- * Style of a text span. In the drawing of a search, `here` is the key just compared, `path` a key that the search has
- * passed, and `found` the result.
- */
+/** In a search, `here` is the key just compared, `path` a key that was passed, and `found` the result. */
 export type DrawingStyle = 'plain' | 'dim' | 'here' | 'path' | 'found' | 'head';
 
 export interface DrawingSpan {
@@ -19,7 +16,6 @@ export interface LessonDrawing {
   readonly rows: readonly (readonly DrawingSpan[])[];
   /** The drawing's rows with Chinese words; absent if the drawing contains no words. */
   readonly zh?: readonly (readonly DrawingSpan[])[];
-  /** A sentence that is shown under the drawing. */
   readonly caption: BilingualText;
 }
 

@@ -26,16 +26,13 @@ export type LessonConsoleView = 'overview' | 'log' | 'links' | 'keys' | 'events'
 export interface Lesson {
   readonly name: LessonName;
   readonly title: BilingualText;
-  /** What the learner will know after the lesson, in one line for the list of lessons. */
   readonly summary: BilingualText;
-  /** The lesson's main sentence, which the learner should remember. It is shown on the last page. */
   readonly remember: BilingualText;
   /** What `raftkv-tui debug` takes to show the lesson's messages. The last page names it. */
   readonly debug?: string;
   readonly nodes: number;
   /** Present if the lesson works on a cluster of any size; otherwise it needs exactly `nodes` nodes. */
   readonly anySize?: true;
-  /** Estimated duration of the lesson in minutes, including reading. */
   readonly minutes: number;
   readonly parts: readonly LessonPart[];
 }
@@ -64,10 +61,7 @@ interface Of<Type extends string> {
 
 export type LessonExplainStep = Of<'explain'>;
 
-/**
- * An answer that the learner can choose as a prediction. `because` explains why it did not come true; null for an answer that
- * always does.
- */
+/** `because` explains why this answer did not come true; null for one that always does. */
 export interface PredictionChoice {
   readonly id: string;
   readonly text: BilingualText;
@@ -79,7 +73,6 @@ export interface ChoicePredictionStep extends Of<'ask'> {
   readonly choices: readonly PredictionChoice[] | ((facts: LessonObservations) => readonly PredictionChoice[]);
 }
 
-/** A lesson step that asks the learner to predict a number. */
 export interface NumberPredictionStep extends Of<'guess'> {
   readonly id: string;
   readonly unit: BilingualText;
@@ -91,17 +84,13 @@ export interface LessonActionStep extends Of<'do'> {
   readonly statements: readonly string[];
 }
 
-/**
- * A lesson step that waits for conditions of the scenario language, such as `all agree`, or until a function of the recorded
- * events returns true.
- */
+/** Waits for conditions such as `all agree`, or until a function of the recorded events returns true. */
 export interface LessonWaitStep extends Of<'observe'> {
   readonly until: readonly string[] | ((facts: LessonObservations) => boolean);
   /** Statements that the lesson executes as soon as the awaited conditions hold, for example `let first = leader`. */
   readonly statements?: readonly string[];
 }
 
-/** A lesson step that compares the learner's prediction with what has happened on the cluster. */
 export interface PredictionCheckStep extends Of<'compare'> {
   readonly of: string;
   /** Returns what has happened on the cluster, to judge the learner's prediction; null if it is not known yet. */
@@ -111,13 +100,10 @@ export interface PredictionCheckStep extends Of<'compare'> {
 export interface LessonActualOutcome {
   /** Id of the predictable answer that came true; null if none of them did. */
   readonly choice: string | null;
-  /** The measured number with which a predicted number is compared. */
   readonly value?: number;
-  /** Describes to the learner what happened, and why. */
   readonly text: BilingualText;
 }
 
-/** A lesson step that shows an animated drawing or live measurements. The last drawing stays on the page. */
 export interface LessonAnimationStep extends Of<'watch'> {
   readonly play: (play: LessonAnimationContext) => AsyncGenerator<LessonDrawing, void>;
 }

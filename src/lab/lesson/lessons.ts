@@ -26,7 +26,6 @@ export const LESSONS: readonly Lesson[] = [
   SKIP_LIST_LESSON,
 ];
 
-/** Finds a lesson by its name or by its number in the list. Throws a UsageError if there is none. */
 export function findLesson(word: string): Lesson {
   const wanted = word.toLowerCase();
   const found = LESSONS.find(({ name }, i) => name === wanted || String(i + 1) === wanted);

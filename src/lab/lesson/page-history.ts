@@ -1,10 +1,7 @@
 /** The pages that a running lesson has shown. The newest can still change; the earlier ones can be read again. */
 import type { LessonPage, LessonUserInput } from './shown.ts';
 
-/**
- * Maximum number of shown pages that a running lesson keeps. When a learner repeats parts of the lesson, the oldest pages are
- * dropped.
- */
+/** When a learner repeats parts of the lesson, the oldest pages are dropped. */
 const MAX_PAGES = 200;
 
 export class LessonPageHistory {

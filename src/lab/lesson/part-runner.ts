@@ -13,7 +13,6 @@ import type { Lesson, LessonPart } from './lesson.ts';
 
 const START_TIMEOUT_MS = 15_000;
 
-/** The number of nodes that a lesson needs, or that it works with any number. */
 export type LessonClusterSize = Pick<Lesson, 'nodes' | 'anySize'>;
 
 /** Prefix of all keys that lessons write. They are deleted when the lesson ends. */
@@ -26,10 +25,7 @@ export class LessonPartRunner {
   readonly #player: ScenarioInterpreter;
   readonly #end: () => void;
   readonly facts: LessonObservations;
-  /**
-   * The leader and the newest log index when the cluster was last prepared for a part of the lesson. They show whether it has
-   * changed since.
-   */
+  /** The leader and the newest log index at the last preparation, to detect changes since. */
   #prepared: { readonly leader: NodeId | null; readonly newest: number } | null = null;
 
   constructor(world: ScenarioEnvironment, lesson: LessonClusterSize) {
@@ -53,10 +49,7 @@ export class LessonPartRunner {
     isPast = false;
   }
 
-  /**
-   * Prepares the cluster for a part of the lesson: heals all faults, removes nodes that the lesson has added, and waits until all
-   * nodes agree. Resolves with a description of the problem, or null.
-   */
+  /** Heals all faults, removes added nodes and waits until all nodes agree. Resolves with a problem, or null. */
   async prepare({ leader }: LessonPart): Promise<string | null> {
     const { driver } = this.#world;
     try {
@@ -72,19 +65,14 @@ export class LessonPartRunner {
     }
   }
 
-  /**
-   * Whether the cluster is unchanged since it was prepared for this part of the lesson: no faults, the same leader, no writes.
-   */
+  /** Whether there is no fault, no new leader and no write since the preparation. */
   get isAsPrepared(): boolean {
     const status = this.#world.driver.status();
     const isWhole = status.faults.length === 0 && status.nodes.every(({ state }) => state === 'up');
     return isWhole && status.leader === this.#prepared?.leader && newestVisibleLogIndex(status) === this.#prepared.newest;
   }
 
-  /**
-   * Executes a command of the lesson and records its output and times. Errors are returned as `problem`; only an AbortError is
-   * thrown.
-   */
+  /** Records the command's output and times. Errors are returned as `problem`; only an AbortError is thrown. */
   async play(text: string): Promise<ScenarioStatementResult> {
     const from = this.#world.wall();
     try {
@@ -124,10 +112,7 @@ async function removeJoinedNodes(world: ScenarioEnvironment, { anySize, nodes: c
   for (const node of joined) await world.run(world.driver.act({ type: 'remove-member', node, force: false }));
 }
 
-/**
- * Cleans the cluster up after a lesson: heals all faults and removes the nodes and keys that the lesson has added. Errors are
- * ignored, because the cluster may have stopped.
- */
+/** Heals all faults, and removes the lesson's nodes and keys. Ignores errors, since the cluster may have stopped. */
 export async function restoreClusterAfterLesson(world: ScenarioEnvironment, lesson: LessonClusterSize): Promise<void> {
   const { driver } = world;
   try {

@@ -4,13 +4,10 @@ import type { Lesson } from './lesson.ts';
 export type PredictionVerdict = 'right' | 'close' | 'wrong' | 'other';
 
 export interface LessonProgressState {
-  /** Index of the lesson part with which the learner continues. */
   readonly part: number;
   readonly step: number;
-  /** The learner's predictions by question id: the id of a chosen answer, or a number. */
   readonly predictions: Readonly<Record<string, string>>;
   readonly verdicts: Readonly<Record<string, PredictionVerdict>>;
-  /** Whether the learner has completed the lesson at least once. */
   readonly done: boolean;
 }
 

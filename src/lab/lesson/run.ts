@@ -28,15 +28,12 @@ export interface LessonRunOptions {
   readonly progress: LessonProgressState;
   readonly signal: AbortSignal;
   readonly onShown: (shown: LessonPage) => void;
-  /** Called when the learner reaches a step or the end of the lesson, to store the progress. */
   readonly onProgress: (progress: LessonProgressState) => void;
 }
 
 const TIMEOUT_MS = 20_000;
-/** Maximum milliseconds for which a lesson waits for the events that show the outcome of a prediction. */
 const OUTCOME_TIMEOUT_MS = 5_000;
 
-/** Thrown when the learner repeats the current part of the lesson. */
 class RepeatPart extends Error {}
 
 type Fields = Partial<LessonPage> & Pick<LessonPage, 'kind'> & { readonly words: BilingualText };
@@ -49,11 +46,9 @@ export class LessonRun {
   #runner: LessonPartRunner;
   #part = 0;
   #step = 0;
-  /** Whether the lesson has run commands on the cluster in its current part. */
   #isBegun = false;
   #isDone: boolean;
   #take: ((input: LessonUserInput) => void) | null = null;
-  /** Whether the learner has asked to see the end of an animation at once. */
   #skipsPauses = false;
 
   constructor(start: LessonRunOptions) {
@@ -129,20 +124,14 @@ export class LessonRun {
     if (problem !== null) await this.#trouble(problem);
   }
 
-  /**
-   * Prepares the cluster for a part of the lesson again if it has changed: while the learner reads the first pages, the leader
-   * may change, and the learner may run commands.
-   */
+  /** Prepares the cluster again if it has changed, as it may while the learner reads the first pages. */
   async #begin(): Promise<void> {
     if (this.#isBegun) return;
     this.#isBegun = true;
     if (!this.#runner.isAsPrepared) await this.#prepare();
   }
 
-  /**
-   * Repeats the commands of earlier steps without their pauses, so that the cluster is in the right state after a lesson is
-   * resumed.
-   */
+  /** Repeats the commands of an earlier step without pauses, so that a resumed lesson finds the right state. */
   async #replay(step: LessonStep): Promise<void> {
     this.#isBegun ||= step.type === 'do';
     if (step.type === 'do') await this.#statements(step.statements);
@@ -207,10 +196,7 @@ export class LessonRun {
     await this.#enter();
   }
 
-  /**
-   * Whether the lesson's next step starts without the learner's input. Steps that wait for the cluster or compare a prediction
-   * do.
-   */
+  /** Steps that wait for the cluster or compare a prediction start without the learner's input. */
   #goesOnByItself(): boolean {
     const next = this.#start.lesson.parts[this.#part]?.steps[this.#step + 1];
     return next?.type === 'observe' || next?.type === 'compare';
@@ -306,10 +292,7 @@ export class LessonRun {
     return { world, facts: this.#runner.facts, signal, pause };
   }
 
-  /**
-   * Shows a problem, after which the learner can only repeat the current part of the lesson. `problem` is null if the awaited
-   * condition did not occur in time.
-   */
+  /** After this, the learner can only repeat the part. `problem` is null if an awaited condition timed out. */
   async #trouble(problem: string | null): Promise<never> {
     const { failed, notYet, repeat } = LESSON_INTERFACE_TEXTS;
     const words =
@@ -364,10 +347,7 @@ export class LessonRun {
     return this.#input(({ type }) => type === 'next').then(() => {});
   }
 
-  /**
-   * Resolves with the learner's next input that `isWanted` accepts. Rejects if the learner repeats the part, where the page
-   * offers it, or if the lesson is aborted.
-   */
+  /** Resolves with the next input that `isWanted` accepts. Rejects if the part is repeated or the lesson aborted. */
   #input(isWanted: (input: LessonUserInput) => boolean): Promise<LessonUserInput> {
     const { signal } = this.#start;
     return new Promise((resolve, reject) => {

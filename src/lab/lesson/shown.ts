@@ -3,16 +3,12 @@ import type { LessonDrawing } from './figure.ts';
 import type { LessonConsoleView, LessonName } from './lesson.ts';
 import type { LessonLanguage } from './text.ts';
 
-/**
- * Kind of a lesson page. `ready`: Enter runs the commands. `busy`: the lesson runs or waits. `trouble`: a command
- * failed, or the awaited condition did not occur.
- */
+/** `ready`: Enter runs the commands. `busy`: the lesson runs or waits. `trouble`: a command or a wait failed. */
 export type LessonPageKind = 'explain' | 'ask' | 'guess' | 'ready' | 'busy' | 'done' | 'outcome' | 'trouble' | 'end';
 
 export interface PageStatement {
   readonly text: string;
   readonly state: 'to-do' | 'doing' | 'done';
-  /** Output lines of this command, shown below it on the lesson page. */
   readonly lines: readonly string[];
 }
 
@@ -35,28 +31,20 @@ export interface LessonPage {
   readonly text: string;
   readonly scene: LessonConsoleView | null;
   readonly statements: readonly PageStatement[];
-  /** The condition of the cluster for which the lesson step waits; null if there is none. */
   readonly waiting: string | null;
   readonly choices: readonly AnswerOption[];
-  /** The learner's prediction: the id of a choice, or the number typed. */
   readonly chosen: string | null;
   readonly unit: string;
-  /**
-   * Whether the learner's prediction was right. `none`: nothing was predicted. `other`: what happened was none of the offered
-   * answers. Null: not judged on this page.
-   */
+  /** `none`: nothing was predicted. `other`: none of the offered answers came true. Null: not judged on this page. */
   readonly verdict: 'right' | 'wrong' | 'close' | 'none' | 'other' | null;
   readonly predicted: string | null;
-  /** Explains why the learner's prediction did not come true; null if it did. */
   readonly because: string | null;
   readonly figure: LessonDrawing | null;
   /** The lesson's main point, shown on its last page; null on the others. */
   readonly remember: string | null;
-  /** The sentence under the page's drawing, in the learner's language. */
   readonly caption: string;
   /** True if the learner has turned back to this earlier page; Enter then leads forward again. */
   readonly past: boolean;
-  /** Whether the learner can repeat the current part of the lesson from this page. */
   readonly repeats: boolean;
 }
 
@@ -65,7 +53,6 @@ export type LessonUserInput =
   | { readonly type: 'choose'; readonly choice: number }
   | { readonly type: 'guess'; readonly value: number };
 
-/** Default values for those fields of a lesson page that most steps leave empty. */
 export const EMPTY_LESSON_PAGE = {
   scene: null,
   statements: [],

@@ -11,7 +11,6 @@ export function joinBilingualTexts(...texts: readonly BilingualText[]): Bilingua
   return { en: texts.map(({ en }) => en).join(' '), zh: texts.map(({ zh }) => zh).join('') };
 }
 
-/** Creates a bilingual text that is the same in English and Chinese: a name, a number or a command. */
 export const sameInBothLanguages = (text: string): BilingualText => ({ en: text, zh: text });
 
 /** Joins names into a list: `n1, n2 and n3` in English, `n1、n2 和 n3` in Chinese. */
@@ -22,10 +21,7 @@ export function formatBilingualNameList(names: readonly string[]): BilingualText
   return bilingual(`${others.join(', ')} and ${last}`, `${others.join('、')} 和 ${last}`);
 }
 
-/**
- * Returns the language that the user asked for if it is supported, else that of the environment's locale: Chinese for zh*,
- * English for all others.
- */
+/** The language asked for if it is supported, else that of the locale: Chinese for zh*, English for all others. */
 export function detectUserLanguage(asked: string | undefined, env: Readonly<Record<string, string | undefined>>): LessonLanguage {
   const known = LESSON_LANGUAGES.find((each) => each === asked);
   if (known !== undefined) return known;

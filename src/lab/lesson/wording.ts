@@ -38,7 +38,6 @@ export const LESSON_INTERFACE_TEXTS = {
   noneAsked: bilingual('You made no predictions this time.', '这一次你没有作预测。'),
 } as const;
 
-/** Fixed texts of the part of the console that shows a lesson, such as its title and key hints. */
 export const LESSON_PANE_TEXTS = {
   lesson: bilingual('LESSON', '课程'),
   past: bilingual('EARLIER PAGE', '前面的一页'),
@@ -52,7 +51,6 @@ export const LESSON_PANE_TEXTS = {
   done: bilingual('Done. Press Enter to continue.', '已完成。按 Enter 继续。'),
 } as const;
 
-/** Describes whether the learner's prediction was right; null if nothing was predicted. */
 export function describeVerdict({
   verdict,
   predicted,

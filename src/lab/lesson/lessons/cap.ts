@@ -1,7 +1,6 @@
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, resultInChinese } from '../text.ts';
 
-/** Classifies the printed result of a read or write: it was done, it was refused, or its outcome is unknown. */
 function classify(answer: string): 'done' | 'refused' | 'unknown' {
   return answer.startsWith('refused') || answer === 'no answer' ? 'refused' : answer.startsWith('unknown') ? 'unknown' : 'done';
 }

@@ -4,10 +4,7 @@ import { bilingual, formatBilingualNameList, resultInChinese } from '../text.ts'
 
 const loseEntries = (from: string, ...to: string[]): string[] => to.map((each) => `link ${from} ${each} --drop 1 --only append`);
 
-/**
- * Commands that lead to state (b) of Figure 8 in the Raft paper: x=1 is on n1 and n2, x=2 only on n5, and both
- * leaders have crashed.
- */
+/** State (b) of figure 8 in the Raft paper: x=1 is on n1 and n2, x=2 only on n5, and both leaders have crashed. */
 const A: readonly string[] = [
   ...loseEntries('n1', 'n3', 'n4', 'n5'),
   'begin a: at n1 put lesson:x 1',
@@ -24,10 +21,7 @@ const B: readonly string[] = [
   'kill n5',
 ];
 
-/**
- * Returns the nodes whose logs have an entry with this value, according to the output of the lesson's command `show`; null if the
- * command has not run.
- */
+/** The nodes whose logs have this value, according to the command `show`; null if it has not run. */
 function holders(facts: LessonObservations, show: string, value: string): readonly string[] | null {
   const lines = facts.statement(show)?.lines;
   if (lines === undefined) return null;

@@ -2,10 +2,7 @@ import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, formatBilingualNameList } from '../text.ts';
 import { SILENT_LEADER_LESSON_PART } from './silent-leader.ts';
 
-/**
- * Milliseconds from the end of the old leader to the election of the next. A leader elected sooner was faster than any election
- * timeout: the closed connection triggered the election.
- */
+/** A leader elected sooner was faster than any election timeout, so the closed connection triggered the election. */
 const SOON_MS = 450;
 
 const WAKING: LessonPart = {

@@ -3,10 +3,7 @@ import type { LessonObservations } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { type BilingualText, bilingual, formatBilingualNameList } from '../text.ts';
 
-/**
- * Records the old and the new voters for the lesson's text while a joint configuration is active. Returns true once they are
- * recorded.
- */
+/** Records the old and the new voters while a joint configuration is active. Returns true once they are recorded. */
 function noteJointConfiguration(facts: LessonObservations): boolean {
   const { leader, nodes } = facts.status;
   const configuration = nodes.find(({ id }) => id === leader)?.status?.configuration;

@@ -29,10 +29,7 @@ async function keysOf({ world, facts }: LessonAnimationContext): Promise<SkipLis
   return list;
 }
 
-/**
- * Returns the key that the lesson searches for in the skip list: the last but one, which takes a long search, but is not the end
- * of the list.
- */
+/** The last key but one takes a long search, but is not the end of the list. */
 const targetOf = (keys: readonly string[]): string => keys.at(-2) ?? '';
 
 async function* built(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {

@@ -211,10 +211,7 @@ const SPLIT: LessonPart = {
   ],
 };
 
-/**
- * Describes to the learner a term in which only one node became a candidate, so that the votes were not split: the others were
- * too late.
- */
+/** Describes a term whose votes were not split, because the other nodes were too late to become candidates. */
 function singleCandidate(node: string, term: number): { readonly choice: string | null; readonly text: BilingualText } {
   return {
     choice: node === 'n2' ? 'first' : null,

@@ -96,7 +96,6 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
   );
 }
 
-/** Returns the data structure with the smallest or largest measured time for an operation; null before the measurement. */
 function extreme(
   facts: LessonObservations,
   what: 'find' | 'insert',

@@ -3,18 +3,13 @@ import { createSeededRandom } from '../../../base/random.ts';
 import { SkipList } from '../../../store/kv/skip-list.ts';
 import { type DrawingSpan, type DrawingStyle, drawingSpan } from '../figure.ts';
 
-/** One comparison of a search in a skip list: the key in the list, and the level on which it was compared. */
 export interface SearchComparison {
   readonly key: string;
   readonly level: number;
 }
 
-/**
- * Seed for the random heights of the skip list's keys, so that the lesson's drawing is always the same. With it, a dozen keys
- * have three levels.
- */
+/** Keeps the drawing the same in every run. With this seed, a dozen keys have three levels. */
 const SEED = 650;
-/** Maximum number of characters of a key in the drawing of a skip list. Longer keys are cut. */
 const LETTERS = 4;
 const WIDTH = LETTERS + 2;
 
@@ -29,7 +24,6 @@ export class SkipListDrawing {
     this.#keys = [...this.#places()].map((place) => this.#list.keyAt(place));
   }
 
-  /** The keys of the drawn skip list, in order. */
   get keys(): readonly string[] {
     return this.#keys;
   }
@@ -38,17 +32,13 @@ export class SkipListDrawing {
     return this.#list.height;
   }
 
-  /** Searches for a key in the skip list and returns the comparisons that this takes, in order. */
   search(key: string): readonly SearchComparison[] {
     this.#seen = [];
     this.#list.find(key);
     return this.#seen;
   }
 
-  /**
-   * Draws all levels of the skip list, the top one first. `seen` has the search's comparisons so far; the last one is
-   * highlighted. `isOver` highlights `target` as found.
-   */
+  /** Top level first. The last comparison of `seen` is highlighted, and with `isOver` also `target`. */
   draw(
     seen: readonly SearchComparison[] = [],
     target: string | null = null,

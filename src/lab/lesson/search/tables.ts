@@ -6,7 +6,6 @@ import { type BilingualText, bilingual } from '../text.ts';
 
 export type LessonTableLanguage = keyof BilingualText;
 
-/** The data structures that the lesson compares, in the order of the table's rows. */
 export const STRUCTURE_KINDS = ['skip', 'tree', 'hash', 'array', 'list'] as const;
 export type StructureKind = (typeof STRUCTURE_KINDS)[number];
 
@@ -45,10 +44,7 @@ const HEADS: readonly BilingualText[] = [
 ];
 const NO_ORDER = bilingual('no order', '无序');
 
-/**
- * Draws the table of measured operation times of all data structures with the same number of keys. The fastest value of each
- * column is highlighted.
- */
+/** The fastest value of each column is highlighted. */
 export function renderTimesTable(
   title: BilingualText,
   measured: ReadonlyMap<StructureKind, MeanTimes>,

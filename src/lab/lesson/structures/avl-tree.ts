@@ -13,7 +13,6 @@ export class AvlTree<T> {
   #root: Branch<T> = null;
   readonly #probe: ((key: string) => void) | null;
 
-  /** `probe` is called with every key that a search in the tree compares, to count the comparisons. */
   constructor(probe: ((key: string) => void) | null = null) {
     this.#probe = probe;
   }

@@ -11,10 +11,7 @@ export interface ComparisonCounts {
   readonly linkedList: number;
 }
 
-/**
- * Returns the mean number of comparisons that each data structure needs to find a key of `asked`. All of these keys must be in
- * `sorted`.
- */
+/** The mean number of comparisons to find a key of `asked`. All of these keys must be in `sorted`. */
 export function countComparisons(sorted: readonly string[], asked: readonly string[]): ComparisonCounts {
   let count = 0;
   const probe = (): void => {

@@ -12,7 +12,6 @@ export class LinkedList<T> {
     this.#first = sorted.reduceRight<ListNode<T> | null>((next, key) => ({ key, value, next }), null);
   }
 
-  /** The first node of the list whose key is not before `key`. */
   seek(key: string): ListNode<T> | null {
     let link = this.#first;
     while (link !== null && link.key < key) link = link.next;

@@ -2,7 +2,6 @@
 import { createSeededRandom } from '../../../base/random.ts';
 import type { StructureAdapter } from './structure.ts';
 
-/** Mean time of each operation on a data structure, in nanoseconds. */
 export interface MeanTimes {
   readonly insertNs: number;
   readonly findNs: number;
@@ -11,10 +10,7 @@ export interface MeanTimes {
   readonly rangeNs: number | null;
 }
 
-/**
- * Keys of 16 characters for the measurement of a data structure: `present` are in it, `sorted` are the same keys in order,
- * `others` are not in it.
- */
+/** Keys of 16 characters. `present` and `sorted` are those in the structure, `others` are not in it. */
 export interface SampleKeys {
   readonly present: readonly string[];
   readonly sorted: readonly string[];
@@ -41,14 +37,10 @@ function createFlatKeyString(high: number, low: number): string {
   return JSON.parse(`"${hex(high)}${hex(low)}"`);
 }
 
-/** A clock in milliseconds. Only the difference between two readings has a meaning. */
 export type MillisecondClock = () => number;
 const wallTime: MillisecondClock = () => performance.now();
 
-/**
- * Measures a data structure: repeats each operation until its time budget is used. Yields after each operation, so that the event
- * loop can run.
- */
+/** Repeats each operation until its time budget is used. Yields after each, so that the event loop can run. */
 export function* measureStructure(
   made: StructureAdapter,
   { present, others }: SampleKeys,
@@ -74,9 +66,7 @@ function nanos(keys: readonly string[], run: (key: string) => unknown, budgetMs:
   return ((watch() - startedAt) / calls) * 1e6;
 }
 
-/**
- * Measures insertions and deletions in turns of at most `TURN` keys, so that the size of the data structure stays about the same.
- */
+/** Inserts and deletes in turns of at most `TURN` keys, so that the size stays about the same. */
 function changes(
   made: StructureAdapter,
   keys: readonly string[],
@@ -97,7 +87,6 @@ function changes(
   return { insertNs: (insertMs / calls) * 1e6, deleteNs: (deleteMs / calls) * 1e6 };
 }
 
-/** Formats a duration, for example `312 ns`, `4.1 us` or `1.27 ms`. */
 export function formatNanoseconds(ns: number): string {
   if (ns < 1_000) return `${ns.toFixed(0)} ns`;
   return ns < 1_000_000 ? `${(ns / 1_000).toFixed(1)} us` : `${(ns / 1_000_000).toFixed(2)} ms`;

@@ -4,10 +4,7 @@ import { SkipList } from '../../../store/kv/skip-list.ts';
 import { AvlTree } from './avl-tree.ts';
 import { LinkedList } from './linked-list.ts';
 
-/**
- * The value stored under every key of the measured data structures. It is always the same object, so that only the structure's
- * own memory counts.
- */
+/** One object for all keys, so that only the structure's own memory counts. */
 export const SAMPLE_VALUE: object = {};
 
 export interface StructureAdapter {
@@ -100,10 +97,7 @@ export function sortedArrayAdapter(): StructureAdapter {
   };
 }
 
-/**
- * Returns the index of the first key in a sorted array that is not before `key`, by binary search. `probe` is called at every
- * comparison, to count them.
- */
+/** The index of the first key that is not before `key`. `probe` is called at every comparison, to count them. */
 export function lowerBoundIndex(sorted: readonly string[], key: string, probe: (() => void) | null = null): number {
   let low = 0;
   for (let high = sorted.length; low < high; ) {
