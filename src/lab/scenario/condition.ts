@@ -14,10 +14,7 @@ export type ScenarioCondition =
   | { readonly type: 'agree'; readonly nodes: string }
   | { readonly type: 'follow'; readonly nodes: string; readonly leader: string }
   | { readonly type: 'standing'; readonly nodes: string; readonly standing: ScenarioNodeState; readonly not: boolean }
-  /**
-   * Condition of a scenario: the node has a snapshot on disk, and has compacted most of the entries that it covers. With `not`:
-   * it has no snapshot.
-   */
+  /** The nodes have a snapshot on disk and have compacted most of its entries. With `not`: they have no snapshot. */
   | { readonly type: 'snapshot'; readonly nodes: string; readonly not: boolean }
   /** Condition of a scenario: the nodes have `count` log entries. Only entries that the scenario has added count. */
   | { readonly type: 'entries'; readonly nodes: string; readonly count: number }
@@ -29,7 +26,6 @@ export type ScenarioCondition =
   | { readonly type: 'would-vote'; readonly nodes: string; readonly candidate: string }
   | { readonly type: 'split-vote' };
 
-/** The forms of all conditions, for the reference of the scenario language. */
 export const SCENARIO_CONDITION_HELP: readonly (readonly [form: string, meaning: string])[] = [
   ['a leader, a leader in NODES', 'one of them leads the newest term and has committed an entry in it'],
   ['an elected leader', 'a running node leads, even if it has not committed an entry yet'],
@@ -52,7 +48,6 @@ export const SCENARIO_CONDITION_HELP: readonly (readonly [form: string, meaning:
 
 const EXAMPLES = ['a leader', 'no leader', 'n2 is leader', 'all agree', 'n2 has x=1', 'x=1 is committed'];
 
-/** Parses a condition of a scenario, such as `all agree`. Throws a UsageError if it is invalid. */
 export function parseScenarioCondition(text: string): ScenarioCondition {
   const words = text.trim();
   const condition = aboutLeaders(words) ?? aboutStores(words) ?? aboutLogs(words) ?? aboutNodes(words);

@@ -1,10 +1,8 @@
-/** Thrown when a scenario does not produce the expected output, or a statement fails. */
 export class ScenarioFailure extends Error {
   override readonly name = 'StoryFailure';
   readonly file: string;
   readonly line: number;
   readonly problem: string;
-  /** The output that the scenario has actually produced, line by line. */
   readonly seen: readonly string[];
 
   constructor(file: string, line: number, problem: string, seen: readonly string[]) {

@@ -11,9 +11,7 @@ import { describeEntry, type ScenarioContext } from './stage.ts';
 
 const READ_MS = 500;
 
-/**
- * Checks whether a scenario's condition holds in the current cluster status. Throws a UsageError if its node selector is invalid.
- */
+/** Throws a UsageError if the condition's node selector is invalid. */
 export async function isScenarioConditionMet(condition: ScenarioCondition, stage: ScenarioContext): Promise<boolean> {
   switch (condition.type) {
     case 'leader':
@@ -63,10 +61,7 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, stage
   }
 }
 
-/**
- * Checks that one of the nodes `among` leads and answers requests: its term is the newest of all nodes, and it has committed an
- * entry in it.
- */
+/** Whether one of `among` leads the newest term and has committed an entry in it. */
 function isLed({ status: cluster }: ScenarioContext, among: readonly NodeId[]): boolean {
   const leader = cluster.nodes.find(({ id }) => id === cluster.leader)?.status ?? null;
   if (leader === null || !among.includes(leader.id)) return false;

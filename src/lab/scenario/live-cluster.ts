@@ -37,10 +37,7 @@ export async function startScenarioCluster(
   }
 }
 
-/**
- * Uses an existing cluster for a scenario. At the end the scenario's faults are healed, and the nodes keep running with
- * all their data. `nodes` null accepts any number of voters.
- */
+/** At the end the faults are healed, and the nodes keep running with their data. `nodes` null accepts any number. */
 export async function adoptClusterForScenario(
   driver: ClusterDriver,
   { nodes, snapshotEntries }: Omit<ScenarioClusterSpec, 'nodes'> & { readonly nodes: number | null },

@@ -17,9 +17,7 @@ const ASK_MS = 400;
 
 export interface LiveEnvironmentOptions {
   readonly driver: ClusterDriver;
-  /** The cluster's client token, which the scenario's requests to nodes present as bearer token. */
   readonly token: string;
-  /** Aborting this signal ends all waiting of the scenario. */
   readonly signal: AbortSignal;
   readonly close: () => Promise<void>;
 }
@@ -39,10 +37,7 @@ export class LiveEnvironment implements ScenarioEnvironment {
       parseRpcResult(method, await this.#ask(node, method, params, deadlineMs));
   }
 
-  /**
-   * Sends a scenario's request to one node, over a new connection. If connecting fails, the request was certainly not executed;
-   * afterwards, a lost response means an unknown outcome.
-   */
+  /** Uses a new connection. If connecting fails, nothing was executed; after that, a lost response is an unknown outcome. */
   async #ask(node: NodeId, method: RpcMethodName, params: unknown, deadlineMs: number): Promise<unknown> {
     const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
     if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
@@ -100,10 +95,7 @@ export class LiveEnvironment implements ScenarioEnvironment {
     await sleep(ms, undefined, { signal: this.#parts.signal });
   }
 
-  /**
-   * Returns the current cluster status. A node's status from before the last poll counts as missing: the node may have restarted
-   * since.
-   */
+  /** A node's status from before the last poll counts as missing: the node may have restarted since. */
   #fresh(): ClusterStatus {
     const cluster = this.#parts.driver.status();
     const nodes = cluster.nodes.map((node) => {

@@ -17,7 +17,6 @@ export class ScenarioNodeNames {
   readonly #literalNames: ReadonlySet<string>;
   readonly #given = new Map<string, readonly NodeId[]>();
 
-  /** `present` returns the current members of the scenario's cluster, which the scenario may change. */
   constructor(present: () => readonly NodeId[], literal: ReadonlySet<string>) {
     this.#present = present;
     this.#literalNames = literal;
@@ -36,10 +35,7 @@ export class ScenarioNodeNames {
     this.#given.set(name, nodes);
   }
 
-  /**
-   * Replaces `$name` in a scenario's text by the ids of the nodes with this name, and `!$name` by those of all other nodes.
-   * Throws a UsageError for an unknown name.
-   */
+  /** Replaces `$name` by the ids of its nodes, and `!$name` by all others. Throws a UsageError for an unknown name. */
   fill(text: string): string {
     return text.replace(/(!?)\$([a-z][a-z0-9-]*)/g, (_, not: string, name: string) => {
       const nodes = this.#given.get(name);
@@ -51,17 +47,13 @@ export class ScenarioNodeNames {
     });
   }
 
-  /** Returns how scenario output calls a node: `n1`, a name such as `old`, or `one of the others`. */
   nameOf(id: NodeId): string {
     const group = this.#groupOf(id);
     if (group === null) return 'one of the others';
     return group.nodes.length === 1 ? group.label : `one of ${group.label}`;
   }
 
-  /**
-   * Formats scenario output about nodes: one line for each node with a name, and one line for each group of other nodes with
-   * equal text. Nodes without text are left out.
-   */
+  /** One line for each named node, and one for each group of other nodes with equal text. Skips nodes without text. */
   lines(contents: ReadonlyMap<NodeId, string>): readonly string[] {
     return this.#groups().flatMap(({ label, nodes }) => {
       const shown = nodes.filter((id) => contents.has(id));
@@ -93,10 +85,7 @@ export class ScenarioNodeNames {
     return label === null ? null : (this.#groups().find((group) => group.label === label) ?? null);
   }
 
-  /**
-   * Returns how scenario output calls a node: by its id if the scenario uses it, else by the newest name given to it alone, else
-   * by the newest shared name. Null if it has none.
-   */
+  /** The id if the scenario uses it, else the newest name given to this node alone, else the newest shared name. */
   #labelOf(id: NodeId): string | null {
     if (this.#literal.has(id)) return id;
     const given = [...this.#given].filter(([, nodes]) => nodes.includes(id)).reverse();

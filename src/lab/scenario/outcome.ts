@@ -15,10 +15,7 @@ export function formatCommandOutcome(result: CommandResult, isRead: boolean): re
   return isStatement(result) ? [] : result.lines;
 }
 
-/**
- * Returns the error if a scenario's command could not be executed at all, such as a usage error. Null if it was executed, even if
- * the cluster refused it.
- */
+/** The error if the command could not be executed at all. Null if it was, even if the cluster refused it. */
 export function findCommandError(result: CommandResult): string | null {
   const failure = failureIn(result);
   if (failure === null || (failure.kind !== 'USAGE' && failure.kind !== 'FAILED')) return null;
@@ -33,16 +30,12 @@ function hasError(json: unknown): json is CommandErrorJson {
   return typeof json === 'object' && json !== null && 'error' in json;
 }
 
-/** Returns the id of the fault that a scenario's command has injected; null if it injected none. */
 export function faultIdFromCommandResult({ json }: CommandResult): number | null {
   if (typeof json !== 'object' || json === null || !('fault' in json)) return null;
   return typeof json.fault === 'number' ? json.fault : null;
 }
 
-/**
- * Whether a command's result is that of an action, such as a kill. Scenario output leaves out its text, since process and fault
- * numbers differ between runs.
- */
+/** True for an action such as a kill. Its text is left out, since process and fault numbers differ between runs. */
 function isStatement({ json }: CommandResult): boolean {
   return typeof json === 'object' && json !== null && 'done' in json;
 }

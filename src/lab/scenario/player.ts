@@ -17,7 +17,6 @@ import type { ScenarioCommand, ScenarioStatement } from './statement.ts';
 import { flightsLike, type VirtualStatement } from './virtual-statement.ts';
 import type { ScenarioEnvironment } from './world.ts';
 
-/** Output of a scenario statement. `problem` tells why it failed; null if it did not. */
 export interface ScenarioStatementResult {
   readonly lines: readonly string[];
   /** What release 0.2.0 prints instead of `lines`. A file may expect either. */
@@ -30,7 +29,6 @@ export interface ScenarioStatementResult {
 }
 
 interface LineResult extends CommandResult {
-  /** Lines that the command printed while it ran. */
   readonly emitted: readonly string[];
   readonly isRead: boolean;
 }
@@ -41,22 +39,15 @@ interface Begun {
   readonly sequences: number[] | null;
   readonly result: Promise<LineResult>;
   readonly emitted: readonly string[];
-  /** The result, once it is there. */
   outcome: LineResult | null;
 }
 
 /** The commands whose failure release 0.2.0 prints as `no answer`. */
 const LEGACY_READS = /^(?:get|range|scan|keys)\b/;
 export const SCENARIO_TIMEOUT_MS = 20_000;
-/**
- * Milliseconds for which a scenario waits for a leadership transfer, before it requests it again. After an election timeout it
- * has either succeeded or failed.
- */
+/** A transfer is requested again after this time. After an election timeout it has either succeeded or failed. */
 const TRANSFER_MS = 1_500;
-/**
- * A key that no scenario uses. It is deleted once before the scenario starts, so that the client opens its session then, and not
- * during the scenario.
- */
+/** Deleted once before the start, so that the client opens its session then and not during the scenario. */
 const UNUSED_KEY = 'nobody';
 
 export class ScenarioInterpreter {
@@ -71,10 +62,7 @@ export class ScenarioInterpreter {
     this.#world = world;
   }
 
-  /**
-   * Prepares the cluster for a scenario: waits until all nodes agree, the required node leads and sessions are open. None of it
-   * appears in the scenario's output.
-   */
+  /** Waits until all nodes agree, the required node leads and sessions are open. None of it appears in the output. */
   async prepare(leader: NodeId | null, timeoutMs: number): Promise<void> {
     const { driver } = this.#world;
     await this.#settle(timeoutMs);
@@ -268,10 +256,7 @@ export class ScenarioInterpreter {
     return done(lines, legacyLines);
   }
 
-  /**
-   * Transfers leadership to the node that the scenario names. Repeats the request until the node leads, since a transfer can
-   * fail.
-   */
+  /** Repeats the request until the node leads, since a transfer can fail. */
   async #lead(node: NodeId): Promise<boolean> {
     const { driver } = this.#world;
     const leads = (): Promise<boolean> => Promise.resolve(driver.status().leader === node);
@@ -283,7 +268,7 @@ export class ScenarioInterpreter {
     return (await leads()) && (await this.#settle(SCENARIO_TIMEOUT_MS, false));
   }
 
-  /** Waits until one node leads and the running nodes have applied its whole log. With `everybody`, all nodes must run. */
+  /** Waits until one node leads and the running nodes have applied its whole log. With `allNodes`, all must run. */
   #settle(timeoutMs: number, allNodes = true): Promise<boolean> {
     const { driver } = this.#world;
     return this.#world.until(() => {

@@ -14,30 +14,21 @@ import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './world.ts
 
 /** Callbacks of a running scenario. The scenario waits for the promise that a callback returns. */
 export interface ScenarioCallbacks {
-  /** Called before a statement of the scenario is carried out. */
   readonly onSentence?: (sentence: ScenarioLine) => Promise<void> | void;
   readonly onOutput?: (lines: readonly string[]) => Promise<void> | void;
-  /**
-   * Called at the end of a paragraph of the scenario. Pauses for the reader are allowed only then and at `say` statements, since
-   * other statements may have to follow each other quickly.
-   */
+  /** Pauses are allowed only here and at `say`, since other statements may have to follow each other quickly. */
   readonly onParagraph?: (lines: readonly string[]) => Promise<void> | void;
-  /** Called when the scenario's cluster is ready, before the first statement runs. */
   readonly onWorld?: (world: ScenarioEnvironment) => void;
 }
 
 export interface ScenarioResult {
-  /** Output of each completed block of the scenario, line by line. */
   readonly outputs: readonly (readonly string[])[];
   readonly failure: ScenarioFailure | ScenarioScriptError | null;
 }
 
 export interface ScenarioRunOptions {
   readonly audience?: ScenarioCallbacks;
-  /**
-   * Whether to collect the scenario's output without comparing it, so that it can be written into the scenario file as the
-   * expected output.
-   */
+  /** Collects the output without comparing it, so that it can be written into the file as the expected output. */
   readonly update?: boolean;
   /** True if the caller closes the scenario's cluster. Otherwise it is closed at the end of the run. */
   readonly keepsWorld?: boolean;
@@ -105,7 +96,6 @@ class ScenarioRun {
   readonly #audience: ScenarioCallbacks;
   #player: ScenarioInterpreter | null = null;
   #stage: ScenarioContext | null = null;
-  /** The `legacyLines` of the current block. */
   #legacyOutput: string[] = [];
 
   constructor(script: ScenarioScript, world: ScenarioEnvironment, audience: ScenarioCallbacks) {
@@ -169,10 +159,7 @@ class ScenarioRun {
   }
 }
 
-/**
- * Returns the node ids, such as `n3`, that the scenario's statements contain, except `say`. Its output calls these nodes by their
- * ids.
- */
+/** The node ids, such as `n3`, in all statements except `say`. The output calls these nodes by their ids. */
 function literalNames({ blocks }: ScenarioScript): ReadonlySet<string> {
   const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
   return new Set(statements.flatMap(({ text }) => text.match(/\bn\d\b/g) ?? []));

@@ -6,7 +6,6 @@ export class ScenarioScriptError extends Error {
   readonly file: string;
   readonly line: number;
   readonly problem: string;
-  /** The suggested correction of the scenario's text; null if there is none. */
   readonly next: string | null;
 
   constructor(file: string, line: number, problem: string, next: string | null = null) {

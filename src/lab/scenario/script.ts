@@ -5,7 +5,6 @@ import { parseScenarioStatement, type ScenarioStatement } from './statement.ts';
 import type { ScenarioClusterSpec } from './world.ts';
 
 export interface ScenarioLine {
-  /** Line number of the statement in the scenario file, counted from 1. */
   readonly line: number;
   readonly text: string;
   readonly statement: ScenarioStatement;
@@ -21,7 +20,6 @@ export interface ScenarioBlock {
 
 export interface ScenarioScript {
   readonly file: string;
-  /** One line about the scenario's subject, taken from the first comment of the file. */
   readonly title: string;
   readonly shape: ScenarioClusterSpec;
   readonly blocks: readonly ScenarioBlock[];
@@ -29,7 +27,6 @@ export interface ScenarioScript {
 
 const RULE = '----';
 
-/** Parses the text of a scenario file. Throws a ScenarioScriptError that names the line with the error. */
 export function parseScenarioScript(file: string, text: string): ScenarioScript {
   const lines = text.split(/\r?\n/);
   const blocks: ScenarioBlock[] = [];
@@ -78,10 +75,7 @@ function titleOf(lines: readonly string[]): string {
   return first.startsWith('#') ? first.replace(/^#+\s*/, '') : '';
 }
 
-/**
- * Returns the cluster that a scenario declares. The declaration must be its first statement, so that every scenario
- * starts from a known state.
- */
+/** The cluster must be declared in the first statement, so that every scenario starts from a known state. */
 function shapeOf(file: string, blocks: readonly ScenarioBlock[]): ScenarioClusterSpec {
   const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
   const [first, ...others] = statements;
@@ -92,7 +86,6 @@ function shapeOf(file: string, blocks: readonly ScenarioBlock[]): ScenarioCluste
   return first.statement.shape;
 }
 
-/** Returns the scenario's text with the expected output of each block replaced by `outputs`, which has one element per block. */
 export function replaceExpectedOutputs(script: ScenarioScript, text: string, outputs: readonly (readonly string[])[]): string {
   const lines = text.split(/\r?\n/);
   for (const [i, block] of [...script.blocks.entries()].reverse()) {

@@ -27,10 +27,7 @@ function roleOf(stage: ScenarioContext, view: ObservedNode): string {
   return 'without a leader';
 }
 
-/**
- * Formats the logs of nodes as `x=1@t1 | x=2@t2`: each entry with the value it sets and its term. Entries left of the
- * bar are committed, as far as the node knows.
- */
+/** Formats logs as `x=1@t1 | x=2@t2`. Entries left of the bar are committed, as far as the node knows. */
 export async function formatLogs(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
   const logs = new Map<ObservedNode, readonly LogRow[]>();
   const views = stage.views(nodes);
@@ -54,7 +51,6 @@ function logOf(stage: ScenarioContext, rows: readonly LogRow[], commit: number):
   return [...committed, '|', ...open].join(' ');
 }
 
-/** Formats the keys and values on each node, as a stale read would return them, for scenario output. */
 export async function describeStoredKeys(stage: ScenarioContext, nodes: string): Promise<readonly string[]> {
   const contents = new Map<NodeId, string>();
   for (const { id, state } of stage.views(nodes)) contents.set(id, state === 'up' ? await storeOf(stage, id) : state);

@@ -29,7 +29,6 @@ export class ScenarioContext {
     return this.world.driver.status();
   }
 
-  /** Parses a node selector of a scenario, which may contain names that the scenario has given to nodes. Throws a UsageError. */
   nodes(text: string): readonly NodeId[] {
     return parseNodeSet(this.#setOf(text), this.#scope());
   }
@@ -38,7 +37,6 @@ export class ScenarioContext {
     return parseSingleNodeId(this.#setOf(text), this.#scope());
   }
 
-  /** A client that calls only this node. */
   kvAt(node: NodeId): KvClient {
     return this.world.driver.kv.wrap(() => this.world.at(node));
   }
@@ -48,10 +46,7 @@ export class ScenarioContext {
     return this.status.nodes.filter(({ id }) => nodes.includes(id));
   }
 
-  /**
-   * Reads the log entries that the scenario has added, without those that open client sessions. Null if the node does
-   * not respond.
-   */
+  /** The entries that the scenario has added, without those that open sessions. Null if the node does not respond. */
   async entries(node: NodeId): Promise<readonly LogRow[] | null> {
     const rows: LogRow[] = [];
     try {

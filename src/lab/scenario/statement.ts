@@ -45,10 +45,8 @@ export interface ScenarioCommand {
 
 interface Verb {
   readonly name: string;
-  /** Forms in which this verb of the scenario language can be written. */
   readonly usage: readonly string[];
   readonly summary: string;
-  /** Parses the words after this verb of the scenario language. Returns undefined if they are invalid. */
   readonly parse: (rest: string) => ScenarioStatement | undefined;
 }
 
@@ -203,7 +201,6 @@ export function specOfCommand({ line }: ScenarioCommand): CommandSpec | null {
   return findCommand(splitCommandLine(line.replace(/^fault\s+/, ''))[0]?.text ?? '');
 }
 
-/** Parses one statement of a scenario. Throws a UsageError with the correct syntax if it is invalid. */
 export function parseScenarioStatement(text: string): ScenarioStatement {
   const [name = ''] = text.split(/\s/, 1);
   const verb = SCENARIO_VERBS.find((each) => each.name === name);
@@ -214,10 +211,7 @@ export function parseScenarioStatement(text: string): ScenarioStatement {
   return statement;
 }
 
-/**
- * Parses a scenario statement that is a command of raftkv-tui, and checks its arguments. Node selectors are resolved later, when
- * the command runs.
- */
+/** Checks the command's arguments. Node selectors are resolved later, when it runs. */
 function parseCommand(text: string): ScenarioCommand {
   const match = /^at (\S+) (\S.*)$/.exec(text);
   const [at, line] = match === null ? [null, text] : [match[1] ?? '', match[2] ?? ''];

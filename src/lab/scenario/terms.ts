@@ -1,9 +1,6 @@
 import type { Term } from '../../base/brand.ts';
 
-/**
- * Numbers the Raft terms in the order in which they appear in a scenario's output. Real term numbers differ between runs, because
- * the number of failed elections does.
- */
+/** Numbers terms in order of appearance. Real terms differ between runs, as the number of failed elections does. */
 export class ScenarioTermLabels {
   readonly #met: Term[] = [];
 

@@ -65,9 +65,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
   readonly #appendedAt = new Map<number, Map<number, number>>();
   #seq = 0;
 
-  /**
-   * Controls the simulated cluster `cluster`. `onNews` is called when an event occurs that a running action may be waiting for.
-   */
+  /** `onChange` is called at each event that a running action may be waiting for. */
   constructor(cluster: SimCluster, kv: KvClient, onChange: () => void = () => {}, cutsInFlight = false) {
     this.#onChange = onChange;
     this.kv = kv;
@@ -95,7 +93,6 @@ export class SimulatedClusterDriver implements ClusterDriver {
     };
   }
 
-  /** Called after each turn of a node. */
   observe({ id, replica }: SimNode, { role, term, lastIndex }: RaftStatus): void {
     if (replica !== null) this.#replicas.set(id, replica);
     if (role !== 'leader') return;
@@ -157,7 +154,6 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Reports a Raft event of a simulated node, which happened at the virtual time `time`. The event's type is its text. */
   emit(node: NodeId, raft: RaftEvent, time: number): void {
     this.#seq += 1;
     const event: ClusterEvent = {

@@ -14,7 +14,6 @@ export class VirtualFaultHost implements FaultHost {
   cutsInFlight = false;
   ledger = EMPTY_LEDGER;
   readonly #cluster: SimCluster;
-  /** Offset of each node's wall clock in milliseconds, as set by clock faults. */
   readonly #offsets = new Map<NodeId, number>();
   #turn: Promise<unknown> = Promise.resolve();
 

@@ -39,15 +39,12 @@ const SYNC_MS = [0.5, 3] as const;
 /** Size of a simulated node's log segment in bytes. It is small, so that scenarios can fill a disk with few writes. */
 const SEGMENT_BYTES = 8_192;
 const SEED = 1;
-/** Interval in milliseconds of virtual time at which a scenario's conditions are checked. */
 const POLL_MS = 5;
 /** Virtual milliseconds without a response after which the simulated client looks for another leader. */
 const RIVAL_MS = 100;
 const PAUSE_MS = 20;
 const START_TIMEOUT_MS = 15_000;
-/**
- * Maximum virtual milliseconds for one operation of a scenario on the simulated cluster. It is longer than any request may take.
- */
+/** Virtual time for one operation. It is longer than any request may take. */
 const STALL_MS = 600_000;
 
 /** Longer than a healthy disk and the network need for one hop, so this much silence means that nothing more will happen. */
@@ -66,15 +63,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   #answers = 0;
   readonly driver: SimulatedClusterDriver;
   readonly #cluster: SimCluster;
-  /**
-   * Callbacks that end the open requests to each simulated node. They are called when the node stops, which closes its
-   * connections.
-   */
+  /** Callbacks that end the open requests to each node when it stops. */
   readonly #open = new Map<NodeId, Set<() => void>>();
-  /**
-   * Number of events in the simulated cluster so far that a command may be waiting for. After each, virtual time pauses so that
-   * the command can continue.
-   */
+  /** Counts the events that a command may be waiting for. After each, virtual time pauses so that it can continue. */
   #changes = 0;
   #session = 0;
   #sequence = 0;
@@ -120,7 +111,6 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     );
   }
 
-  /** Starts a simulated cluster. Resolves when it has a leader and its client has a session. */
   static async open(shape: ScenarioClusterSpec, seed = SEED): Promise<VirtualEnvironment> {
     const world = new VirtualEnvironment(shape, seed);
     await world.start();
@@ -238,7 +228,6 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     };
   }
 
-  /** Virtual milliseconds since the simulated cluster was created. */
   get now(): number {
     return this.#cluster.queue.now;
   }

@@ -9,7 +9,6 @@ import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { FlightGate } from '../sim/machine/flights.ts';
 
 export interface VirtualControls {
-  /** False if the cluster was declared `without sessions`. */
   readonly hasSessions: boolean;
   readonly flights: { list(): readonly Flight[] };
   steps(count: number): Promise<void>;
@@ -34,25 +33,17 @@ export interface ScenarioEnvironment {
   /** Lets real or virtual time pass until the promise `work` settles, and returns its result. */
   run<T>(work: Promise<T>): Promise<T>;
   pass(ms: number): Promise<void>;
-  /**
-   * Lets real or virtual time pass until `isSo` returns true; false if it does not within `patienceMs`. The cluster status is
-   * refreshed before each call.
-   */
+  /** Lets time pass until `condition` holds; false after `timeoutMs`. The status is refreshed before each check. */
   until(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean>;
   /** Current time in milliseconds, on the clock that gives the cluster's events their times. */
   wall(): number;
-  /** Requests the newest status of the scenario's cluster. */
   poll(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** The cluster that a scenario declares in its first statement. */
 export interface ScenarioClusterSpec {
   readonly nodes: number;
-  /**
-   * Number of log entries after which each node of the scenario's cluster takes a snapshot; null for the default in
-   * base/limits.ts.
-   */
+  /** Log entries between two snapshots; null for the default in base/limits.ts. */
   readonly snapshotEntries: number | null;
   /** In virtual time: n1 leads term 1 and clients open no sessions, so each log begins with one entry, as in the paper. */
   readonly isBare?: boolean;
