@@ -8,7 +8,6 @@ import type { KvReplica } from '../../store/replica/replica.ts';
 import type { SimClock } from './machine/clock.ts';
 import type { SimNode } from './machine/node.ts';
 
-/** A simulated leader's proposal to end an expired lease. `atMs` is virtual time. */
 interface LeaseEnding {
   readonly node: NodeId;
   readonly clock: SimClock;
@@ -29,21 +28,15 @@ interface Leadership {
   readonly term: Term;
   readonly renewedAt: Map<number, Millis>;
   lastTurnAt: Millis;
-  /**
-   * Time of the leader's last event-loop turn in which a proposed end of a lease was not applied yet. The ends of other leases
-   * may wait for it.
-   */
+  /** The last turn in which a proposed expiry was not applied yet. Other expiries may wait for it. */
   busyAt: Millis;
 }
 
-/** A lease that the simulated cluster ended because its TTL had expired. */
 export interface SimExpiredLease {
   readonly lease: number;
-  /** Virtual time at which the leader proposed the end of the lease. */
   readonly proposedMs: number;
   readonly committedMs: number;
   readonly revision: number;
-  /** Number of keys that were deleted because they were attached to the lease. */
   readonly deleted: number;
 }
 
@@ -59,7 +52,6 @@ export class SimLeaseLifetimeChecker {
   readonly #leases = new Map<number, WatchedLease>();
   readonly #leaderships = new Map<NodeId, Leadership>();
   readonly expired: SimExpiredLease[] = [];
-  /** Virtual time at which the newest keep-alive of a lease reached a simulated node. */
   keptAliveAt = 0;
 
   constructor(now: () => number) {
@@ -110,10 +102,7 @@ export class SimLeaseLifetimeChecker {
     }
   }
 
-  /**
-   * Records the committed end of a lease, which a simulated leader of `term` proposed. Checks that the lease did not end too
-   * early.
-   */
+  /** Records a committed expiry that the leader of `term` proposed, and checks that it was not too early. */
   ended(lease: number, term: Term, { deleted, revision }: Pick<SimExpiredLease, 'deleted' | 'revision'>): void {
     const watched = this.#of(lease);
     const ending = watched.endings.get(term);

@@ -28,21 +28,15 @@ export interface SimOptions {
   /** Number of simulated clients that share one session. Each may have one write in flight. */
   readonly clientsPerSession: number;
   readonly keys: number;
-  /** Pause of a simulated client between two operations, in milliseconds. */
   readonly thinkMs: MillisecondRange;
-  /** Share of each type of operation that simulated clients send; the shares sum up to 1. */
   readonly mix: Readonly<Record<'put' | 'get' | 'delete' | 'cas' | 'range', number>>;
   /** How simulated clients use transactions and leases; null: they only write single keys, with values that are text. */
   readonly transactions: TransactionLoad | null;
-  /**
-   * Share of reads that simulated clients send to any node instead of the leader. Such a node asks its leader for an index, and
-   * answers once it has applied that index.
-   */
+  /** Share of reads sent to any node, which asks its leader for an index and answers once it has applied that. */
   readonly readsAnywhere: number;
   /** Options for reads under a leader lease in the simulation; null: a leader asks a majority for each read. */
   readonly leases: SimLeaderLeaseOptions | null;
   readonly differences: ConfigDifferences;
-  /** Maximum length of the values that simulated clients write, in UTF-16 units. */
   readonly valueUnits: number;
   /** Milliseconds without a response after which a simulated client retries at another node. */
   readonly attemptMs: number;
@@ -58,7 +52,6 @@ export interface SimOptions {
   readonly distances: Distances | null;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
-  /** Number of log entries after which a simulated node takes a snapshot. */
   readonly snapshotEntries: number;
   readonly logTail: number;
   /** Size of new log entries after which a simulated node takes a snapshot, in UTF-16 units. */
@@ -81,10 +74,7 @@ export interface SimOptions {
   readonly ailment: UnhealedSimNodeFault | null;
   /** Whether the simulation kills the leader once more after the clients have stopped. */
   readonly lastCrash: boolean;
-  /**
-   * Changed limits of the simulated nodes' Raft core. Small limits make rare cases common: one entry per append, one append in
-   * flight, a long backlog sent in parts.
-   */
+  /** Small limits make rare cases common: one entry per append, one append in flight, a backlog sent in parts. */
   readonly limits: Partial<RaftCoreLimits>;
   readonly applySlice: number;
   readonly memberLimits: SimReplicaResourceLimits;
@@ -107,10 +97,7 @@ export interface SimOptionOverrides {
   readonly seconds?: number;
   /** True: cluster members change in every simulated seed. Otherwise they change in about a third of the seeds. */
   readonly changeMembers?: boolean;
-  /**
-   * Whether simulated clients use transactions and leases: in every seed (true), in none (false), or in about a third of them
-   * (absent).
-   */
+  /** In every seed (true), in none (false), or in about a third of them (absent). */
   readonly transactions?: boolean;
   /** True: they do in every seed, mostly with the commands of etcd's API. */
   readonly etcdApi?: boolean;
@@ -132,7 +119,6 @@ const REPLICATION_LIMITS: readonly [SimOptions['limits'], ...SimOptions['limits'
   { uncommittedEntries: 4 },
 ];
 
-/** Draws the options of a simulated run. Deterministic for a seed and overrides. */
 export function generateSimOptions(seed: number, overrides: SimOptionOverrides = {}): SimOptions {
   const random = createSeededRandom(seed).fork('options');
   const pick = <T>(choices: readonly [T, ...T[]]): T => choices[random.integer(0, choices.length)] ?? choices[0];
@@ -239,20 +225,14 @@ function drawAims({
 
 const MANY_CLIENTS = 32;
 
-/**
- * Removes the drawn replication limits if there are dozens of simulated clients. With one or two entries per round trip, the log
- * could never keep up with their writes, even without faults.
- */
+/** Drops the replication limits for dozens of clients: one or two entries per round trip could never keep up. */
 function fitLogToClients(options: SimOptions): SimOptions {
   if (options.clients < MANY_CLIENTS) return options;
   const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
   return { ...options, limits };
 }
 
-/**
- * Draws for a simulated cluster the configuration differences between nodes, how the cluster starts, and which nodes lose their
- * disks.
- */
+/** Draws how the nodes' settings differ, how the cluster starts, and which nodes lose their disks. */
 function drawMembers(
   seed: number,
   nodes: number,
@@ -274,7 +254,6 @@ function drawMembers(
   return { differences, firstStart: randomFirstStart(seed, nodes), lostDisks, memberChanges };
 }
 
-/** Draws a simulated cluster size of one or two nodes in a tenth of the seeds; null in the others. */
 function drawFewNodes(seed: number): number | null {
   const random = createSeededRandom(seed).fork('small cluster');
   return random.next() < 0.1 ? random.integer(1, 3) : null;
@@ -286,7 +265,6 @@ function drawUnhealedFault(random: RandomSource, seed: number): UnhealedSimNodeF
   return { kind, ofLeader: random.next() < 0.6, isHandedLead: createSeededRandom(seed).fork('handover').next() < 0.5 };
 }
 
-/** Draws for simulated clients the share of reads at any node, and the use of transactions and leases. */
 function drawUse(
   seed: number,
   { transactions, etcdApi }: SimOptionOverrides,
@@ -295,20 +273,14 @@ function drawUse(
   return { readsAnywhere: drawReadsAnywhere(seed), transactions: use !== null && etcdApi === true ? { ...use, etcdApi } : use };
 }
 
-/**
- * Draws the share of simulated clients' reads that go to any node instead of the leader. Uses a random stream of its own, so that
- * other draws of the seed do not change.
- */
+/** Uses a random stream of its own, so that the other draws of the seed do not change. */
 function drawReadsAnywhere(seed: number): number {
   const random = createSeededRandom(seed).fork('reads anywhere');
   if (random.next() >= 0.25) return 0;
   return random.next() < 0.5 ? 1 : 0.5;
 }
 
-/**
- * Draws how many log entries a simulated node keeps in memory as objects instead of packed bytes, which has no visible effect.
- * Uses a random stream of its own.
- */
+/** How many entries stay unpacked, which has no visible effect. Uses a random stream of its own. */
 function drawLooseEntries(seed: number): number {
   return [0, 5, LIMITS.looseEntries][createSeededRandom(seed).fork('loose entries').integer(0, 3)] ?? 0;
 }
@@ -318,10 +290,7 @@ function drawPacing(seed: number): SimOptions['limits'] {
   return createSeededRandom(seed).fork('pacing').next() < 0.5 ? { busyWrites: 1 } : {};
 }
 
-/**
- * Draws how long a simulated leader keeps its log for lagging followers, and the size of appends. Small values cause more
- * snapshot transfers.
- */
+/** How long a leader keeps its log for followers, and the size of appends. Small values cause snapshot transfers. */
 function drawCatchUp(
   seed: number,
 ): Pick<RaftCoreLimits, 'heldEntries' | 'firstCatchUpBytes' | 'catchUpBytes' | 'inflightCatchUpBytes'> {
@@ -345,10 +314,7 @@ function fitsLeases(kind: SimFaultKind, { clocksRunAlike }: SimLeaderLeaseOption
   return kind !== 'clock-leap' && !(kind === 'clock-rate' && clocksRunAlike);
 }
 
-/**
- * Draws the kinds of faults for a simulated seed. Each seed has its own selection, so that rare combinations are common in some
- * seeds.
- */
+/** Each seed has its own selection, so that rare combinations are common in some seeds. */
 function drawKinds(random: RandomSource): readonly SimFaultKind[] {
   const share = 0.25 + random.next() * 0.75;
   const drawn = RANDOM_SIM_FAULT_KINDS.filter(() => random.next() < share);
@@ -390,7 +356,6 @@ function transactionWords({ transactions }: SimOptions): string {
   return `${share * 100} % of the operations, leases of ${least} to ${most} ms, ${byteValues * 100} % of the values are bytes${transactions.etcdApi === true ? ", through etcd's API" : ''}`;
 }
 
-/** Formats the options of a simulated run, one name and value per line. */
 export function formatSimOptions(options: SimOptions): readonly (readonly [name: string, value: string])[] {
   const span = ([from, to]: MillisecondRange, unit: string): string => `${from} to ${to} ${unit}`;
   const { leases } = options;

@@ -10,10 +10,7 @@ import type { SimResult } from './run.ts';
  * gone, another for an election with one split vote, a third for clients that wait before they retry.
  */
 export const SIM_RECOVERY_P99_LIMIT_MS = 3_000;
-/**
- * Minimum number of simulated seeds for the check of the recovery time. With fewer, a handful of split votes would decide the
- * result.
- */
+/** With fewer seeds, a handful of split votes would decide the result. */
 export const MIN_SEEDS_FOR_RECOVERY_P99 = 1_000;
 
 const SHARE = 0.99;
@@ -23,7 +20,6 @@ export function scaledRecoveryMs({ figures, options }: Pick<SimResult, 'figures'
   return figures.progressMs === null ? null : figures.progressMs / slowdownOf(options.distances);
 }
 
-/** 99th percentile of the recovery times in milliseconds, over the simulated seeds that recovered; null if none did. */
 export function computeSimRecoveryP99Ms(seeds: readonly Pick<SimResult, 'figures' | 'options'>[]): number | null {
   const times = seeds.flatMap((seed) => scaledRecoveryMs(seed) ?? []).sort((a, b) => a - b);
   const slowest = times[Math.ceil(times.length * SHARE) - 1];

@@ -29,15 +29,12 @@ import { SimTrace, type SimTraceLine } from './trace.ts';
 
 export interface SimRunOptions {
   readonly options: SimOptions;
-  /** Fault schedule for the simulation, instead of the one that the seed would draw. */
   readonly schedule?: readonly ScheduledSimFault[];
   readonly plants?: InjectedSimClientBugs;
   readonly onTrace?: (line: SimTraceLine) => void;
 }
 
-/** The invariant violation that ended a simulation run. */
 export interface SimInvariantViolation {
-  /** Description of the invariant that the simulated cluster violated. */
   readonly invariant: string;
   readonly message: string;
   readonly step: number;
@@ -68,34 +65,21 @@ export interface SimStatistics {
   readonly repairs: { readonly begun: number; readonly done: number };
   readonly snapshots: { readonly taken: number; readonly installed: number };
   readonly messages: number;
-  /**
-   * Virtual milliseconds from the end of all faults until every simulated client had a new success; null if that never happened.
-   */
+  /** Virtual time from the end of all faults until every client had a new success; null if that never happened. */
   readonly progressMs: number | null;
-  /**
-   * Virtual milliseconds from the end of all client operations until all simulated nodes were equal; null if that never happened.
-   */
+  /** Virtual time from the end of all operations until all nodes were equal; null if that never happened. */
   readonly convergenceMs: number | null;
-  /**
-   * Whether the linearizability check of the simulated run finished; false if its search budget was too small, null if it did not
-   * start.
-   */
+  /** False if the search budget of the linearizability check was too small; null if the check did not start. */
   readonly historyChecked: boolean | null;
 }
 
 /** Maximum virtual milliseconds until a healed simulated cluster has served every client, and again until all nodes are equal. */
 const PATIENCE_MS = 15_000;
 const SUPERVISOR_MS = 500;
-/**
- * Virtual milliseconds after a new simulated fault in which an election is acceptable. In an equally long period after that,
- * there must be none.
- */
+/** An election is acceptable for this long after a new fault. For as long again, there must be none. */
 const SETTLING_MS = 3_000;
 const LAST_LINES = 40;
-/**
- * Maximum virtual milliseconds that a simulated leader needs for one log entry: it retries a refused entry after 100 ms, and
- * committing it takes at most as long.
- */
+/** The most that a leader needs for one entry: it retries a refused one after 100 ms, and commits within as long. */
 const ENTRY_MS = 200;
 /** Maximum number of search states that the linearizability check of a simulated run may visit. */
 const SEARCH_BUDGET = 1_000_000;
@@ -197,10 +181,7 @@ class Simulation {
     return { options, schedule: this.#schedule, hash: this.#trace.hash(), failure, figures, operations };
   }
 
-  /**
-   * Heals all faults of the simulation. Then every client must make progress and all nodes must become equal, each within bounded
-   * virtual time.
-   */
+  /** Heals all faults. Then every client must make progress and all nodes must become equal, in bounded time. */
   #recover(): void {
     this.#injector.heal();
     this.#cluster.correctNodes();
@@ -235,10 +216,7 @@ class Simulation {
     this.#until('a healed cluster fills a new disk', () => cluster.areEqual());
   }
 
-  /**
-   * Waits until all leases in the simulated cluster have expired, since no client keeps them alive. The leader may give each
-   * lease its full TTL once more before it replicates its end.
-   */
+  /** No client keeps the leases alive. The leader may give each its full TTL once more before it expires. */
   #waitForLeases(): void {
     const { queue, referee } = this.#cluster;
     const { leases } = referee.model;
@@ -257,9 +235,7 @@ class Simulation {
     this.#until('healed nodes become equal', () => this.#cluster.areEqual());
   }
 
-  /**
-   * Whether so many simulated disks are lost that acknowledged data may be gone. If so, checks that the cluster commits nothing.
-   */
+  /** Whether so many disks are lost that acknowledged data may be gone. If so, checks that nothing is committed. */
   #checkHalt(): boolean {
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     if (!this.#cluster.mayHaveForgotten()) return false;
@@ -274,10 +250,7 @@ class Simulation {
     return true;
   }
 
-  /**
-   * Injects one fault that stays into the simulated cluster. The other nodes must continue and keep a leader that a majority can
-   * reach.
-   */
+  /** The other nodes must continue, and keep a leader that a majority can reach. */
   #bearAilment(): void {
     const { ailment } = this.#setting.options;
     if (ailment === null) return;
@@ -328,10 +301,7 @@ class Simulation {
     this.#checkHistory();
   }
 
-  /**
-   * Checks a simulated transaction: no put took effect from a list that was not executed. One of its two lists is executed; none
-   * if the transaction was refused.
-   */
+  /** No put may take effect from a list that was not executed. A refused transaction executes neither list. */
   #checkUntaken({ failure, success }: SimClientRequest & { type: 'transaction' }, result: SimOperationResult): void {
     const succeeded = result.outcome === 'ok' && result.type === 'transaction' ? result.succeeded : null;
     const untaken =
@@ -340,7 +310,6 @@ class Simulation {
       if (operation.type === 'put') this.#cluster.referee.checkNeverHappened(String(operation.value));
   }
 
-  /** Checks that the history of all operations of simulated clients is linearizable. */
   #checkHistory(): void {
     const { leases, model } = this.#cluster.referee;
     const history = convertSimOperationsForChecker(this.#workload.operations, leases.expired, (request) =>

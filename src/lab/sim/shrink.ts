@@ -12,10 +12,7 @@ export interface ShrunkSimFaultSchedule {
   readonly runs: number;
 }
 
-/**
- * Shortens the fault schedule of `failed`, a simulation that violated an invariant. Runs at most `maxRuns` simulations, and
- * returns the shortest failing schedule found by then.
- */
+/** Runs at most `maxRuns` simulations, and returns the shortest failing schedule found by then. */
 export function shrinkFaultSchedule(setting: SimRunOptions, failed: SimResult, maxRuns = 150): ShrunkSimFaultSchedule {
   let best = failed;
   let schedule = failed.schedule;

@@ -5,9 +5,7 @@ import { describeRaftMessage } from './machine/network.ts';
 
 export interface SimTraceLine {
   readonly step: number;
-  /** Virtual time since the beginning of the simulation run, in milliseconds. */
   readonly atMs: number;
-  /** Source of the traced event: a simulated node, a client, or the simulation itself. */
   readonly who: string;
   readonly what: string;
 }
@@ -35,7 +33,6 @@ export class SimTrace {
     return this.#steps;
   }
 
-  /** Adds a line to the simulation's trace. `what` is text, or a Raft message that a node received. */
   note(who: string, what: string | RaftMessage): void {
     const line = { step: this.#steps, atMs: this.#now(), who, what };
     this.#steps += 1;
@@ -52,7 +49,6 @@ export class SimTrace {
     return this.#hash.value().toString(16).padStart(14, '0');
   }
 
-  /** The newest lines of the simulation's trace, oldest first; at most sixty. */
   last(count: number): readonly SimTraceLine[] {
     const kept = Math.min(count, this.#last.length);
     return Array.from({ length: kept }, (_, i) => this.#last[(this.#steps - kept + i) % KEPT_LINES])
@@ -60,10 +56,7 @@ export class SimTrace {
       .map(toTraceLine);
   }
 
-  /**
-   * Adds a Raft message to the hash of the simulation's trace. The two most frequent types are hashed by their numbers, since
-   * formatting them as text would take longer than simulating them.
-   */
+  /** Hashes the two most frequent types by their numbers: formatting them would take longer than simulating them. */
   #message(message: RaftMessage): void {
     const hash = this.#hash;
     if (message.type === 'append-request') {

@@ -9,7 +9,6 @@ import { parseRpcParams } from '../../../store/wire/check.ts';
 import { CLIENT_FRAME_LIMITS, parseRpcFrame } from '../../../store/wire/guard.ts';
 import type { RpcMethodName, RpcMethodParams } from '../../../store/wire/methods.ts';
 
-/** Returns what the node proposes, or its refusal. */
 export function admit(command: KvCommand): Proposal | RpcError {
   try {
     return toProposal(received(command));

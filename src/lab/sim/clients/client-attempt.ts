@@ -16,22 +16,16 @@ export interface SimClientOperationInProgress {
   readonly action: EdgeRequest | null;
   /** What a node proposes for the operation; null for a read. */
   readonly proposal: Proposal | null;
-  /** Session and sequence number of a simulated client's write; null for a read and for the opening of a session. */
   readonly ticket: WriteTicket | null;
   readonly callMs: number;
-  /** Which simulated node may answer a read: the leader, or any node. */
   readonly path: LinearizableReadMode;
-  /**
-   * The newest store revision that any simulated client had observed when this operation began. A read must not return an older
-   * one.
-   */
+  /** The newest revision that any client had observed when this operation began. A read must not return an older one. */
   readonly floor: number;
   attempts: number;
   /** Whether an earlier attempt of the simulated client's operation may have taken effect or still may. */
   open: boolean;
 }
 
-/** The result of one attempt of a simulated client's operation. */
 export type SimClientAttemptResult =
   | { readonly type: 'written'; readonly at: LogEntryId; readonly reply: KvCommandReply }
   | {
@@ -63,12 +57,10 @@ export function readFromSimReplica(replica: KvReplica, action: SimClientRequest 
   return { type: 'read', result: { outcome: 'ok', type: 'range', kvs: range.kvs, revision }, range };
 }
 
-/** Bugs of simulated clients that tests inject, to show that the simulation finds them. */
 export interface InjectedSimClientBugs {
   readonly request?: (request: SessionRequestId) => SessionRequestId | null;
 }
 
-/** The log command that a node must propose for a simulated client's operation; null for a read. */
 export function simOperationCommand(
   { action, ticket }: Pick<SimClientOperationInProgress, 'action' | 'ticket'>,
   bugs: InjectedSimClientBugs,

@@ -45,15 +45,10 @@ export interface SimClientDependencies {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly latency: () => number;
   readonly referee: SimInvariantMonitor;
-  /** The simulated client's session, possibly shared with other clients. */
   readonly session: SharedSession;
   readonly options: Manner;
-  /**
-   * Draws the simulated client's next operation. `place` is the number of the operation, `known` what the client has observed so
-   * far.
-   */
+  /** `place` is the number of the operation, `known` what the client has observed so far. */
   readonly draw: (random: RandomSource, place: number, known: SimClientObservations) => EdgeRequest;
-  /** The sequence number after which each session of this client begins. */
   readonly sequenceBase: number;
   readonly onOperation: (operation: SimHistoryOperation) => void;
   readonly plants: InjectedSimClientBugs;
@@ -99,18 +94,12 @@ export class SimClient {
     return this.#current === null;
   }
 
-  /**
-   * Called when all simulated faults are healed: from then on the client waits for full timeouts, and none of its own messages is
-   * lost.
-   */
+  /** Called when all faults are healed: the client then waits for full timeouts, and none of its messages is lost. */
   calm(): void {
     this.#manner = { ...this.#manner, ...CALM };
   }
 
-  /**
-   * Called when the simulation waits until each client has succeeded with a new operation. A client with long pauses then begins
-   * one soon.
-   */
+  /** Makes a client with long pauses begin its next operation soon, since the run waits for its success. */
   expectProgress(): void {
     if (this.#manner.thinkMs[1] <= SHORT_PAUSE[1]) return;
     this.#expectedSince = this.#parts.queue.now;
@@ -119,7 +108,6 @@ export class SimClient {
     this.#next();
   }
 
-  /** Lets the simulated client finish its current operation and begin no new one. */
   stop(): void {
     this.#stopped = true;
   }
@@ -282,10 +270,7 @@ export class SimClient {
     this.#giveUp(current);
   }
 
-  /**
-   * Ends the simulated client's operation without a response. Its outcome is `unknown` if an attempt may have taken effect,
-   * otherwise `failed`.
-   */
+  /** The outcome is `unknown` if an attempt may have taken effect, otherwise `failed`. */
   #giveUp(current: SimClientOperationInProgress): void {
     const isOpen = current.open && current.ticket !== null;
     this.#end(current, { outcome: isOpen ? 'unknown' : 'failed' });
@@ -322,10 +307,7 @@ export class SimClient {
     this.#end(current, { outcome: 'ok', ...reply });
   }
 
-  /**
-   * Handles the reply that a simulated client got to a transaction, a lease command or a compaction. Returns false for other
-   * replies.
-   */
+  /** Handles the reply to a transaction, a lease command or a compaction. Returns false for other replies. */
   #isStoreUse(current: SimClientOperationInProgress, reply: KvCommandReply): boolean {
     const { action, callMs } = current;
     const { leases } = this.#parts.referee;

@@ -15,7 +15,6 @@ import type { StoredValue } from '../../../store/kv/memory/value-bytes.ts';
 import type { SimExpiredLease } from '../lease-monitor.ts';
 import { convertToRecordedTransaction } from './recorded-transaction.ts';
 
-/** The query of a simulated client's range operation: all keys. */
 export const SIM_ALL_KEYS_QUERY: RangeQuery = {
   start: '',
   end: null,
@@ -65,19 +64,14 @@ export type SimOperationResult =
       readonly revision: number;
     }
   | { readonly outcome: 'ok'; readonly type: 'revoked'; readonly deleted: number; readonly revision: number }
-  /** Result of a simulated client's lease grant, keep-alive or compaction. */
   | { readonly outcome: 'ok'; readonly type: 'done'; readonly revision: number | null }
   | { readonly outcome: 'failed' }
   | { readonly outcome: 'unknown' };
 
 export interface SimHistoryOperation {
-  /**
-   * Name of the simulated client process in the history. A client continues under a new name after an operation of unknown
-   * outcome.
-   */
+  /** A client continues under a new name after an operation of unknown outcome. */
   readonly process: string;
   readonly action: SimClientRequest;
-  /** Session and sequence number of a simulated client's write; null for other operations. */
   readonly request: SessionRequestId | null;
   readonly callMs: number;
   readonly returnMs: number;
@@ -117,10 +111,7 @@ function toRecordedOperation(
   return [{ process, ...inMicroseconds(callMs, returnMs), outcome, revision, stale: false, ...recorded }];
 }
 
-/**
- * Converts an expired lease to a revocation in the linearizability checker's history. The cluster itself ended the lease, between
- * the proposal and its commitment.
- */
+/** The cluster itself revoked the lease, between the proposal and its commit. */
 function toRevocation({ committedMs, deleted, lease, proposedMs, revision }: SimExpiredLease): CheckedOperation {
   return {
     process: `lease ${lease}`,
@@ -138,9 +129,7 @@ function inMicroseconds(callMs: number, returnMs: number): { readonly call: numb
   return { call: Math.floor(callMs * 1_000), return: Math.ceil(returnMs * 1_000) };
 }
 
-/**
- * Converts a simulated client's action to the format of the linearizability checker; null if it neither reads nor changes keys.
- */
+/** Null if the action neither reads nor changes keys. */
 function recordedAction(
   action: SimClientRequest,
   result: SimOperationResult,

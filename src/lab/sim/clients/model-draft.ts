@@ -31,10 +31,7 @@ export class SimReferenceTransactionDraft {
   /** Keys that the command changes in the reference model, with their new content; null for a deleted key. */
   readonly changes = new Map<string, KeyValue | null>();
 
-  /**
-   * Prepares a command in the reference model. `keys` is the state before the command; `next` is the revision that its changes
-   * will have.
-   */
+  /** `keys` is the state before the command; `next` is the revision that its changes will have. */
   constructor(keys: ReadonlyMap<string, KeyValue>, leases: ReadonlyMap<number, number>, next: number) {
     this.#keys = keys;
     this.#leases = leases;
@@ -53,7 +50,6 @@ export class SimReferenceTransactionDraft {
     this.changes.set(key, lease === null ? kv : { ...kv, lease });
   }
 
-  /** Deletes all keys of the reference model for which `isMeant` returns true, and returns their number. */
   delete(isMeant: (kv: KeyValue) => boolean): number {
     const meant = this.#all().filter(isMeant);
     for (const { key } of meant) this.changes.set(key, null);
@@ -157,10 +153,7 @@ function isWithin(key: string, { start, end }: { readonly start: string; readonl
   return key >= start && (end === null || key < end);
 }
 
-/**
- * Whether a transaction's operations change a key twice, which the store refuses. Two deletions of a key are allowed; two puts,
- * or a put and a deletion, are not.
- */
+/** The store refuses two puts of a key, or a put and a deletion. Two deletions are allowed. */
 function changesTwice(operations: readonly EtcdOperation[]): boolean {
   return operations.some(
     (put, at) =>

@@ -34,38 +34,27 @@ const EXPIRED: KvCommandReply = { type: 'session-expired' };
 
 export class SimReferenceStoreModel {
   readonly #keys = new Map<string, Version[]>();
-  /** Newest version of each key that exists in the reference model. */
   readonly #newest = new Map<string, KeyValue>();
-  /** Number of changed keys at each revision of the reference model. */
   readonly #changes: number[] = [0];
-  /** TTLs in milliseconds of the leases in the reference model, by lease id. */
   readonly #leases = new Map<number, number>();
-  /** The id of each lease in etcd's API. */
   readonly #publicIds = new Map<number, string>();
   #compactedBelow = 0;
   readonly #sessions = new Map<number, ModelSession>();
-  /**
-   * Replies that the reference model gives to log commands: `#replies[i]` is for the entry at index i + 1; null for an entry
-   * without a command.
-   */
+  /** `#replies[i]` is for the entry at index i + 1; null for an entry without a command. */
   readonly #replies: (KvCommandReply | null)[] = [];
   /** Revision of the changes that each client request made in the reference model, by session and sequence number. */
   readonly #revisions = new Map<string, Revision>();
-  /** Written values, and the revision at which each took effect in the reference model. */
   readonly #effects = new Map<string, Revision>();
   readonly #valuesRepeat: boolean;
   readonly #limits: ClientSessionLimits;
   #revision = 0;
 
-  /**
-   * Creates an empty reference model. `valuesRepeat`: two writes may have the same value, so a value does not identify its write.
-   */
+  /** With `valuesRepeat`, two writes may have the same value, so a value does not identify its write. */
   constructor(valuesRepeat = false, limits: ClientSessionLimits = LIMITS) {
     this.#valuesRepeat = valuesRepeat;
     this.#limits = limits;
   }
 
-  /** Index of the last log entry that the reference model has applied. */
   get index(): number {
     return this.#replies.length;
   }
@@ -79,10 +68,7 @@ export class SimReferenceStoreModel {
     return this.#leases;
   }
 
-  /**
-   * Applies a log entry to the reference model and returns the entry's command; null if it has none. Throws InvariantViolation if
-   * a value that was written only once takes effect twice.
-   */
+  /** Returns the entry's command, if any. Throws InvariantViolation if a value written once takes effect twice. */
   apply(entry: LogEntry): KvCommand | null {
     const command = entry.kind === 'command' ? decodeKvCommand(entry.data) : null;
     this.#replies.push(command === null ? null : this.#reply(entry.index, command));
@@ -93,12 +79,10 @@ export class SimReferenceStoreModel {
     return this.#replies[index - 1] ?? null;
   }
 
-  /** The revision at which the write of this value took effect in the reference model; null if it never did. */
   effectOf(value: string): Revision | null {
     return this.#effects.get(value) ?? null;
   }
 
-  /** The revision of the changes that a client request made in the reference model; null if it changed nothing. */
   revisionOf({ sequence, session }: SessionRequestId): Revision | null {
     return this.#revisions.get(`${session}/${sequence}`) ?? null;
   }
@@ -108,17 +92,14 @@ export class SimReferenceStoreModel {
     return this.#keys.get(key)?.findLast(({ since }) => since <= seenAt)?.kv ?? null;
   }
 
-  /** Returns how many keys changed at a revision of the reference model. */
   changesAt(revision: number): number {
     return this.#changes[revision] ?? 0;
   }
 
-  /** Versions of a key in the reference model, newest first; `kv` is null for a deletion. */
   versionsOf(key: string): readonly { readonly since: number; readonly kv: KeyValue | null }[] {
     return (this.#keys.get(key) ?? []).toReversed();
   }
 
-  /** All keys of the reference model as they were at a revision, in ASCII order. */
   allAt(seenAt: number): readonly KeyValue[] {
     const kvs = [...this.#keys.keys()].sort().map((key) => this.at(key, seenAt));
     return kvs.filter((kv) => kv !== null);
@@ -158,10 +139,7 @@ export class SimReferenceStoreModel {
     for (const sequence of session.replies.keys()) if (sequence <= session.forgotten) session.replies.delete(sequence);
   }
 
-  /**
-   * Whether the store keeps this reply for repeated requests, according to the reference model. The size of all kept replies is
-   * limited.
-   */
+  /** Whether the store keeps this reply for retries. The size of all kept replies is limited. */
   #remembers(reply: KvCommandReply): boolean {
     const units = estimateReplyUtf16Units(reply);
     if (units === 0) return true;
@@ -197,7 +175,6 @@ export class SimReferenceStoreModel {
     }
   }
 
-  /** Applies a command that grants or revokes a lease, or a compaction, to the reference model. */
   #administer(
     command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'compact' }>,
     draft: SimReferenceTransactionDraft,
@@ -229,10 +206,7 @@ export class SimReferenceStoreModel {
     return { type: 'refused', reason, revision: this.revision };
   }
 
-  /**
-   * Stores the changes of a command in the reference model, all at one new revision. A command without changes creates no
-   * revision.
-   */
+  /** Stores all changes at one new revision. A command without changes creates no revision. */
   #commit({ changes }: SimReferenceTransactionDraft): Revision {
     if (changes.size === 0) return this.revision;
     this.#revision += 1;

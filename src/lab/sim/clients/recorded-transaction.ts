@@ -49,10 +49,7 @@ export function convertToRecordedTransaction(
   };
 }
 
-/**
- * Converts a transaction's comparison for the linearizability checker. Simulated clients compare only the value of a key, and
- * whether it exists.
- */
+/** Simulated clients compare only the value of a key, and whether it exists. */
 function comparisonsOf({ key, operand, result, target }: TransactionKeyComparison): readonly RecordedTransactionComparison[] {
   const exists = { key, value: null, equal: false };
   if (target === 'value') {
@@ -64,10 +61,7 @@ function comparisonsOf({ key, operand, result, target }: TransactionKeyCompariso
   return [result === 'equal' ? { key, value: null, equal: true } : exists];
 }
 
-/**
- * Converts an operation of a transaction to steps for the linearizability checker. `read` contains the values that earlier
- * operations of the transaction returned.
- */
+/** `read` has the values that earlier operations of the transaction returned. */
 function stepsOf(
   operation: TransactionOperation,
   result: TransactionOperationResult | null,

@@ -10,23 +10,16 @@ export class SharedSession extends SessionNumbers {
 
 export interface SimSessionSharingOptions {
   readonly clients: number;
-  /** Number of simulated clients that share one session; see SimOptions. */
   readonly clientsPerSession: number;
   readonly thinkMs: MillisecondRange;
 }
 
 const SHARE_OF_SEEDS = 0.12;
-/**
- * Longest pause of a simulated client in milliseconds, divided by the number of clients. So many clients cause about the same
- * load as the few clients of other seeds.
- */
+/** The longest pause per client, so that many clients cause about the same load as the few of other seeds. */
 const PAUSE_MS = 40;
 const BURST_MS = 20;
 
-/**
- * Lets simulated clients share sessions in some of the seeds. Uses a random stream of its own, so that other draws of the seed do
- * not change.
- */
+/** Applies to some seeds. Uses a random stream of its own, so that the other draws do not change. */
 export function randomizeSimSessionSharing<T extends SimSessionSharingOptions>(options: T, seed: number): T {
   const random = createSeededRandom(seed).fork('shared sessions');
   if (random.next() >= SHARE_OF_SEEDS) return options;
@@ -35,10 +28,7 @@ export function randomizeSimSessionSharing<T extends SimSessionSharingOptions>(o
   return { ...options, clients, clientsPerSession, thinkMs: drawPause(clients * PAUSE_MS, random) };
 }
 
-/**
- * Draws the pause of simulated clients between operations. In half of the seeds the operations are spread over time, in the
- * others they begin nearly together.
- */
+/** In half of the seeds the operations are spread over time, in the others they begin nearly together. */
 function drawPause(ms: number, random: RandomSource): MillisecondRange {
   return random.next() < 0.5 ? [ms / 4, ms] : [ms / 2, ms / 2 + BURST_MS];
 }

@@ -19,13 +19,10 @@ export interface TransactionLoad {
   readonly etcdApi?: boolean;
 }
 
-/** What a simulated client has observed so far; its next operation depends on it. */
 export interface SimClientObservations {
-  /** Returns the value that the simulated client last observed for a key; null if the key did not exist. */
   readonly valueOf: (key: string) => string | null;
   /** Id of the simulated client's lease; null if it has none, or knows that it has ended. */
   readonly lease: number | null;
-  /** The id that the client has chosen for that lease, if any. */
   readonly alias?: string | undefined;
   readonly newestRevision: number;
 }
@@ -37,10 +34,7 @@ const LEASE_TTLS_MS: readonly [MillisecondRange, ...MillisecondRange[]] = [
   [1_000, 4_000],
 ];
 
-/**
- * Draws how simulated clients use transactions and leases; null: not at all. `wanted`: true for all seeds, false for none, absent
- * for a share of them. Uses a random stream of its own, so that other draws of the seed do not change.
- */
+/** `wanted` overrides the draw. Uses a random stream of its own, so that the other draws do not change. */
 export function randomTransactionLoad(seed: number, wanted?: boolean): TransactionLoad | null {
   const random = createSeededRandom(seed).fork('transactions');
   const isDrawn = random.next() < SHARE_OF_SEEDS;
@@ -69,7 +63,6 @@ export function randomTransactionalOperation(draw: OperationOptions, random: Ran
   return { type: 'compact', revision: asRevision(Math.max(1, draw.known.newestRevision - random.integer(0, 20))) };
 }
 
-/** Draws an operation of a simulated client that keeps its lease alive, or grants one if it has none. */
 export function randomKeepAlive(
   { leaseTtlMs: [least, most] }: TransactionLoad,
   { lease }: Pick<SimClientObservations, 'lease'>,
@@ -78,10 +71,7 @@ export function randomKeepAlive(
   return lease === null ? { type: 'grant-lease', ttlMs: random.integer(least, most + 1) } : { type: 'keep-alive', lease };
 }
 
-/**
- * Creates a transaction of a simulated client. A put or a cas with values that are not UTF-8 also needs one, since a plain
- * command cannot carry them.
- */
+/** A put or a cas of bytes that are not UTF-8 also needs a transaction, since a plain command cannot carry them. */
 export function createTransactionAction(
   success: readonly TransactionOperation[],
   compares: readonly TransactionKeyComparison[] = [],
@@ -125,9 +115,7 @@ function drawComparison({ keys, known }: OperationOptions, random: RandomSource)
   return { key, target: 'value', result: 'not-equal', operand: value ?? '' };
 }
 
-/**
- * Draws the operations of a simulated client's transaction: one operation for each of some keys, or a deletion of a key range.
- */
+/** Draws one operation for each of some keys, or the deletion of a range. */
 function drawOperations(draw: OperationOptions, firstNumber: number, random: RandomSource): readonly TransactionOperation[] {
   if (random.next() < 0.15) return drawRangeDeletion(draw, random);
   const { known, keys } = draw;
@@ -142,10 +130,7 @@ function drawOperations(draw: OperationOptions, firstNumber: number, random: Ran
   });
 }
 
-/**
- * Draws a simulated transaction that deletes a key range. It reads all keys first, so that the linearizability checker knows
- * which keys are deleted.
- */
+/** The transaction reads all keys first, so that the linearizability checker knows which ones it deletes. */
 function drawRangeDeletion({ keys }: OperationOptions, random: RandomSource): readonly TransactionOperation[] {
   const start = `k${random.integer(0, keys)}`;
   const end = random.next() < 0.5 ? null : `k${random.integer(0, keys)}~`;

@@ -28,10 +28,7 @@ const SEQUENCE_BASES = [2 ** 32 - 5, 2 ** 48 - 5, Number.MAX_SAFE_INTEGER - 1e7]
 export class SimClientWorkload {
   readonly #clients: readonly SimClient[];
   readonly #operations: SimHistoryOperation[] = [];
-  /**
-   * Virtual time at which the latest successful put of a simulated client began. Progress by reads alone would hide a leader that
-   * refuses all writes.
-   */
+  /** When the latest successful put began. Progress by reads alone would hide a leader that refuses all writes. */
   #wroteFrom = Number.NEGATIVE_INFINITY;
   /** Large values are slow to simulate, so a run tries few, one at a time, until one is acknowledged. */
   #largeLeft = 3;
@@ -124,7 +121,6 @@ export class SimClientWorkload {
   }
 }
 
-/** Whether a simulated operation has put a key, by itself or as a step of a transaction. */
 function isSuccessfulPut({ action, result }: SimHistoryOperation): boolean {
   if (result.outcome !== 'ok') return false;
   if (action.type !== 'transaction' || result.type !== 'transaction') return action.type === 'put';
@@ -158,10 +154,7 @@ function expectsBytes(action: SimClientRequest): action is SimClientRequest & { 
   return action.type === 'cas' && action.expect !== null && isNonUtf8ByteText(action.expect);
 }
 
-/**
- * Converts a simulated client's cas to a transaction if the expected value is not UTF-8, since a plain cas cannot carry such
- * bytes.
- */
+/** Converts a cas to a transaction if the expected value is not UTF-8, which a plain cas cannot carry. */
 function withBytes(action: SimClientRequest): SimClientRequest {
   if (!expectsBytes(action)) return action;
   const { expect, key, value } = action;

@@ -58,7 +58,6 @@ export function injectSimFault(fault: SimFaultAction, context: SimFaultContext):
   DESCRIPTORS[fault.kind].inject(fault as never, context);
 }
 
-/** Describes a simulated fault on one line: when it begins, its kind and its options. */
 export function describeSimFault(fault: ScheduledSimFault): string {
   const { atMs, kind, ...options } = fault;
   const words = Object.entries(options).map(([name, value]) => `${name} ${formatOptionValue(value)}`);

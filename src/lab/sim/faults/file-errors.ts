@@ -8,15 +8,10 @@ import type { ScheduledSimFault } from './faults.ts';
 
 const SHARE_OF_SEEDS = 0.3;
 const MAX_ERRORS = 6;
-/**
- * Maximum number of a simulated node's file operations that succeed before the injected error: about as many as a start needs.
- */
+/** File operations that may succeed before the injected error: about as many as a start needs. */
 const MAX_PASSED = 12;
 
-/**
- * Draws file errors for a simulated run. `random` must be used for nothing else, so that a seed's other faults do not depend on
- * them.
- */
+/** `random` must be used for nothing else, so that the seed's other faults do not depend on these. */
 export function randomFileErrors(nodes: number, endMs: number, random: RandomSource): readonly ScheduledSimFault[] {
   if (random.next() >= SHARE_OF_SEEDS) return [];
   const kinds = ['open-error', 'read-error', 'rename-error'] as const;

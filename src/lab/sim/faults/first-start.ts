@@ -3,16 +3,11 @@
 import { majority } from '../../../base/majority.ts';
 import { createSeededRandom } from '../../../base/random.ts';
 
-/** Start times of the nodes of a new simulated cluster, and whether an operator confirms that it is new. */
 export interface SimClusterFirstStartPlan {
   /** True: an operator says that the simulated cluster is new. False: the nodes find out by asking each other. */
   readonly isConfirmed: boolean;
-  /**
-   * Whether the first member of the simulated cluster campaigns as soon as a majority is up, instead of after an election
-   * timeout.
-   */
+  /** Whether the first member campaigns as soon as a majority is up, instead of after an election timeout. */
   readonly campaigns: boolean;
-  /** Virtual milliseconds after which each simulated node starts for the first time. */
   readonly delaysMs: readonly number[];
 }
 

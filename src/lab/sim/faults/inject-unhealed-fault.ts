@@ -10,16 +10,10 @@ import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 import type { UnhealedSimNodeFault } from './unhealed-fault.ts';
 
-/**
- * Maximum virtual milliseconds to wait, before the last fault is injected, until all simulated nodes run and have repaired their
- * logs.
- */
+/** The longest wait, before the last fault, for all nodes to run and to repair their logs. */
 const RECOVERY_MS = 3_000;
 
-/**
- * Injects a fault into one simulated node, once all nodes have recovered. Returns a function that heals it; null if the other
- * nodes would not be a majority.
- */
+/** Waits until all nodes have recovered. Returns the healing function; null if the others would not be a majority. */
 export function injectUnhealedSimFault(
   cluster: SimCluster,
   { kind, ofLeader, isHandedLead }: UnhealedSimNodeFault,
@@ -44,7 +38,6 @@ export function injectUnhealedSimFault(
   };
 }
 
-/** The link rules that drop messages in the simulated network for this kind of fault; null if it does not affect connections. */
 function rulesOf(
   kind: UnhealedSimNodeFault['kind'],
   { id }: SimNode,

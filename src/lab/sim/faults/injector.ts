@@ -20,7 +20,6 @@ export interface SimFaultInjectorOptions {
 
 export class SimFaultInjector {
   readonly #parts: SimFaultInjectorOptions;
-  /** The link faults in force in the simulated network: a list for each fault of the schedule. */
   readonly #links = new Set<readonly LinkFault[]>();
   readonly #counts = new Map<SimFaultKind, number>();
   readonly #context: SimFaultContext;
@@ -49,7 +48,6 @@ export class SimFaultInjector {
     };
   }
 
-  /** Number of faults injected into the simulated cluster, by kind. */
   get counts(): ReadonlyMap<SimFaultKind, number> {
     return this.#counts;
   }
@@ -59,10 +57,7 @@ export class SimFaultInjector {
       this.#later(fault.atMs, () => (fault.when === undefined ? this.#inject(fault) : this.#armed.push(fault)));
   }
 
-  /**
-   * Ends all simulated faults: messages arrive, disks work, quotas are lifted, clocks run at the same rate, and stopped nodes start.
-   * Flipped bits stay.
-   */
+  /** Messages arrive, disks work, quotas are lifted, clocks run alike and stopped nodes start. Flipped bits stay. */
   heal(): void {
     this.#healed = true;
     this.#parts.note('sim', 'heal');
@@ -95,7 +90,6 @@ export class SimFaultInjector {
     this.#context.leaderChurn.began(id, role);
   }
 
-  /** Called after each turn of a simulated node's event loop: some faults hit a leader after its first commit. */
   turned(node: SimNode, status: RaftStatus): void {
     this.#context.leaderChurn.afterTurn(node);
     const { id, replica } = node;
@@ -131,7 +125,6 @@ export class SimFaultInjector {
     });
   }
 
-  /** Restarts the process of a simulated node that stopped by itself, as a supervisor would. */
   restartLater(node: SimNode, delayMs: number): void {
     this.#parts.cluster.queue.after(delayMs, () => node.start());
   }

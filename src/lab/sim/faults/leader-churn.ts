@@ -15,7 +15,6 @@ export interface SimLeaderChurnOptions {
   readonly reach: number;
   readonly reignMs: MillisecondRange;
   readonly awayMs: MillisecondRange;
-  /** Whether the fault kills the simulated leader; false: it isolates the leader. */
   readonly crash: boolean;
   /** Whether the simulated leader fails already at its first commit, if that comes before the end of `reignMs`. */
   readonly untilCommit: boolean;
@@ -23,10 +22,7 @@ export interface SimLeaderChurnOptions {
   readonly campaigns: number;
 }
 
-/**
- * Share of the simulated leaders with early failure that reach all nodes, so that entries which only a minority has are
- * replicated further.
- */
+/** Share of these leaders that reach all nodes, so that entries of a minority are replicated further. */
 const FULL_TERM_SHARE = 0.3;
 const CAMPAIGN_MS: MillisecondRange = [0, 20];
 
@@ -34,7 +30,6 @@ export class SimLeaderChurnInjector {
   readonly #cluster: SimCluster;
   readonly #random: RandomSource;
   readonly #storms = new Set<SimLeaderChurnOptions>();
-  /** Functions that bring back the simulated leaders which are still killed or isolated. */
   readonly #endings = new Set<() => boolean>();
   /** Simulated leaders that will fail at their first commit. */
   readonly #leaderships = new Map<SimNode, { readonly commitIndex: number; readonly end: () => void }>();
@@ -50,9 +45,7 @@ export class SimLeaderChurnInjector {
     if (leader !== null) this.#cut(leader, storm);
   }
 
-  /**
-   * Ends the fault that makes simulated leaders fail early: later leaders keep their role, and absent nodes return on schedule.
-   */
+  /** Later leaders keep their role, and absent nodes return on schedule. */
   end(storm: SimLeaderChurnOptions): void {
     this.#storms.delete(storm);
   }
@@ -63,10 +56,7 @@ export class SimLeaderChurnInjector {
     for (const end of [...this.#endings]) end();
   }
 
-  /**
-   * Called when a simulated node has taken a new Raft role. A new leader, or sometimes a candidate, is then cut off from some
-   * nodes. Its first messages in this role are already sent.
-   */
+  /** Cuts a new leader, or sometimes a candidate, off from some nodes. Its first messages are already sent. */
   began(id: NodeId, role: RaftRole): void {
     const [storm] = this.#storms;
     const node = this.#cluster.nodes.get(id);
@@ -76,10 +66,7 @@ export class SimLeaderChurnInjector {
       this.#cut(node, { ...storm, reignMs: CAMPAIGN_MS, untilCommit: false });
   }
 
-  /**
-   * Called after each turn of a simulated node's event loop. If a leader that fails early has made its first commit, it may fail
-   * now.
-   */
+  /** A leader that has made its first commit may fail now. */
   afterTurn(node: SimNode): void {
     const leadership = this.#leaderships.get(node);
     if (leadership === undefined || (node.replica?.coreStatus().commitIndex ?? 0) <= leadership.commitIndex) return;

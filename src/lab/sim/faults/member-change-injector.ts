@@ -7,10 +7,7 @@ import type { MembershipChange } from '../../../store/raft/members/change.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 
-/**
- * Virtual milliseconds after which a member change in the simulated cluster is requested again, if there was no leader or another
- * change was in progress.
- */
+/** A change is requested again after this time if there was no leader, or another change was in progress. */
 const ASK_AGAIN_MS = 400;
 const MAX_ATTEMPTS = 8;
 const TIMEOUT_MS = 2_000;
@@ -28,7 +25,6 @@ export class SimMemberChangeInjector {
     this.#note = note;
   }
 
-  /** Whether a running simulated node may still carry out a member change that was requested. */
   get hasPendingRequest(): boolean {
     return [...this.#unanswered].some(({ node, life }) => node.life === life);
   }
@@ -38,7 +34,6 @@ export class SimMemberChangeInjector {
     this.#isHealed = true;
   }
 
-  /** Starts a new simulated node and adds it to the members of the cluster. */
   add(id: NodeId, staysLearner: boolean): void {
     this.#cluster.expectMemberChange();
     this.#cluster.addNode(id).start();
@@ -61,15 +56,11 @@ export class SimMemberChangeInjector {
     );
   }
 
-  /** Gives a member of the simulated cluster another address. */
   update(node: NodeId | 'leader'): void {
     this.#change(node, (id) => ({ type: 'update', id, url: `ws://${id}/moved` }));
   }
 
-  /**
-   * Requests a change of one member in the simulated cluster. If `node` is `leader`, each attempt determines anew which node that
-   * is.
-   */
+  /** If `node` is `leader`, each attempt determines again which node that is. */
   #change(node: NodeId | 'leader', changeOf: (id: NodeId) => MembershipChange): void {
     this.#cluster.expectMemberChange();
     this.#ask(() => {

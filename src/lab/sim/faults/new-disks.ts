@@ -18,7 +18,7 @@ export function chooseSimDiskLossExtent(seed: number, nodes: number): SimDiskLos
   return share < 0.04 && nodes > 2 ? 'majority' : 'minority';
 }
 
-/** Draws disk losses of simulated nodes between `fromMs` and `endMs`. `mortal` are the nodes whose disks may fail. */
+/** `damageable` are the nodes whose disks may fail. */
 export function randomDiskLosses(
   lost: SimDiskLossExtent,
   random: RandomSource,

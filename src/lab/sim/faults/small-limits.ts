@@ -6,7 +6,6 @@ import type { ClientSessionLimits } from '../../../store/kv/sessions.ts';
 import type { RaftCoreLimits } from '../../../store/raft/core.ts';
 import type { ReplicaQueueLimits } from '../../../store/replica/options.ts';
 
-/** Limits of a simulated node outside of its Raft core: sessions, revision history, queues. */
 export interface SimReplicaResourceLimits {
   readonly sessionLimits: ClientSessionLimits;
   readonly historyLimits: RevisionHistoryLimits;
@@ -17,7 +16,6 @@ export interface SimReplicaResourceLimits {
 
 const { sessions, sessionReplies, sessionReplyUnits, proposalQueue, readQueue } = LIMITS;
 
-/** The limits of a real node (base/limits.ts), which simulated nodes use unless the seed draws smaller ones. */
 export const DEFAULT_SIM_REPLICA_LIMITS: SimReplicaResourceLimits = {
   sessionLimits: { sessions, sessionReplies, sessionReplyUnits },
   historyLimits: { changes: LIMITS.historyChanges, units: LIMITS.historyUnits },
@@ -25,7 +23,6 @@ export const DEFAULT_SIM_REPLICA_LIMITS: SimReplicaResourceLimits = {
   tailEntries: LIMITS.logTailKept,
 };
 
-/** Simulation options that may get small values in a seed: queues, batches, log files and snapshots. */
 export interface ShrinkableSimOptions {
   readonly clients: number;
   readonly clientsPerSession: number;
@@ -59,10 +56,7 @@ export function randomizeSimSmallLimits<T extends ShrinkableSimOptions>(options:
 
 const pick = (random: RandomSource, choices: readonly number[]): number => choices[random.integer(0, choices.length)] ?? 0;
 
-/**
- * Draws limits for frequent snapshots of simulated nodes: one every few entries, often without any log entries kept before it,
- * and sent in small parts.
- */
+/** A snapshot every few entries, often without a log tail before it, and sent in small pieces. */
 function smallSnapshots({ limits, valueUnits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
   // A snapshot after each entry leaves the simulated node's log empty most of the time.
   const isEmpty = random.next() < 0.6;
@@ -78,7 +72,6 @@ function smallSnapshots({ limits, valueUnits }: ShrinkableSimOptions, random: Ra
   };
 }
 
-/** Draws few client sessions for the simulated store, at most one per client, with few remembered responses each. */
 function smallSessions(
   { clients, clientsPerSession, memberLimits }: ShrinkableSimOptions,
   random: RandomSource,
@@ -91,7 +84,6 @@ function smallSessions(
   return { memberLimits: { ...memberLimits, sessionLimits } };
 }
 
-/** Draws small queues for simulated nodes: few entries may wait for commitment, for a follower, or for the leader's next turn. */
 function smallBacklog(
   { clients, limits, memberLimits }: ShrinkableSimOptions,
   random: RandomSource,
@@ -111,7 +103,6 @@ function smallBacklog(
   };
 }
 
-/** Draws small log files for simulated nodes, so that the log has many of them and a start reads only the last ones. */
 function smallSegments({ memberLimits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
   return {
     segmentBytes: pick(random, [1_024, 2_048, 4_096]),
@@ -119,10 +110,7 @@ function smallSegments({ memberLimits }: ShrinkableSimOptions, random: RandomSou
   };
 }
 
-/**
- * Draws small memory limits for simulated nodes: a short revision history, all old log entries packed, and committed entries
- * applied a few at a time.
- */
+/** A short history, all old log entries packed, and committed entries applied a few at a time. */
 function smallMemory({ limits, memberLimits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
   const historyLimits = {
     changes: pick(random, [1, 5, 30]),
@@ -135,10 +123,7 @@ function smallMemory({ limits, memberLimits }: ShrinkableSimOptions, random: Ran
   };
 }
 
-/**
- * Draws limits by which a simulated node's snapshots, and the log kept before them, depend on the size of the data, not on the
- * number of entries.
- */
+/** Makes snapshots, and the log kept before them, depend on the size of the data instead of the number of entries. */
 function smallData({ limits, valueUnits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
   return {
     snapshotUnits: pick(random, [4, 20]) * valueUnits,

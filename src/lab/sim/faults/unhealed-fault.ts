@@ -4,7 +4,6 @@ export const SIM_UNHEALED_FAULT_KINDS = ['alone', 'deaf', 'mute', 'one-link', 'o
 
 export interface UnhealedSimNodeFault {
   readonly kind: (typeof SIM_UNHEALED_FAULT_KINDS)[number];
-  /** Whether the remaining fault hits the current leader of the simulated cluster; false: another node. */
   readonly ofLeader: boolean;
   /** Whether the simulated leader then transfers its role to the faulty node, if that is another node. */
   readonly isHandedLead: boolean;

@@ -9,7 +9,6 @@ export interface LeaderView {
   readonly status: RaftStatus;
   readonly replica: KvReplica;
   readonly configurations: readonly ConfigEntry[];
-  /** Whether it has committed an entry of its own term. */
   readonly hasCommitted: boolean;
   readonly isQuotaFull: boolean;
 }

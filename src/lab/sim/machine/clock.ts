@@ -6,7 +6,6 @@ import { asMillis, asWallClockTime, type Millis, type WallClockTime } from '../.
 import type { CancelFunction } from '../../../store/replica/ports.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 
-/** Initial wall-clock time of a simulated machine, in milliseconds since 1970. */
 const EPOCH_MS = 1_700_000_000_000;
 
 /** The rate of a stopped clock. With 0, its timers would have no time in the queue. */
@@ -20,7 +19,6 @@ interface ClockPeriod {
 }
 
 interface Timer {
-  /** When the timer is due by the simulated monotonic clock. */
   readonly dueAt: number;
   /** Number of changes of the simulated clock before the timer was set. */
   readonly clockChanges: number;
@@ -38,7 +36,6 @@ export class SimClock {
   readonly #earlier: ClockPeriod[] = [];
   readonly #timers = new Set<Timer>();
 
-  /** Creates the clocks of a simulated machine. `startMs`: what the monotonic clock shows when the simulation begins. */
   constructor(queue: VirtualTimeQueue, startMs: number) {
     this.#queue = queue;
     this.#base = startMs;
@@ -48,7 +45,6 @@ export class SimClock {
     return asMillis(this.#base + (this.#queue.now - this.#since) * this.#rate);
   }
 
-  /** Milliseconds that the simulated monotonic clock counted between two moments of virtual time. */
   counted(from: number, to: number): number {
     return this.#at(to) - this.#at(from);
   }
@@ -62,7 +58,6 @@ export class SimClock {
     return localMs / this.#rate;
   }
 
-  /** Calls `run` after this simulated clock has counted `localMs` at its present rate. */
   after(localMs: number, run: () => void): CancelFunction {
     const fire = (): void => {
       this.#timers.delete(timer);
@@ -109,21 +104,16 @@ export class SimClock {
     }
   }
 
-  /**
-   * Sets the rate of the simulated monotonic clock. Timers that are already set keep their virtual time, so by this clock they
-   * fire early or late.
-   */
+  /** Timers that are already set keep their virtual time, so by this clock they fire early or late. */
   setRate(rate: number): void {
     this.#rebase(this.now());
     this.#rate = rate;
   }
 
-  /** Moves the simulated monotonic clock ahead, as if the machine had been suspended. */
   leap(ms: number): void {
     this.#rebase(this.now() + ms);
   }
 
-  /** Sets the simulated wall clock forward or back by `ms`. */
   jump(ms: number): void {
     this.#wallOffsetMs += ms;
   }

@@ -17,7 +17,6 @@ const QUICK: MillisecondRange = [0.01, 0.1];
 export interface SimDiskOptions {
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
-  /** Duration of a sync of the simulated disk without faults, in milliseconds. */
   readonly syncMs: MillisecondRange;
   /** Runs a callback in the simulated process that requested the disk operation; if the process is paused, after the pause. */
   readonly enter: (run: () => void) => void;
@@ -35,10 +34,7 @@ export class SimDisk {
   #full = false;
   #failing: { readonly operation: SimDiskOperationKind; passed: number } | null = null;
   #crashPoint: { readonly files: RegExp; left: number } | null = null;
-  /**
-   * Whether an error was injected into the simulated disk since the node's last start, so that the process may stop because of
-   * it.
-   */
+  /** Whether an error was injected since the node's last start, so that the process may stop because of it. */
   failed = false;
   /** Whether a bit was flipped on the simulated disk since the node's last start, so that the log may need a repair. */
   rotten = false;
@@ -60,7 +56,6 @@ export class SimDisk {
     this.#slowMs = span;
   }
 
-  /** True: operations of the simulated disk do not complete. False: the waiting ones continue. */
   hang(hung: boolean): void {
     this.#hung = hung;
     if (hung) return;
@@ -78,10 +73,7 @@ export class SimDisk {
     this.#failing = operation === null ? null : { operation, passed };
   }
 
-  /**
-   * Ends the simulated process just before a disk operation: the one after `steps` further operations on files that match
-   * `files`.
-   */
+  /** Ends the process just before the operation that follows `steps` more operations on `files`. */
   armCrash(files: RegExp, steps: number): void {
     this.#crashPoint = { files, left: steps };
   }
@@ -98,15 +90,11 @@ export class SimDisk {
     this.#replace(this.#memory.afterPowerLoss(this.#parts.random));
   }
 
-  /** Replaces the simulated disk by an empty one. */
   renew(): void {
     this.#replace(new CrashableMemoryDisk());
   }
 
-  /**
-   * Flips a bit in one of the simulated disk's files that match `which`. `place` in [0, 1) is the relative position in their
-   * total content. Returns a description; null if there is no content.
-   */
+  /** `place` in [0, 1) is the position in the content of all matching files. Returns a description; null if empty. */
   rot(which: RegExp, place: number, bit: number): string | null {
     const paths = this.paths(which);
     const sizes = paths.map((path) => endOfUse(this.#memory.peek(path)));
@@ -122,7 +110,6 @@ export class SimDisk {
     return `${path} byte ${at} bit ${bit}`;
   }
 
-  /** Names of the files on the simulated disk that match `which`. */
   paths(which: RegExp): readonly string[] {
     return this.#memory.paths().filter((each) => which.test(each));
   }

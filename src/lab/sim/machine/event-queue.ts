@@ -7,7 +7,6 @@ interface Scheduled extends TimeOrderedHeapItem {
   run: (() => void) | null;
 }
 
-/** A queue of simulated events in virtual time. All times are in milliseconds. */
 export class VirtualTimeQueue {
   #now = 0;
   #order = 0;

@@ -32,7 +32,6 @@ interface Tracked {
 const FLIGHT = Symbol('flight');
 type ReceivedMessage = RaftMessage & { readonly [FLIGHT]?: Tracked };
 
-/** Decides which messages may arrive. */
 export type FlightGate = (message: TracedMessage) => boolean;
 
 export interface SimFlightsOptions {
@@ -50,7 +49,6 @@ export class SimFlights {
   readonly #byMessage = new WeakMap<RaftMessage, Tracked>();
   #nextId = 1;
   #gate: FlightGate | null = null;
-  /** Number of trace records so far. */
   records = 0;
   /** While true, records outside of elections are counted and not built. Nodes and messages behave the same. */
   isCountingOnly = false;
@@ -82,7 +80,6 @@ export class SimFlights {
     }
   }
 
-  /** For one process of a node. */
   createTracer(node: NodeId): MessageObserver {
     let sending: RaftMessage | null = null;
     const tracer = new MessageTracer(node, {
@@ -111,7 +108,6 @@ export class SimFlights {
     };
   }
 
-  /** Takes a message that enters the network. */
   carry(message: RaftMessage, route: Route, travelMs: number): void {
     const known = this.#byMessage.get(message);
     assert(known !== undefined, 'a message is traced before it is carried');

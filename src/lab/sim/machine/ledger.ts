@@ -11,7 +11,7 @@ import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/po
 /** Stands for the unknown term of a log entry that only a snapshot contains. */
 const UNKNOWN = asTerm(0);
 
-/** A log entry written to a simulated disk, or with `anew` the end of a snapshot after which the log restarted. */
+/** A written entry, or with `isReset` the end of a snapshot after which the log restarted. */
 type Given = LogEntryId & { readonly isReset: boolean };
 type Found = Pick<RecoveredNodeState, 'entries' | 'offset'>;
 
@@ -19,17 +19,11 @@ const NOTHING: HardState = { term: asTerm(0), votedFor: null, repairFrom: null }
 
 export class SimDiskDurabilityChecker {
   readonly #node: string;
-  /**
-   * Terms of the log entries that the simulated disk has acknowledged, from index 1; UNKNOWN for entries that only a snapshot
-   * contains.
-   */
+  /** Terms of the acknowledged entries, from index 1; UNKNOWN for entries that only a snapshot contains. */
   #terms: Term[] = [];
   #hardState: HardState = NOTHING;
   #pending: RaftPersistBatch[] = [];
-  /**
-   * All log entries written to the simulated disk, in order, without lost ones. Replaced entries stay in the files, and damage to
-   * their replacement can bring them back.
-   */
+  /** All written entries that were not lost. Replaced ones stay in the files, and damage can bring them back. */
   readonly #history: Given[] = [];
 
   constructor(node: string) {
@@ -57,10 +51,7 @@ export class SimDiskDurabilityChecker {
     };
   }
 
-  /**
-   * Checks the log that a simulated node recovered at its start. Throws InvariantViolation if an acknowledged batch is missing or
-   * was replaced. `rotten`: bits were flipped, so damage is acceptable.
-   */
+  /** Throws if an acknowledged batch is missing or was replaced. With `rotten` (flipped bits), damage is acceptable. */
   checkRecovered(recovered: RecoveredNodeState, rotten: boolean): void {
     const { entries, hardState, offset } = recovered;
     // An earlier start of the simulated node may already have removed the damage, and ended before the log was open.
@@ -78,10 +69,7 @@ export class SimDiskDurabilityChecker {
     this.#pending = [];
   }
 
-  /**
-   * Checks the log of a simulated node that was damaged: the remaining entries are an earlier state of the log, and the node has
-   * no vote in its current term.
-   */
+  /** What remains of a damaged log must be an earlier state of it, and the node has no vote in its current term. */
   #checkRepairing(recovered: RecoveredNodeState): void {
     const { term: now, votedFor, repairFrom } = recovered.hardState;
     const known = Math.max(this.#hardState.term, ...this.#terms);
@@ -103,10 +91,7 @@ export class SimDiskDurabilityChecker {
     this.#history.length = given;
   }
 
-  /**
-   * Checks the log of a simulated node that has no damage. A snapshot received from the leader may be on the disk although the
-   * log was not yet restarted after it.
-   */
+  /** A snapshot from the leader may be on the disk although the log was not yet restarted after it. */
   #checkWhole(recovered: RecoveredNodeState): void {
     const { hardState, snapshot } = recovered;
     const last = snapshot?.snapshot.last ?? null;

@@ -27,10 +27,7 @@ export interface SimNetworkDependencies {
   readonly connect: (from: NodeId, to: NodeId) => (message: RaftMessage) => void;
 }
 
-/**
- * One of this many simulated messages is converted to JSON text and back. This is the most expensive step of a message, and every
- * eighth is enough to find errors of the codec.
- */
+/** JSON text is the costliest step of a message, and every eighth is enough to find errors of the codec. */
 const TEXT_EVERY = 8;
 const LARGE_UNITS = 64 * 1_024;
 const NEARBY = { sendMs: 0, delayMs: 0 };
@@ -43,7 +40,6 @@ export class SimNetwork {
   readonly #connections = new Map<string, number>();
   /** Number of cuts in force on each link of the simulated network. A cut link also loses messages in transit. */
   readonly #severed = new Map<string, number>();
-  /** Probability and delay with which the simulated network delivers second copies of messages; null: none. */
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
   /** Takes over the arrivals if messages are traced. */
@@ -54,10 +50,7 @@ export class SimNetwork {
     this.#parts = parts;
   }
 
-  /**
-   * Encodes and decodes every simulated message as a real network would, so that no two nodes share an object. Some messages are
-   * also converted to JSON text.
-   */
+  /** Encodes and decodes every message, so that no two nodes share an object. Some also pass through JSON text. */
   readonly transport: RaftTransport = {
     send: (message) => {
       if (this.losesHandovers && message.type === 'timeout-now') return;
@@ -95,7 +88,6 @@ export class SimNetwork {
     this.#connections.set(pair(a, b), this.#connection(a, b) + 1);
   }
 
-  /** Draws the latency of a message in the simulated network without faults, in milliseconds. */
   latency(): number {
     return this.#drawn(this.#parts.latencyMs);
   }
@@ -143,7 +135,6 @@ function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
 
 const pair = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
 
-/** Describes a Raft message in a few words, for the simulation's trace. */
 export function describeRaftMessage(message: RaftMessage): string {
   const route = `${message.from}>${message.to} t${message.term}`;
   switch (message.type) {

@@ -8,7 +8,6 @@ export interface SimNodeRaftSettings extends Pick<NodeConfig, 'joins' | 'members
   readonly features: readonly string[];
 }
 
-/** Names the first nodes of a simulated cluster: n1, n2 and so on. */
 export function createSimNodeIds(count: number): readonly NodeId[] {
   return Array.from({ length: count }, (_, i) => asNodeId(`n${i + 1}`));
 }

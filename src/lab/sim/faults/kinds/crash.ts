@@ -31,10 +31,7 @@ export const SIM_PROCESS_FAULTS = {
     },
   }),
 
-  /**
-   * Simulated fault: the node's process ends just before a disk operation. `steps` more operations on the files that `file` names
-   * succeed first.
-   */
+  /** The process ends just before a disk operation, after `steps` more operations on `file` have succeeded. */
   'crash-point': defineSimNodeFault<
     SimCrashOptions & { readonly file: SimCrashPointFileKind; readonly steps: number; readonly power: boolean }
   >({

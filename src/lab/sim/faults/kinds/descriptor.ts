@@ -7,18 +7,14 @@ import type { SimLeaderChurnInjector } from '../leader-churn.ts';
 import type { SimMemberChangeInjector } from '../member-change-injector.ts';
 import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
 
-/** The simulated cluster that a fault acts on, and the timers that end the fault. */
 export interface SimFaultContext {
   readonly cluster: SimCluster;
   readonly leaderChurn: SimLeaderChurnInjector;
   readonly memberChanges: SimMemberChangeInjector;
-  /** Finds the simulated node that a fault hits. Null when there is no leader, or no such node. */
   readonly find: (target: SimFaultTarget) => SimNode | null;
   /** Calls `run` after `delayMs` of virtual time, for instance to end a fault, unless all simulated faults were healed before. */
   readonly later: (delayMs: number, run: () => void) => void;
-  /** Applies these link faults to the simulated network for `forMs`, together with those of other faults. */
   readonly disturbLinks: (faults: readonly LinkFault[], forMs: number) => void;
-  /** Writes a line about a simulated node to the trace of the run. */
   readonly note: (node: NodeId, text: string) => void;
 }
 

@@ -20,7 +20,6 @@ const ROTTING_FILES: Readonly<Record<SimBitRotFileKind, RegExp>> = {
   snapshot: /\.snap$/,
 };
 
-/** Defines the simulated fault that makes a node's next write or sync fail. */
 const defineWriteError = (operation: 'write' | 'sync'): SimFaultDescriptor<SimDiskFaultOptions> =>
   defineSimNodeFault({
     draw: (draw) => ({ node: draw.diskValues().node }),
@@ -139,10 +138,7 @@ export const SIM_DISK_FAULTS = {
   'read-error': defineFileError('read'),
   'rename-error': defineFileError('rename'),
 
-  /**
-   * Simulated fault: machines end and come back with empty disks, each after its time in `awayMs`. Nothing happens unless another
-   * node has entries.
-   */
+  /** Machines return with empty disks, each after its time in `awayMs`. Nothing happens unless another node has entries. */
   'new-disk': defineSimFault<{
     readonly nodes: readonly NodeId[];
     readonly awayMs: readonly number[];

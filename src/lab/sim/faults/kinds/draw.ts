@@ -15,7 +15,6 @@ export class SimFaultRandomizer {
   readonly random: RandomSource;
   readonly nodes: readonly NodeId[];
   readonly clocksRunAlike: boolean;
-  /** The minority of simulated nodes whose disks may be damaged. */
   readonly damageable: readonly NodeId[];
 
   constructor({ nodes, clocksRunAlike }: SimFaultRandomizerOptions, random: RandomSource) {
@@ -25,7 +24,6 @@ export class SimFaultRandomizer {
     this.damageable = this.shuffledNodes().slice(0, (nodes.length - 1) >> 1);
   }
 
-  /** Draws the node that a simulated fault hits: the leader in 4 of 10 cases, otherwise any node. */
   target(): NodeId | 'leader' {
     const id = this.nodes[this.random.integer(0, this.nodes.length)];
     return id === undefined || this.random.next() < 0.4 ? 'leader' : id;
@@ -36,7 +34,6 @@ export class SimFaultRandomizer {
     return this.random.integer(from, to + 1);
   }
 
-  /** Draws the simulated nodes that one fault hits together: often one, sometimes all. */
   someNodes(): readonly NodeId[] {
     const all = this.shuffledNodes();
     return this.random.next() < 0.3 ? all : all.slice(0, this.random.integer(1, all.length + 1));
@@ -68,20 +65,17 @@ export class SimFaultRandomizer {
   // The following functions draw the same numbers in the same order for every kind of fault, so that each simulated seed keeps
   // its schedule.
 
-  /** Draws a duration and two nodes, for a fault of the simulated network. */
   linkValues(): { readonly forMs: number; readonly from: NodeId | undefined; readonly to: NodeId | undefined } {
     const forMs = this.ms(100, 2_500);
     const [from, to] = this.shuffledNodes();
     return { forMs, from, to };
   }
 
-  /** Draws a node and a duration, for a fault of a simulated disk. */
   diskValues(): { readonly node: SimFaultTarget; readonly forMs: number } {
     this.linkValues();
     return { node: this.target(), forMs: this.ms(100, 2_500) };
   }
 
-  /** Draws a node that may be the leader, and one by its id, for a simulated fault of a clock or a role. */
   nodeValues(): { readonly node: SimFaultTarget; readonly id: NodeId | undefined } {
     this.diskValues();
     return { node: this.target(), id: this.nodes[this.random.integer(0, this.nodes.length)] };

@@ -45,7 +45,6 @@ export const SIM_DISTURBANCE_FAULTS = {
 };
 
 export const SIM_ELECTION_FAULTS = {
-  /** Simulated fault: the leader transfers its leadership to the node. */
   transfer: defineSimNodeFault<{ readonly node: NodeId }>({
     draw: (draw) => {
       const { id } = draw.nodeValues();

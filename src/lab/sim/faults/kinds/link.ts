@@ -37,7 +37,6 @@ const definePartition = (hasBridge: boolean): SimFaultDescriptor<SimPartitionOpt
     },
   });
 
-/** Defines a fault that hits each message of the simulated cluster with the same probability or delay. */
 const defineFaultOfAllLinks = <Options extends object>(
   drawOptions: (draw: SimFaultRandomizer) => Options,
   toFault: (options: Options) => Parameters<typeof createLinkFault>[2],
@@ -125,7 +124,6 @@ export const SIM_LINK_FAULTS = {
     ({ random }) => ({ probability: random.next() * 0.6 }),
     ({ probability }) => ({ duplicate: probability, delayMs: [0, 5] }),
   ),
-  /** Simulated fault: the network delays all messages by the same time. */
   delay: defineFaultOfAllLinks(
     (draw): { readonly delayMs: MillisecondRange } => {
       const ms = draw.ms(5, 250);

@@ -3,20 +3,17 @@ import type { NodeId } from '../../../../base/brand.ts';
 import { defineSimFault } from './descriptor.ts';
 
 export const SIM_MEMBER_FAULTS = {
-  /** Scheduled like a simulated fault: a new machine with an empty disk joins the cluster. */
   'add-member': defineSimFault<{ readonly node: NodeId; readonly staysLearner: boolean }>({
     inject: ({ node, staysLearner }, { memberChanges }) => memberChanges.add(node, staysLearner),
   }),
   'remove-member': defineSimFault<{ readonly node: NodeId | 'leader' }>({
     inject: ({ node }, { memberChanges }) => memberChanges.remove(node),
   }),
-  /** The operator gives a learner its vote. */
   'promote-member': defineSimFault<{ readonly node: NodeId; readonly isForced: boolean }>({
     inject: ({ node, isForced }, { memberChanges }) => memberChanges.promote(node, isForced),
   }),
   /** The operator adds a node under the name of the member that was removed last, which the leader must refuse. */
   'reuse-name': defineSimFault<object>({ inject: (_, { memberChanges }) => memberChanges.reuseName() }),
-  /** Scheduled like a simulated fault: a member of the cluster gets another address. */
   'update-member': defineSimFault<{ readonly node: NodeId | 'leader' }>({
     inject: ({ node }, { memberChanges }) => memberChanges.update(node),
   }),
