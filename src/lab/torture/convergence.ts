@@ -4,10 +4,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
 
-/**
- * The first reason why the cluster has not converged after a torture test's faults: a node is down, has different data, or has
- * not applied `index`. Null if all nodes have converged.
- */
+/** The first node that is down, has different data or has not applied `index`. Null if all have converged. */
 export function findConvergenceObstacle(status: ClusterStatus, index: number): string | null {
   return findNodeBehind(status, index) ?? findOpenMemberChange(status);
 }
@@ -32,15 +29,11 @@ function findOpenMemberChange({ nodes, leader }: ClusterStatus): string | null {
   return learner === undefined ? null : `${learner} has no vote yet`;
 }
 
-/** The highest commit index that any node reports. All nodes must apply the log up to it. */
 export function highestNodeCommitIndex({ nodes }: ClusterStatus): number {
   return Math.max(0, ...nodes.map(({ status }) => status?.commitIndex ?? 0));
 }
 
-/**
- * Compares the state hashes of all nodes, and describes those that differ. Null while the nodes are not at the same log index, so
- * it needs a cluster without load.
- */
+/** Null while the nodes are not at the same log index, so it needs a cluster without load. */
 export function findStateHashMismatches({ nodes }: ClusterStatus): readonly string[] | null {
   const [first, ...others] = nodes.map(({ id, status }) => {
     const applied = status?.appliedIndex ?? 0;
@@ -55,10 +48,7 @@ export function findStateHashMismatches({ nodes }: ClusterStatus): readonly stri
 
 const PAGE = 500;
 
-/**
- * Reads all keys with a prefix, for the final check of a torture test: from the own state of `node`, or linearizably if `node` is
- * null. Rejects with the RpcError of a node that does not respond.
- */
+/** Reads the own state of `node`, or linearizably if it is null. Rejects if the node does not respond. */
 export async function readKeysWithPrefixFromNode(
   driver: ClusterDriver,
   node: NodeId | null,

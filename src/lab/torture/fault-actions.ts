@@ -35,10 +35,7 @@ export function resolvePlannedFault(
   return draw === undefined ? (byOperator(fault, targets) ?? onNodes(fault, targets)) : draw(targets);
 }
 
-/**
- * Actions of operators that the torture test carries out like faults. Nodes are added as often as removed, so the cluster keeps
- * about its size.
- */
+/** Nodes are added as often as removed, so the cluster keeps about its size. */
 function byOperator({ kind }: PlannedTortureFault, targets: TortureFaultTargets): ClusterAction | null {
   const { all, followers } = targets;
   switch (kind) {

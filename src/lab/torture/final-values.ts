@@ -2,20 +2,13 @@
 import type { RecordedOperation } from '../../check/history.ts';
 import { findLeaseKeys, possibleWrites } from '../../check/transactions.ts';
 
-/** A key of a torture test's epoch that has ended, and the values that the key may have from then on. */
 export interface AllowedValues {
   readonly key: string;
-  /**
-   * The values that the key may have: first its final value, then those of writes with an unknown outcome. Null: the key may be
-   * absent.
-   */
+  /** First the final value, then those of writes with an unknown outcome. Null: the key may be absent. */
   readonly allowed: readonly (string | null)[];
 }
 
-/**
- * Computes the values that each key of a torture test's epoch may still have. `final`: the values read after healing. A write
- * with an unknown outcome may take effect later, so its value is allowed too.
- */
+/** `final` has the values read after healing. A write of unknown outcome may take effect later, so it is allowed too. */
 export function allowedFinalValues(
   final: ReadonlyMap<string, string | null>,
   operations: readonly RecordedOperation[],

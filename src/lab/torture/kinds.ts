@@ -4,7 +4,6 @@ import { NODE_FAULTS } from '../../store/fault/node-faults.ts';
 
 const FAULTS = { ...PROCESS_AND_LINK_FAULTS, ...NODE_FAULTS };
 
-/** The variants of a fault that a torture test can inject, as defined by the fault's descriptor. */
 type DescribedKind<Kind extends keyof typeof FAULTS> = Extract<keyof (typeof FAULTS)[Kind]['torture'], string>;
 
 function tortureKindsOf<Kind extends keyof typeof FAULTS>(kind: Kind): readonly DescribedKind<Kind>[] {
@@ -36,16 +35,10 @@ export const DEPOSING_FAULTS: readonly TortureFaultKind[] = [
   'power-loss-all',
 ];
 
-/**
- * Faults that a torture test never combines with others. They may damage up to a third of the nodes permanently, which is safe
- * only while the others are intact.
- */
+/** Never combined: they may damage a third of the nodes for good, which is safe only while the others are intact. */
 export const EXCLUSIVE_FAULTS: readonly TortureFaultKind[] = ['rot', 'kill-all', 'power-loss-all'];
 
-/**
- * Parses the faults for a torture test: a comma-separated list of fault kinds, groups, or first words of kind names (`kill`).
- * Returns the first unknown word as `unknown`.
- */
+/** Takes kinds, groups, or first words of kinds (`kill`), separated by commas. Returns the first unknown word. */
 export function parseTortureFaultKinds(
   text: string,
 ): { readonly kinds: readonly TortureFaultKind[] } | { readonly unknown: string } {

@@ -9,41 +9,30 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { historyClockUs } from './recorded-kv.ts';
 
 export interface LeaseHolderOptions {
-  /** Client that the torture test uses for leased keys. It records its operations in the history. */
   readonly kv: KvClient;
   readonly recorder: OperationRecorder;
-  /** Prefix of the keys that the torture test attaches to leases. */
   readonly prefix: string;
 }
 
 const TTL_MS = LIMITS.leaseTtlLeastMs;
 const ROUND_MS = 150;
 const CALL_MS = 400;
-/**
- * Highest rate that a torture test's clock fault gives a node's clock, relative to the others. Leases may expire earlier by this
- * factor.
- */
+/** The highest rate that a clock fault sets. Leases may expire earlier by this factor. */
 const FASTEST_CLOCK = 2;
-/**
- * Milliseconds after the last keep-alive by which a lease of the torture test has expired at the latest: its time to live, an
- * election, and its time to live again.
- */
+/** Counted from the last keep-alive: the time to live, an election, and the time to live again. */
 export const MAX_LEASE_EXPIRY_MS = 2 * TTL_MS + 2 * LIMITS.electionMs;
 
 export class LeaseHolder {
   readonly #parts: LeaseHolderOptions;
-  /** Names of all keys that the torture test has attached to a lease. */
   readonly keys: string[] = [];
   #stopped = false;
   readonly #done: Promise<void>;
 
-  /** Starts to grant and renew leases for the torture test at once. */
   constructor(parts: LeaseHolderOptions) {
     this.#parts = parts;
     this.#done = this.#work();
   }
 
-  /** Stops renewing the torture test's leases. Resolves when all requests in flight have ended. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#done;
@@ -58,10 +47,7 @@ export class LeaseHolder {
     }
   }
 
-  /**
-   * Renews a lease of the torture test until it has expired or the epoch ends, then records its expiry in the history. Times are
-   * in microseconds.
-   */
+  /** Renews a lease until it expires or the epoch ends, then records its expiry. Times are in microseconds. */
   async #hold(lease: number, grantedAt: number): Promise<void> {
     const { kv, prefix, recorder } = this.#parts;
     const key = `${prefix}${this.keys.length}`;

@@ -11,25 +11,15 @@ import { LeaseHolder } from './lease-holder.ts';
 import type { OperationRateMeter } from './meter.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
 
-/**
- * Groups of keys in a torture test. Range reads and transactions stay within one group, which keeps the linearizability check
- * small.
- */
+/** Range reads and transactions stay within one group of keys, which keeps the linearizability check small. */
 const GROUPS = ['a', 'b', 'c'];
 const KEYS_OF_A_GROUP = 4;
 const LONE_KEYS = 4;
-/**
- * Deadline of most clients of a torture test in milliseconds, long enough for an election. Every fourth gives up early, so that
- * outcomes stay unknown.
- */
+/** Long enough for an election. Every fourth client gives up early, so that outcomes stay unknown. */
 const LONG_DEADLINE_MS = 2_000;
 const SHORT_DEADLINE_MS = 80;
-/** One of this many clients of a torture test also holds leases. */
 const CLIENTS_PER_LEASE_HOLDER = 8;
-/**
- * Milliseconds that a client of a torture test waits after a request without success, so that immediate refusals do not cause a
- * busy loop.
- */
+/** Keeps immediate refusals from causing a busy loop. */
 const REFUSED_PAUSE_MS = 20;
 
 export interface TortureLoadOptions {
@@ -37,16 +27,13 @@ export interface TortureLoadOptions {
   readonly recorder: OperationRecorder;
   readonly meter: OperationRateMeter;
   readonly random: RandomSource;
-  /** Target rate of all clients of the torture test together, in operations per second. */
   readonly perSecond: number;
   readonly epoch: number;
-  /** Called after each put that the cluster has acknowledged to the torture test. */
   readonly onWritten: (written: Written) => void;
 }
 
 const PREFIX = 'torture';
 
-/** All keys that the load of one epoch of a torture test uses, in byte order. */
 export function tortureEpochKeys(epoch: number): readonly string[] {
   const group = (name: string): string[] =>
     Array.from({ length: KEYS_OF_A_GROUP }, (_, at) => `${groupPrefix(epoch, name)}${at}`);
@@ -66,7 +53,6 @@ export class TortureLoad {
   #stopped = false;
   #values = 0;
 
-  /** Starts the load of a torture test's epoch at once. */
   constructor(parts: TortureLoadOptions) {
     this.#parts = parts;
     this.#keys = tortureEpochKeys(parts.epoch);
@@ -74,13 +60,11 @@ export class TortureLoad {
     this.#leaseHolders = parts.clients.flatMap((client, at) => this.#holdLeases(client, at));
   }
 
-  /** Stops the load of the torture test. Resolves when no request is in flight. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.all([...this.#workers, ...this.#leaseHolders.map((holder) => holder.stop())]);
   }
 
-  /** Keys that the torture test has attached to leases. They disappear when the leases expire. */
   get leasedKeys(): readonly string[] {
     return this.#leaseHolders.flatMap(({ keys }) => keys);
   }

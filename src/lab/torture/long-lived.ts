@@ -10,7 +10,6 @@ import type { OwnedName } from '../../client/lock/locks.ts';
 
 export interface LongLivedCounts {
   events: number;
-  /** Watches that ended with an error, and were opened again. */
   watchErrors: number;
   handovers: number;
   compactions: number;

@@ -7,7 +7,6 @@ export class OperationRateMeter {
   acked = 0;
   unknown = 0;
   failed = 0;
-  /** Number of acknowledged operations of the torture test by time bucket of 50 ms, numbered from the start. */
   readonly #buckets = new Map<number, number>();
 
   ack(now: number): void {

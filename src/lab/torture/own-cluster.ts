@@ -17,23 +17,15 @@ export interface TortureCluster {
   readonly clients: readonly KvClient[];
   /** A new client that knows the first members. The caller closes it. */
   readonly connect: () => ClusterClient;
-  /** Folder with the data and log files of the torture test's cluster. */
   readonly home: string;
-  /** Stops the nodes of the torture test's cluster. Deletes their data unless `keep` is true. */
   end(keep: boolean): Promise<void>;
 }
 
 const NAME = 'torture';
-/**
- * Number of log entries between snapshots in a torture test: low enough that a load of some seconds causes snapshots and snapshot
- * transfers.
- */
+/** Low enough that a load of some seconds causes snapshots and snapshot transfers. */
 const SNAPSHOT_ENTRIES = 200;
 
-/**
- * Starts a cluster for a torture test below `folder`. Rejects with a ClusterError if it does not start, or if an earlier run left
- * its cluster there.
- */
+/** Rejects with a ClusterError if the cluster does not start, or if an earlier run left its cluster in `folder`. */
 export async function startTortureCluster(
   folder: string,
   nodes: number,

@@ -6,7 +6,6 @@ import type { OperationRateMeter } from './meter.ts';
 /** Time for the history of operations: microseconds on the clock of this machine, the same for all its programs. */
 export const historyClockUs = (): number => Number(process.hrtime.bigint() / 1_000n);
 
-/** Writes the calls of one process into the history, and counts them in `meter`. */
 export function historyLog(recorder: OperationRecorder, name: string, meter?: OperationRateMeter): CallLog<number> {
   return {
     called: (request) => recorder.call(name, historyClockUs(), request),

@@ -7,9 +7,7 @@ import type { TortureResult } from './result.ts';
 
 export interface TortureReport {
   readonly verdict: TortureVerdict;
-  /** Exit code of the program after the torture run. */
   readonly exit: 0 | 1 | 5 | 130;
-  /** Descriptions of the invariants that the cluster violated in the torture run. */
   readonly broken: readonly string[];
   /** Descriptions of the requirements that the torture run did not meet, such as the rate or the recovery time. */
   readonly failed: readonly string[];
@@ -20,11 +18,8 @@ export interface TortureReport {
   readonly ackedPerSecond: number;
   readonly unknown: number;
   readonly refused: number;
-  /** Number of faults that the torture run injected, by kind. */
   readonly faults: Readonly<Partial<Record<TortureFaultKind, number>>>;
-  /**
-   * Number of planned faults that the torture run could not inject, because the cluster's state did not allow them at that time.
-   */
+  /** Planned faults that the cluster's state did not allow at their time. */
   readonly missed: number;
   readonly leaderChanges: number;
   /** The lowest rate of acknowledged operations in the second before a fault, over all epochs of the torture run. */
@@ -33,9 +28,7 @@ export interface TortureReport {
   readonly slowestConvergence: { readonly epoch: number; readonly ms: number } | null;
   /** Longest time in milliseconds for which a node's event loop was blocked without a fault that caused it. */
   readonly longestStallMs: number;
-  /** Number of snapshots over all nodes of the torture run: taken of their own state, and installed from a leader. */
   readonly snapshots: { readonly taken: number; readonly installed: number };
-  /** Number of times that each Raft invariant was checked during the torture run. */
   readonly promises: Readonly<Partial<Record<InvariantCheckResult['id'], number>>>;
   readonly histories: number;
   readonly longLived: Readonly<LongLivedCounts>;
@@ -92,15 +85,10 @@ export function createTortureReport(result: TortureResult): TortureReport {
   };
 }
 
-/**
- * Number of leader kills after which a torture run must have seen writes of unknown outcome. A write takes half a millisecond, so
- * about half of the kills interrupt none.
- */
+/** A write takes half a millisecond, so about half of the leader kills leave no write of unknown outcome. */
 const MIN_KILLS_FOR_UNKNOWN = 10;
 
-/**
- * Reasons why a torture run has tested too little to pass, such as no injected fault. `hits`: the kind of each injected fault.
- */
+/** Reasons why the run has tested too little to pass. `hits` has the kind of each injected fault. */
 function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]): readonly string[] {
   const { options, acked, unknown, leaderChanges, epochs } = result;
   const kinds = new Set(hits);
@@ -138,7 +126,6 @@ function sum(counts: readonly number[]): number {
   return counts.reduce((total, count) => total + count, 0);
 }
 
-/** The report of a torture run as table rows of names and values. */
 export function tortureReportRows(report: TortureReport): readonly (readonly [string, string])[] {
   const { slowestRecovery, slowestConvergence, longLived } = report;
   const kinds = Object.entries(report.faults);

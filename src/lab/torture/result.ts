@@ -9,27 +9,19 @@ export interface TortureOptions {
   readonly seed: number;
   readonly seconds: number;
   readonly kinds: readonly TortureFaultKind[];
-  /**
-   * Target rate of all clients of the torture run, in operations per second. `minPerSecond` is the rate that must be acknowledged
-   * before and after each fault.
-   */
+  /** The target rate of all clients. `minPerSecond` must be acknowledged before and after each fault. */
   readonly perSecond: number;
   readonly minPerSecond: number;
 }
 
-/** Measured results of a torture run. The report decides whether they are sufficient. */
 export interface TortureResult {
   readonly options: TortureOptions;
   readonly nodes: number;
   readonly interrupted: boolean;
   readonly elapsedMs: number;
   readonly epochs: readonly TortureEpochReport[];
-  /** Descriptions of the invariants that the cluster violated in the torture run. */
   readonly broken: readonly string[];
-  /**
-   * Descriptions of the requirements that the torture run did not meet: the rate was too low, or the cluster did not recover in
-   * time.
-   */
+  /** Requirements that the run missed: the rate was too low, or the cluster did not recover in time. */
   readonly failed: readonly string[];
   readonly counterexamples: readonly HistoryVerdict[];
   readonly acked: number;
@@ -38,7 +30,6 @@ export interface TortureResult {
   readonly leaderChanges: number;
   readonly longestStallMs: number;
   readonly snapshots: { readonly taken: number; readonly installed: number };
-  /** Results of checking the Raft invariants on the status reports of all nodes throughout the torture run. */
   readonly promises: readonly InvariantCheckResult[];
   readonly longLived: Readonly<LongLivedCounts>;
   /** How many of the first members are gone at the end. */

@@ -8,12 +8,9 @@ import type { TortureOptions } from './result.ts';
 
 export interface TortureRunContext {
   readonly driver: ClusterDriver;
-  /** Clients that produce the load of the torture test; each is one process of the history. */
   readonly clients: readonly KvClient[];
-  /** Creates the clients that live through the whole run. */
   readonly connect: () => ClusterClient;
   readonly options: TortureOptions;
-  /** Called with each operation of the torture test's clients when it ends. */
   readonly onOperation: (operation: RecordedOperation) => void;
   readonly onProgress: (progress: TortureProgress) => void;
   readonly signal: AbortSignal;

@@ -36,10 +36,7 @@ const CONVERGENCE_MS = 20_000;
 const MEMBER_CHANGE_LEAD_MS = 700;
 const REFRESH_MS = 1_000;
 const POLL_MS = 50;
-/**
- * Typical duration of an epoch of a torture test in milliseconds. No epoch starts if it would end after the planned end of the
- * run.
- */
+/** The typical duration. No epoch starts if it would end after the planned end of the run. */
 const EPOCH_MS = 5_000;
 const FINAL_READ_MS = 10_000;
 const PREFIX = 'torture/';
@@ -123,10 +120,7 @@ export class TortureRunner {
     return this.#parts.signal.aborted;
   }
 
-  /**
-   * Whether the cluster has violated an invariant. The torture test then stops waiting for convergence, since a node with
-   * different data never catches up.
-   */
+  /** If so, the run stops waiting for convergence, since a node with different data never catches up. */
   get #isViolated(): boolean {
     return this.#watcher.broken.length > 0;
   }
@@ -213,19 +207,14 @@ export class TortureRunner {
     await this.#checkLongLived('after the replacement of all members');
   }
 
-  /**
-   * Adds the violations, and the processes that ended without a fault, which the observer has seen to the torture test's result.
-   */
+  /** Adds what the observer has seen to the result: violations, and processes that ended without a fault. */
   #takeBroken(): void {
     const ended = this.#watcher.ended.splice(0).map((text) => `a node ended by itself: ${text}`);
     const broken = this.#watcher.broken.filter((text) => !this.#broken.includes(text));
     this.#broken.push(...ended, ...broken);
   }
 
-  /**
-   * Waits before a fault until the cluster acknowledges the required rate of operations, and returns the rate; null if it is not
-   * reached in time.
-   */
+  /** Waits until the required rate is reached, and returns the rate; null if it is not reached in time. */
   async #steady(): Promise<number | null> {
     const { minPerSecond } = this.#parts.options;
     await pause(RATE_WINDOW_MS, this.#parts.signal);
@@ -239,10 +228,7 @@ export class TortureRunner {
     return null;
   }
 
-  /**
-   * Injects the faults of a torture test's epoch and returns their results. A member change may continue until the others are
-   * healed.
-   */
+  /** A member change may continue until the other faults are healed. */
   async #inject({ faults }: TortureEpochFaultPlan): Promise<readonly Promise<TortureFaultResult>[]> {
     const { driver } = this.#parts;
     const done: Promise<TortureFaultResult>[] = [];
@@ -277,10 +263,7 @@ export class TortureRunner {
     if (action.type !== 'isolate' && action.type !== 'clock') this.#watcher.excuse(action.nodes, stalls);
   }
 
-  /**
-   * Heals all faults of the torture test, and waits until the required rate is reached and all nodes have converged. Returns both
-   * times.
-   */
+  /** Returns the times until the required rate was reached and until all nodes had converged. */
   async #heal(
     epoch: number,
     injected: readonly Promise<TortureFaultResult>[],
@@ -308,10 +291,7 @@ export class TortureRunner {
     return { recoveryMs, convergenceMs };
   }
 
-  /**
-   * Waits until all nodes have converged after the torture test's faults. Returns null then, or the remaining obstacle after a
-   * timeout.
-   */
+  /** Waits until all nodes have converged. Returns null then, or the remaining obstacle after a timeout. */
   async #becomeLevel(): Promise<string | null> {
     const { driver } = this.#parts;
     const giveUpAt = performance.now() + CONVERGENCE_MS;
@@ -327,20 +307,14 @@ export class TortureRunner {
     }
   }
 
-  /**
-   * Restarts nodes that are down after the torture test has healed its faults: a node may hit its failing disk just before the
-   * disk fault is healed.
-   */
+  /** A node may hit its failing disk just before the fault is healed, and so be down afterwards. */
   async #startEnded(): Promise<void> {
     const { driver } = this.#parts;
     const down = driver.status().nodes.filter(({ state }) => state === 'down');
     if (down.length > 0) await driver.act({ type: 'restart', nodes: down.map(({ id }) => id) }).catch(() => null);
   }
 
-  /**
-   * Reads each key of the torture test's epoch after the healing. The reads go into the history, where the linearizability
-   * checker finds lost writes.
-   */
+  /** Reads each key of the epoch into the history, where the linearizability checker finds lost writes. */
   async #settle(epoch: number): Promise<void> {
     const reader = recordedClient(this.#parts.driver.kv, historyLog(this.#recorder, 'reader'), FINAL_READ_MS);
     const final = new Map<string, string | null>();
@@ -379,10 +353,7 @@ export class TortureRunner {
     await this.#compareStates('the last look');
   }
 
-  /**
-   * Compares the state hashes of all nodes after the torture test. Without load they reach the same index, where their states
-   * must be equal (Raft, State Machine Safety).
-   */
+  /** Without load, all nodes reach the same index, where their states must be equal (Raft, State Machine Safety). */
   async #compareStates(when: string): Promise<void> {
     const { driver } = this.#parts;
     const unequal = await poll(

@@ -11,9 +11,7 @@ export interface PlannedTortureFault {
   readonly seed: number;
 }
 
-/** One epoch of a torture run: some faults, after which everything is healed and the cluster must recover. */
 export interface TortureEpochFaultPlan {
-  /** Number of the torture test's epoch, from 1. */
   readonly number: number;
   readonly faults: readonly PlannedTortureFault[];
   readonly holdMs: number;

@@ -3,10 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { ClusterDriver, ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
 
 const REMEMBERED = 4_096;
-/**
- * Milliseconds for which a node keeps reporting the longest time that its event loop was blocked. A blocking caused by a torture
- * fault is ignored for this long.
- */
+/** A node reports its longest stall for this long, so a stall that a fault caused is ignored for as long. */
 const STALL_WINDOW_MS = 21_000;
 
 export class TortureClusterObserver {
@@ -15,7 +12,6 @@ export class TortureClusterObserver {
   readonly ended: string[] = [];
   longestStallMs = 0;
   leaderChanges = 0;
-  /** Number of snapshots taken and installed during the torture test, as reported by all nodes. */
   readonly snapshots = { taken: 0, installed: 0 };
   readonly #driver: ClusterDriver;
   readonly #excused = new Set<NodeId>();
@@ -39,7 +35,6 @@ export class TortureClusterObserver {
     ];
   }
 
-  /** Results of the cluster driver's invariant checks; empty if the driver has none. */
   get promises(): readonly InvariantCheckResult[] {
     return this.#driver.checks()?.promises ?? [];
   }
@@ -53,10 +48,7 @@ export class TortureClusterObserver {
     return traffic.verdict === 'not-linearizable' ? [...broken, `not linearizable: ${traffic.detail}`] : broken;
   }
 
-  /**
-   * Announces a fault of the torture test that may end the processes of these nodes or, with `stalls`, block them. Neither then
-   * counts as a failure.
-   */
+  /** A fault may end these processes or, with `stalls`, block them. Neither then counts as a failure. */
   excuse(nodes: readonly NodeId[], stalls: boolean): void {
     for (const node of nodes) {
       this.#excused.add(node);

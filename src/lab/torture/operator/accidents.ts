@@ -79,7 +79,6 @@ export async function rewind(op: Operator): Promise<void> {
   await op.startPrograms();
 }
 
-/** The data folder is deleted under one running node, or under all. */
 export async function erase(op: Operator): Promise<void> {
   const [id, absent, other] = op.draw();
   const isEverywhere = op.flip();

@@ -16,7 +16,6 @@ const WRITE_PAUSE_MS = 400;
 const CALL_MS = 5_000;
 const ERROR_PAUSE_MS = 1_000;
 
-/** How many calls of a writer were answered. */
 interface Answered {
   writes: number;
   memberLists: number;
@@ -35,7 +34,6 @@ export class Programs {
   readonly #dir: string;
   #writers = 0;
   #stops: (() => Promise<void>)[] = [];
-  /** The clients of the present cluster. */
   #clients: ClusterClient[] = [];
   #answered: readonly Answered[] = [];
   #longLived: { readonly clients: LongLivedClients; readonly rest: () => Promise<void> } | null = null;
