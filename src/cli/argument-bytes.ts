@@ -13,10 +13,7 @@ import { UsageError } from '../base/usage-error.ts';
  */
 const LAUNCHER = 'RAFTKV_LAUNCHER_PID';
 
-/**
- * The error to report for a command-line argument that is not UTF-8; null if all are, or if the system does not reveal their
- * bytes.
- */
+/** Null if all arguments are UTF-8, or if the system does not reveal their bytes. */
 export function invalidUtf8ArgumentError(): UsageError | null {
   const broken = brokenArgument(process.env);
   if (broken === null) return null;

@@ -8,7 +8,6 @@ import { type CliCommandInvocation, writeWithBackpressure } from '../ops/termina
 import { GLOBAL_FLAGS } from './global-flags.ts';
 
 interface Entry {
-  /** The words that call the command, such as `put` or `fault kill`, for the shell's completion. */
   readonly path: string;
   readonly summary: string;
   readonly flags: readonly string[];

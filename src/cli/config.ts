@@ -61,10 +61,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
   }
 }
 
-/**
- * Adds the omitted verb of `config`: `config theme` becomes `config get theme`, `config theme light` becomes `config
- * set theme light`.
- */
+/** Adds the omitted verb: `config theme` is `config get theme`, and `config theme light` is `config set theme light`. */
 function spelledOut(args: readonly string[]): readonly string[] {
   const [first = '', ...rest] = args;
   if (!isName(first) && !isKeyName(first)) return args;
@@ -93,7 +90,6 @@ async function showKeys({ io, globals }: CliCommandInvocation, store: Conf<Value
   );
 }
 
-/** Formats the rows of a table as lines. Each column is as wide as its longest text; the last one is not padded. */
 function alignColumns(rows: readonly (readonly string[])[]): readonly string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return rows.map((row) =>
@@ -107,7 +103,6 @@ function alignColumns(rows: readonly (readonly string[])[]): readonly string[] {
 const KEYS = 'keys.';
 const isKeyName = (name: string | undefined): name is string => name?.startsWith(KEYS) === true;
 
-/** The console's key bindings from the preferences, by action. Invalid entries are ignored. */
 const chosenKeys = (store: Conf<Values>): ReadonlyMap<string, string> => keyBindingsFromSetting(store.get('keys'));
 
 function actionOf(name: string): string {

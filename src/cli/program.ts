@@ -19,10 +19,7 @@ const SPECS = listAvailableCommands('argv', null);
 const GLOBALS = listFlags(GLOBAL_FLAGS);
 const EXAMPLES = ['start 5', 'put user:42 ann', 'get user:42', 'fault kill leader', 'status --json'];
 
-/**
- * Runs one command line; resolves with the exit code. Never rejects. `isTranslated`: the user typed it as for redis-cli or
- * etcdctl.
- */
+/** Resolves with the exit code, and never rejects. `isTranslated`: it was typed as for redis-cli or etcdctl. */
 export async function runCli(argv: readonly string[], io: CliIo, isTranslated = false): Promise<number> {
   try {
     refuseRedisConnection(argv);
@@ -161,7 +158,6 @@ function addFlags(command: Command, own: Flags, given: GivenFlag[], examples: re
   }
 }
 
-/** Converts an error of commander, the argument parser, to a UsageError that also names the help to read. */
 function usageError(error: CommanderError, argv: readonly string[]): UsageError {
   const message = error.message.replace(/^error: /, '').replace(/\n\(Did you mean (.*)\?\)/s, ' (did you mean $1?)');
   const name = argv.find((word) => SPECS.some((spec) => spec.name === word));

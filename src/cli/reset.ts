@@ -1,10 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
-/**
- * Escape sequences that reset a terminal: leave the alternate screen, show the cursor, end colours, mouse reports and bracketed
- * paste.
- */
+/** Leaves the alternate screen, shows the cursor, and ends colours, mouse reports and bracketed paste. */
 const RESTORE = '\x1b[?1049l\x1b[?25h\x1b[0m\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?2004l\x1b[?2026l\x1b[?7h\x1b>\r\n';
 
 export async function runResetTerminalCommand({ io }: CliCommandInvocation): Promise<number> {
