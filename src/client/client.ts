@@ -64,7 +64,6 @@ interface TraceListener {
   readonly onEnd: () => void;
 }
 
-/** Timeout of a client for opening a connection to a node, in milliseconds. */
 const DIAL_TIMEOUT_MS = 2_000;
 const RELEASE_TIMEOUT_MS = 2_000;
 

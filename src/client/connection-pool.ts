@@ -4,7 +4,6 @@ import { RpcError } from '../base/errors.ts';
 import { ClusterPin } from './cluster-pin.ts';
 import type { NodeConnection, NodeDialer } from './connection.ts';
 
-/** Address of a node, and its id once the client knows it. */
 export interface NodeEndpoint {
   readonly url: string;
   id: string | null;
@@ -46,10 +45,7 @@ export class NodeConnectionPool {
     return connection?.open && this.#pin.refusal === null ? connection : null;
   }
 
-  /**
-   * Returns the client's connection to a node, opening it if necessary. Concurrent callers share one attempt. Rejects with an
-   * RpcError of definite outcome, since nothing was sent.
-   */
+  /** Concurrent callers share one attempt. Rejects with an RpcError of definite outcome, since nothing was sent. */
   connect(endpoint: NodeEndpoint): Promise<NodeConnection> {
     if (this.#closed) return Promise.reject(closedClient());
     const { refusal } = this.#pin;

@@ -2,7 +2,6 @@
 import { setLongTimeout } from '../base/wait.ts';
 import { invalidInput } from './strict-input.ts';
 
-/** Deadline of a client call, retries included, and its abort signal. */
 export class ClientCallDeadline {
   readonly #milliseconds: number;
   #at: number;
@@ -81,10 +80,7 @@ export function onAbort(signal: AbortSignal | undefined, run: () => void): () =>
 
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
-/**
- * Returns the callbacks of client calls that run when `signal` aborts. They share one listener: adding a listener scans all
- * existing ones, and many calls in flight may share a signal.
- */
+/** The callbacks of a signal share one listener: adding a listener scans all others, and many calls may share a signal. */
 function endedBy(signal: AbortSignal): Set<() => void> {
   const known = waiting.get(signal);
   if (known !== undefined) return known;
