@@ -16,7 +16,6 @@ const SNAPSHOT_CHUNK_BYTES = 64 * 1_024;
 
 /** All limits of the program. Names of sizes end in Bytes, names of times in Ms; counts have no unit. */
 export const LIMITS = {
-  /** Maximum number of members in a cluster. */
   maxNodes: 9,
 
   // The limits from this line on apply to stored data, sessions, transactions and watches.
@@ -39,10 +38,7 @@ export const LIMITS = {
    * limit is not kept, and a retry of its request gets SESSION_EXPIRED.
    */
   sessionReplyUnits: 4 * 1_024 * 1_024,
-  /**
-   * Maximum number of operations in each of a transaction's two lists: those for success and those for failure of its
-   * comparisons.
-   */
+  /** For each of a transaction's two lists, success and failure. */
   transactionOperations: TRANSACTION_ITEMS,
   transactionComparisons: TRANSACTION_ITEMS,
   /**
@@ -67,10 +63,7 @@ export const LIMITS = {
   leases: 100_000,
   leaseTtlLeastMs: 1_000,
   leaseTtlMostMs: 365 * 24 * 60 * 60 * 1_000,
-  /**
-   * Maximum number of old key versions that the store keeps for running reads of earlier revisions. Beyond, the oldest such read
-   * is cancelled.
-   */
+  /** Old key versions kept for running reads of earlier revisions. Beyond this, the oldest such read is cancelled. */
   pinnedVersions: 200_000,
   /** Backups and exports for which a node keeps a revision at once. Each may hold one old version of every key. */
   views: 4,
@@ -84,12 +77,10 @@ export const LIMITS = {
    * packed into bytes (store/kv/memory/packed-changes.ts).
    */
   looseChanges: 128,
-  /** Maximum number of versions of one key in a response to a key-history request. */
   historyRows: 1_000,
   /** A node with little memory still serves this many watches (store/node/capacity.ts). */
   minWatches: 4_096,
   watchesPerConnection: 1_024,
-  /** Maximum number of events in one watch notification. */
   watchEvents: 256,
   /**
    * Maximum number of watch events that a client buffers until the program reads them. Beyond, the client closes the
@@ -106,15 +97,9 @@ export const LIMITS = {
   electionMs: 500,
   minElectionMs: 20,
   maxElectionMs: 60_000,
-  /**
-   * Duration of a leader's read lease as a share of the election timeout: safe while no voter's clock runs twice as
-   * fast as the leader's.
-   */
+  /** A leader's read lease as a share of the election timeout: safe unless a voter's clock runs twice as fast. */
   leaseShare: 0.5,
-  /**
-   * Maximum random delay in milliseconds before the pre-vote of a follower whose connection to the leader has closed. It is much
-   * shorter than the election timeout, after which a follower starts a pre-vote otherwise.
-   */
+  /** The longest random delay before a follower whose connection to the leader has closed starts a pre-vote. */
   leaderGoneMaxMs: 60,
   /**
    * A busy leader holds back the commit index, and the entries for followers beyond a majority, for up to this many
@@ -123,10 +108,7 @@ export const LIMITS = {
   sendDelayMs: 5,
   /** A leader is busy after this many writes in close succession. The few writes of one command stay below. */
   busyWrites: 16,
-  /**
-   * To confirm a read, the leader first asks just enough followers for a majority. If they do not respond within this
-   * many milliseconds, it asks all followers.
-   */
+  /** A read first asks just enough followers for a majority. After this time, the leader asks all followers. */
   readPatienceMs: 10,
   appendBytes: 512 * 1_024,
   appendEntries: 1_024,
@@ -141,16 +123,10 @@ export const LIMITS = {
    * follower has acknowledged, since a node that has just started is slow.
    */
   firstCatchUpBytes: 8 * 1_024,
-  /**
-   * Maximum number of proposals in the leader's log that are not yet committed. Beyond, the leader refuses new ones with
-   * OVERLOADED.
-   */
+  /** Proposals in the leader's log that are not committed. Beyond this, the leader refuses with OVERLOADED. */
   uncommittedEntries: 4_096,
   uncommittedBytes: 2 * CONNECTION_BYTES,
-  /**
-   * Number of newest committed log entries kept as objects in memory; older ones are packed into bytes
-   * (store/raft/log/packed-entries.ts).
-   */
+  /** The newest committed entries stay objects. Older ones are packed into bytes (store/raft/log/packed-entries.ts). */
   looseEntries: 256,
   /** Maximum number of committed entries that the Raft core returns at once (in one Ready) to be applied. */
   committedPerReady: 4_096,
@@ -172,10 +148,7 @@ export const LIMITS = {
   // The limits from this line on apply to the network: frames, calls and connections.
   /** Maximum size of a frame from a client: any write that fits into a log record fits, however much JSON escapes. */
   frameBytes: FRAME_BYTES,
-  /**
-   * Frame size in bytes that a client assumes a node accepts if the node does not report its limit in the handshake (release
-   * 0.1.0).
-   */
+  /** The frame size that a client assumes if a node does not announce its limit (release 0.1.0). */
   untoldFrameBytes: 1_572_864,
   /** Maximum size of a frame from another member, in every release. */
   peerFrameBytes: PEER_FRAME_BYTES,
@@ -243,7 +216,6 @@ export const LIMITS = {
   wsBufferedChunks: 4_096,
 
   // The limits from this line on apply to injected faults.
-  /** Minimum duration in milliseconds of an injected stall of a node's event loop. */
   minStallMs: 50,
   maxStallMs: 2_000,
   minClockRate: 0.5,
@@ -260,10 +232,7 @@ export const LIMITS = {
   recordingLineBytes: 16 * 1_024 * 1_024,
 
   // The limits from this line on apply to taking, storing and sending snapshots.
-  /**
-   * A node takes a new snapshot once its log has grown by this many entries or by `snapshotLogBytes` since the last one, if
-   * `snapshotShare` is reached too.
-   */
+  /** Growth of the log that triggers a snapshot, like `snapshotLogBytes`, provided that `snapshotShare` is reached too. */
   snapshotEntries: 100_000,
   snapshotLogBytes: 64 * 1_024 * 1_024,
   /**
@@ -274,15 +243,11 @@ export const LIMITS = {
   /** Number of log entries that a node keeps although a snapshot contains them, for followers that lag a little. */
   logTailKept: 10_000,
   logTailKeptBytes: 16 * 1_024 * 1_024,
-  /**
-   * Maximum number of log entries that the leader keeps for a reachable follower that still needs them. A follower that lags more
-   * gets a snapshot.
-   */
+  /** Entries that the leader keeps for a reachable follower. A follower that lags more gets a snapshot. */
   heldEntries: 400_000,
   heldBytes: 256 * 1_024 * 1_024,
   /** Number of snapshots that a node keeps on disk. It also keeps the log since the oldest of them. */
   snapshotsKept: 2,
-  /** Bytes of a snapshot that are encoded in one turn of the event loop and written with one call. */
   snapshotChunkBytes: SNAPSHOT_CHUNK_BYTES,
   /**
    * Maximum size of a chunk in a snapshot file, in bytes. The largest record is a transaction's reply as JSON, where a byte
@@ -291,10 +256,7 @@ export const LIMITS = {
   snapshotFrameBytes: 2 * SNAPSHOT_CHUNK_BYTES + (MAX_JSON_BYTES_PER_UNIT / 2) * TRANSACTION_READ_BYTES + SYNTAX_BYTES,
   /** Maximum size in bytes of a snapshot that a node accepts from another member; a larger one is refused. */
   snapshotBytes: 64 * 1_024 * 1_024 * 1_024,
-  /**
-   * Size in bytes of the snapshot data in one message to a follower. A heartbeat may have to wait for all such messages in
-   * flight, at most `inflightPieces`.
-   */
+  /** Snapshot data in one message. A heartbeat may have to wait for `inflightPieces` of them. */
   snapshotPieceBytes: 64 * 1_024,
   inflightPieces: 4,
 
