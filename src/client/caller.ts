@@ -20,17 +20,11 @@ export interface ClientCall {
   readonly changes: boolean;
   /** Nodes that may answer the client's call: the leader, any node, each in turn, or the node with this id. */
   readonly to: 'leader' | 'anyone' | 'each-in-turn' | { readonly node: string };
-  /**
-   * Whether a follower that receives the call may forward it to the leader. Default: only if this client uses the follower as a
-   * relay.
-   */
+  /** Whether a follower may forward the call. Default: only if this client uses the follower as a relay. */
   readonly forward?: boolean;
   /** True if an earlier attempt of this write was sent and its outcome is unknown. */
   readonly again?: boolean;
-  /**
-   * True for calls whose method accepts neither of the parameters `forward` and `deadlineMs`, so that the client does not send
-   * them.
-   */
+  /** True if the method accepts neither `forward` nor `deadlineMs`. */
   readonly bare?: boolean;
   /** True if the call is not retried when the node cannot be reached, or when the outcome of a change is unknown. */
   readonly once?: boolean;
@@ -192,15 +186,11 @@ function unreachable(endpoint: NodeEndpoint, why: string, refusal: ErrorKind | n
   return { type: 'unreachable', error: new RpcError(refusal ?? 'NO_QUORUM', { detail }) };
 }
 
-/** State of the attempts of one client call: the nodes tried, the last error, and whether a write may have been applied. */
 class Attempts {
   readonly #turns: RoundRobin;
   readonly #finder: LeaderFinder;
   readonly #call: ClientCall;
-  /**
-   * Nodes that the client tried for this call since its last pause. No node is tried twice without a pause, so leader hints that
-   * form a cycle cause no busy loop.
-   */
+  /** No node is tried twice without a pause, so leader hints that form a cycle cause no busy loop. */
   readonly #tried = new Set<NodeEndpoint>();
   readonly #refusedBy = new Set<NodeEndpoint>();
   #maybeApplied = false;
@@ -256,9 +246,7 @@ class Attempts {
     }
   }
 
-  /**
-   * Returns the next node for a call that any node can answer. Prefers the presumed leader, then a node with an open connection.
-   */
+  /** Prefers the presumed leader, then a node with an open connection. */
   async anyone(isOpen: (endpoint: NodeEndpoint) => boolean): Promise<NodeEndpoint | null> {
     const fresh = (): readonly NodeEndpoint[] => this.#finder.endpoints.filter((endpoint) => !this.#tried.has(endpoint));
     if (fresh().length === 0) await this.#pause();
@@ -330,10 +318,7 @@ class Attempts {
     await this.#pause();
   }
 
-  /**
-   * Prepares the retry of a call after node `endpoint` failed. The first retry has no pause: a closed connection usually means
-   * that a new leader is being elected.
-   */
+  /** The first retry has no pause: a closed connection usually means that a new leader is being elected. */
   async #askAround(endpoint: NodeEndpoint): Promise<void> {
     this.#finder.lost(endpoint);
     // A call that any node can answer continues with the next node, and pauses only after all were tried.

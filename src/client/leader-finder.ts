@@ -26,10 +26,7 @@ export interface LeaderHint {
 export class LeaderFinder {
   readonly #pool: NodeConnectionPool;
   readonly #endpoints: NodeEndpoint[];
-  /**
-   * Endpoints given by the program that uses the client. The others were learned from nodes, whose addresses may not be reachable
-   * for this client.
-   */
+  /** The endpoints that the program gave. The others were learned from nodes, and may be unreachable from here. */
   #given: ReadonlySet<NodeEndpoint>;
   /** Endpoints that the client could not reach at its last attempt. */
   readonly #unreachable = new Set<NodeEndpoint>();
@@ -40,10 +37,7 @@ export class LeaderFinder {
   readonly #announced = new Map<string, { readonly url: string; readonly from: NodeEndpoint }>();
   /** Node that receives the next call for the leader: the known leader or a first guess. Null if the leader is unknown. */
   #target: NodeEndpoint | null;
-  /**
-   * A follower that forwards calls to a leader which this client cannot reach. After `until`, the client searches for
-   * the leader again.
-   */
+  /** A follower that forwards to a leader which this client cannot reach. After `until`, the client searches again. */
   #relay: { readonly endpoint: NodeEndpoint; readonly until: number } | null = null;
   #survey: Promise<LeaderSurveyResult> | null = null;
   #learnedAt = performance.now();
@@ -111,10 +105,7 @@ export class LeaderFinder {
     return this.#relay?.endpoint === endpoint;
   }
 
-  /**
-   * Returns the node for calls to the leader, and searches until it finds one. Null at the deadline. Throws when all nodes refuse
-   * the client's token.
-   */
+  /** Searches until it finds the leader. Null at the deadline. Throws when all nodes refuse the token. */
   async locate(deadline: ClientCallDeadline): Promise<NodeEndpoint | null> {
     for (
       let pauseMs = FIRST_PAUSE_MS;
@@ -132,7 +123,6 @@ export class LeaderFinder {
     return this.#target;
   }
 
-  /** Called when `endpoint` is not the leader or cannot be reached: the client forgets it as the target of calls. */
   lost(endpoint: NodeEndpoint): void {
     if (this.#target === endpoint) this.#target = null;
     if (this.isRelay(endpoint)) this.#relay = null;
@@ -168,10 +158,7 @@ export class LeaderFinder {
     return known;
   }
 
-  /**
-   * Finds the endpoint for a leader hint. A node that cannot be reached at its known address may have moved to the URL
-   * in the hint.
-   */
+  /** A node that cannot be reached at its known address may have moved to the URL in the hint. */
   #endpointOf({ leader, url }: LeaderHint, from: NodeEndpoint): NodeEndpoint | null {
     const named = this.#named(leader);
     if (named !== undefined && !this.#unreachable.has(named)) return named;
@@ -179,18 +166,13 @@ export class LeaderFinder {
     return there === null || this.#unreachable.has(there) ? (named ?? there) : there;
   }
 
-  /**
-   * Asks all nodes for the leader while the presumed leader `silent` does not respond. True if another node leads; the client's
-   * next calls then go to that node.
-   */
+  /** Asks all nodes while the presumed leader `silent` does not respond. If another node leads, turns to it. */
   async hasRival(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
     const survey = await deadline.within(this.#ask(silent));
     return survey !== DEADLINE_PASSED_RESULT && survey.leader !== null && survey.leader !== silent;
   }
 
-  /**
-   * Returns the endpoint of the node with this id. The client asks all nodes if it does not know the id. Null if no node has it.
-   */
+  /** Asks all nodes if the id is unknown. Null if no node has it. */
   async byId(id: string, deadline: ClientCallDeadline): Promise<NodeEndpoint | null> {
     const find = (): NodeEndpoint | null => this.#named(id) ?? null;
     if (find() === null && this.#endpoints.some((each) => each.id === null)) await deadline.within(this.#ask());
@@ -267,10 +249,7 @@ export class LeaderFinder {
     return endpoint;
   }
 
-  /**
-   * Directs the client's calls to the leader that a follower named. If its URL is unknown, calls go to the follower, whose
-   * NOT_LEADER error contains the URL.
-   */
+  /** If the leader's URL is unknown, calls go to the follower, whose NOT_LEADER error contains it. */
   #followNamed(leader: string, follower: NodeEndpoint): void {
     if (this.#endpoints.some(({ id }) => id === leader)) this.follow({ leader, url: null }, follower);
     else this.#target = follower;
@@ -316,10 +295,7 @@ const Members = z.object({
   pollMs: z.number().default(0),
 });
 
-/**
- * Whether a client may send the token that it sent to `from` also to `url`: not from TLS to plain text, nor from this machine to
- * another.
- */
+/** A token sent to `from` must not go from TLS to plain text, nor from this machine to another. */
 export function isSafeTokenDestination(url: string, from: string): boolean {
   if (!URL.canParse(url) || !URL.canParse(from)) return false;
   const [to, origin] = [new URL(url), new URL(from)];

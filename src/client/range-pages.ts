@@ -54,10 +54,7 @@ export async function* readRangePages(
 /** Maximum attempts to read all pages of a key range at one revision. An attempt fails if the revision is compacted meanwhile. */
 const MAX_ATTEMPTS = 4;
 
-/**
- * Reads a key range again with `read` if the revision that it reads was compacted before it finished. The new attempt starts at a
- * newer revision.
- */
+/** Calls `read` again if its revision was compacted before it finished. The new attempt starts at a newer one. */
 export async function retryReadWhenCompacted<T>(read: (attempt: number) => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {

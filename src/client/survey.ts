@@ -6,10 +6,7 @@ import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
-/**
- * Timeout in milliseconds for a node's status when a client searches for the leader. After it, the search ends if any node has
- * responded.
- */
+/** After this time, the search for the leader ends if any node has responded. */
 const ANSWER_PATIENCE_MS = 500;
 
 const Standing = z.object({
@@ -22,11 +19,9 @@ const Standing = z.object({
 });
 
 export interface LeaderSurveyResult {
-  /** The leader with the highest term among the responses; null if no leader responded. */
   readonly leader: NodeEndpoint | null;
   /** The follower with the highest term that names a leader; null if there is none. The client asks it if no leader responded. */
   readonly follower: { readonly endpoint: NodeEndpoint; readonly leader: string } | null;
-  /** Endpoints of nodes that gave no answer when the client asked for the leader. */
   readonly failed: readonly NodeEndpoint[];
   /** Reasons why nodes did not respond or cannot elect a leader, for the client's error messages. */
   readonly troubles: readonly string[];
@@ -36,7 +31,6 @@ export interface LeaderSurveyResult {
 
 interface Answer {
   readonly endpoint: NodeEndpoint;
-  /** Role and term that the node reported; null if it did not respond. */
   readonly standing: z.infer<typeof Standing> | null;
   readonly trouble: unknown;
   readonly refusal: RpcError | null;

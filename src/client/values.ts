@@ -13,10 +13,7 @@ interface WireKeyValue extends KeyValue {
   readonly base64?: string | undefined;
 }
 
-/**
- * Converts a value to store to text, as comparisons and `KeyValue` have it (base/byte-text.ts). Bytes that are not UTF-8 become
- * lone surrogates.
- */
+/** Bytes that are not UTF-8 become lone surrogates, as in comparisons and `KeyValue` (base/byte-text.ts). */
 export function convertKvValueToText(value: KvValueInput): string {
   if (typeof value === 'string') return value;
   if (ArrayBuffer.isView(value)) return bytesToText(bytesOf(value));

@@ -38,7 +38,6 @@ export class WatchRouter {
     this.#pool = pool;
   }
 
-  /** The nodes that have a watch. */
   get nodes(): ReadonlySet<NodeEndpoint> {
     return new Set([...this.#lanes.values()].map(({ node }) => node));
   }
@@ -69,7 +68,6 @@ export class WatchRouter {
     if (lane !== undefined) this.#endAll(lane, 'the connection was closed');
   }
 
-  /** Ends all watches on a node. */
   leave(node: NodeEndpoint, reason: string): void {
     for (const lane of [...this.#lanes.values()]) if (lane.node === node) this.#endAll(lane, reason);
   }

@@ -123,10 +123,7 @@ export class ExactlyOnceWriter {
     }
   }
 
-  /**
-   * Retries the client's newest write of unknown outcome with its original sequence number, so that it is applied at most once.
-   * Resolves to null if there is none.
-   */
+  /** Retries the newest write of unknown outcome with its original sequence number. Null if there is none. */
   async retryUnknown(deadline: ClientCallDeadline): Promise<RetriedWrite | null> {
     const write = this.#unknown.newest;
     if (write === null) return null;
@@ -171,10 +168,7 @@ export function describeRetry(method: RetriedWrite['method'], key: string, resul
   return { method, key, revision: result.revision, changed };
 }
 
-/**
- * Whether a write that failed with this error can be retried without being applied twice: its outcome is unknown, and the store
- * still knows its sequence number.
- */
+/** Whether the outcome is unknown and the store still knows the sequence number, so that a retry is safe. */
 function isRetryable(error: unknown): boolean {
   return error instanceof RpcError && error.outcome === 'unknown' && error.kind !== 'SESSION_EXPIRED';
 }

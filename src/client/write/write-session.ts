@@ -7,17 +7,13 @@ import { LIMITS } from '../../base/limits.ts';
 import { SessionNumbers, type WriteTicket } from '../../store/wire/session-numbers.ts';
 import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../deadline.ts';
 
-/**
- * Assigns sequence numbers to a client's writes. Opens a session at the first write, and a new one when the store has forgotten
- * it.
- */
+/** Assigns sequence numbers to writes. Opens a session at the first write, and again when the store has dropped it. */
 export class ClientWriteSession {
   readonly #open: () => Promise<number>;
   readonly #isClosed: () => boolean;
   readonly #onFull: () => void;
   readonly #numbers = new SessionNumbers();
   #opening: Promise<void> | null = null;
-  /** Writes of the client that wait for a free sequence number in its session, in order of arrival. */
   readonly #waiting: (() => void)[] = [];
 
   /**
@@ -57,9 +53,7 @@ export class ClientWriteSession {
     for (const wake of this.#waiting.splice(0)) wake();
   }
 
-  /**
-   * Waits until the client has an open write session. All waiting writes share one attempt, so the attempt has its own deadline.
-   */
+  /** All waiting writes share one attempt to open the session, so the attempt has its own deadline. */
   async #opened(deadline: ClientCallDeadline): Promise<void> {
     this.#opening ??= this.#open()
       .then((id) => this.#numbers.opened(id))
