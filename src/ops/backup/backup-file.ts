@@ -7,7 +7,6 @@ import { SnapshotRestorer } from '../../store/kv/snapshot.ts';
 import { type BackupDescription, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
 import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
 
-/** Checks that a backup is complete and undamaged. Rejects with an Error that names the file and where it is damaged. */
 export function verifyBackupFile(path: string, input: NodeJS.ReadableStream): Promise<BackupDescription> {
   const verifier = new BackupVerifier();
   return readBackupFile(
@@ -43,9 +42,7 @@ export function loadBackupFile(
   );
 }
 
-/**
- * Passes all bytes of a backup to `push`, and resolves with the result of `end`. Rejects with an Error if the file is damaged.
- */
+/** Passes all bytes to `push`, and resolves with the result of `end`. Rejects if the file is damaged. */
 async function readBackupFile<T>(
   path: string,
   input: NodeJS.ReadableStream,
