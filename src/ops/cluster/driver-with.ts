@@ -1,6 +1,5 @@
 import type { ClusterDriver } from './driver.ts';
 
-/** Returns a cluster driver that uses the methods in `instead`, and otherwise those of `driver`. */
 export function createDriverWithReplacedMethods(driver: ClusterDriver, instead: Partial<ClusterDriver>): ClusterDriver {
   return new Proxy(driver, {
     get: (target, name) => {

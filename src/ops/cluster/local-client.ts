@@ -10,10 +10,7 @@ import { readAccessToken, readUncheckedClusterConfig } from './files/directory.t
 import type { ClusterConfig } from './files/file-schemas.ts';
 import { findNodeProcess } from './processes/processes.ts';
 
-/**
- * Creates a client that connects only to nodes that serve the data in `dir`. Role `admin` may call administration
- * methods. Opens no connection yet.
- */
+/** Connects only to nodes that serve the data in `dir`, at the first call. The role `admin` may administer. */
 export async function createLocalClusterClient(
   dir: string,
   file: ClusterConfig,
@@ -22,7 +19,6 @@ export async function createLocalClusterClient(
   return new ClusterClient(await loadClientOptions(dir, file, role));
 }
 
-/** The options of a client that reaches only nodes that serve the data in `dir`. */
 export async function loadClientOptions(
   dir: string,
   file: ClusterConfig,
@@ -31,10 +27,7 @@ export async function loadClientOptions(
   return { endpoints: file.nodes, clusterId: file.clusterId, token: await readAccessToken(dir, role), dial: dialOwn(dir, file) };
 }
 
-/**
- * Connects only to nodes whose process serves the data in `dir`. Another copy of the cluster has the same ports and
- * tokens, and would receive the writes.
- */
+/** Checks that a node serves the data in `dir`: a copy of the cluster has the same ports and tokens. */
 function dialOwn(dir: string, file: ClusterConfig): NodeDialer {
   const ids = new Map(file.nodes.map(({ id, url }) => [new URL(url).host, id]));
   return async (request) => {

@@ -41,7 +41,6 @@ import { NO_ANSWER } from './watch/silent-nodes.ts';
 import { type ClusterNameAndNodes, ClusterStatusStore } from './watch/status-store.ts';
 import { TraceWatch } from './watch/trace-watch.ts';
 
-/** What a cluster driver needs to control a cluster whose folder is on this machine. */
 export interface LocalDriverOptions {
   readonly dir: string;
   readonly file: ClusterConfig;
@@ -52,7 +51,6 @@ export interface LocalDriverOptions {
   readonly guard: ClusterCleanupGuard | null;
 }
 
-/** What a cluster driver needs to change a cluster that is known only by its URLs. */
 export interface RemoteDriverOptions {
   /** Client for administration calls. Nodes refuse these calls if it has only a client token. */
   readonly admin: ClusterClient;
@@ -66,10 +64,7 @@ export interface NativeDriverOptions {
   readonly local: LocalDriverOptions | null;
   /** Access for administration by URL. Without it, a cluster that has no folder on this machine cannot be administered. */
   readonly remote?: RemoteDriverOptions | null;
-  /**
-   * True: the driver keeps the cluster status up to date by itself, and reports events. False: only calls such as `refresh`
-   * update it.
-   */
+  /** True: the driver keeps the status up to date, and reports events. False: only calls such as `refresh` do. */
   readonly watch: boolean;
   readonly ownsNodes: boolean;
 }
@@ -199,17 +194,12 @@ export class NativeDriver implements ClusterDriver {
     return this.#client.logRows(node, from, limit, { retry: false });
   }
 
-  /**
-   * Reads how much is stored and written below `prefix`. The leader is asked, since it knows the names of the clients that write.
-   */
+  /** Asks the leader, since it knows the names of the clients that write. */
   async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
     return this.#client.usage(await this.#findLeader(), prefix);
   }
 
-  /**
-   * Carries out an action on the cluster, such as a fault. Rejects with a ClusterError, or with an RpcError from a node, that
-   * gives the reason.
-   */
+  /** Rejects with a ClusterError, or with an RpcError from a node. */
   async act(action: ClusterAction): Promise<ClusterActionResult> {
     const local = this.#local;
     const known = new Set(this.#keeper.status.nodes.map(({ id }) => id));
@@ -340,9 +330,7 @@ export class NativeDriver implements ClusterDriver {
     return leader;
   }
 
-  /**
-   * Heals faults whose time limit has passed. Only a long-lived driver does this; for a one-shot command, a guard process does.
-   */
+  /** Only a long-lived driver heals expired faults. For a one-shot command, a guard process does. */
   async #endDueFaults(): Promise<void> {
     if (this.#local === null || this.#closing !== null) return;
     const now = Date.now();

@@ -31,10 +31,7 @@ export interface OpenLocalClusterOptions {
   readonly home?: string;
   /** False for a single command: the driver subscribes to no events and connects only when it has to. Default true. */
   readonly watch?: boolean;
-  /**
-   * Owner of the faults that the driver injects. Default: `cli` without `watch`; otherwise a new console id, whose
-   * faults are healed when the driver closes.
-   */
+  /** Owns the injected faults. Default: `cli` without `watch`, else a new console id, whose faults `close` heals. */
   readonly owner?: string;
   /** True: this program owns the nodes and stops them when the driver closes. Default false. */
   readonly ownsNodes?: boolean;
@@ -42,7 +39,6 @@ export interface OpenLocalClusterOptions {
   readonly guard?: ClusterCleanupGuard | null;
 }
 
-/** Opens a cluster on this machine. Rejects with a ClusterError if no cluster has this name. */
 export async function openLocalCluster(name: string, options: OpenLocalClusterOptions = {}): Promise<NativeDriver> {
   const { watch = true, ownsNodes = false } = options;
   const { dir, file } = await findCluster({ name, ...(options.home === undefined ? {} : { home: options.home }) });
@@ -69,7 +65,6 @@ const ATTACH_MS = 3_000;
 
 export interface ConnectByUrlsOptions {
   readonly watch?: boolean;
-  /** Path of a file with the PEM text of the certificate authorities to trust for `wss://` URLs. */
   readonly caFile?: string;
   /** File with the token for administration calls. Default: `tokenFile`, which must then hold an admin token. */
   readonly adminTokenFile?: string;
@@ -81,7 +76,6 @@ export interface ConnectByUrlsOptions {
   readonly ifSilent?: { readonly name: string; readonly nodes: readonly MemberAddress[] } | undefined;
 }
 
-/** Opens a cluster on several machines with the URLs and tokens in the operator's folder, which `init` has written. */
 export async function connectByFolder(
   dir: string,
   { mayBeSilent = false, ...options }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined },
@@ -164,10 +158,7 @@ interface Identified {
   readonly members: readonly MemberAddress[];
 }
 
-/**
- * Returns the nodes that responded and the other members that they reported. Members are left out if their URLs are no safe
- * destination for the access token.
- */
+/** Adds the members that the nodes reported, unless their URLs are not a safe destination for the token. */
 function withOthers(found: readonly Identified[]): readonly MemberAddress[] {
   const asked = found.map(({ id, url }) => ({ id, url }));
   const others = found

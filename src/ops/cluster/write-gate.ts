@@ -7,10 +7,7 @@ import { createDriverWithReplacedMethods } from './driver-with.ts';
 
 const READ_ONLY = 'Read-only: nothing was sent.';
 
-/**
- * Creates the write protection of a driver. `pinned` is the cluster's name if the configuration forbids changes; null
- * if they can be enabled.
- */
+/** `pinned` is the cluster's name if the configuration forbids changes; null if they can be enabled. */
 export function createClusterDriverWriteProtection({
   isOpen,
   pinned,

@@ -71,7 +71,6 @@ export class FaultController {
     this.#owner = owner;
   }
 
-  /** Injects a fault into the cluster. Rejects with a ClusterError that gives the reason if this is not possible. */
   set(action: LastingFaultAction): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
       if (!this.#host.isLenient && ledger.faults.length >= MAX_ACTIVE_FAULTS)
@@ -89,9 +88,7 @@ export class FaultController {
     });
   }
 
-  /**
-   * Restarts nodes: starts those that are down, and stops and starts the others. Ends their kill, power-loss and pause faults.
-   */
+  /** Starts nodes that are down, and restarts the others. Ends their kill, power-loss and pause faults. */
   restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
       await this.#host.assertCanStart?.();
@@ -106,7 +103,6 @@ export class FaultController {
     });
   }
 
-  /** Resumes paused nodes and ends their pause faults. */
   resume(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
       const states = await this.#states(nodes);
@@ -120,7 +116,6 @@ export class FaultController {
     });
   }
 
-  /** Heals the fault with this id, or all faults with null. */
   heal(id: number | null): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
       if (id !== null && !ledger.faults.some((fault) => fault.id === id)) {
@@ -150,15 +145,11 @@ export class FaultController {
     return { text: unreached === '' ? text : `${text} (${unreached})`, fault: former.id };
   }
 
-  /** Heals all faults that `owner`, a console that has ended, has injected. */
   endOwner(owner: string): Promise<ClusterActionResult> {
     return this.#changing((ledger) => this.#end(ledger, (fault) => fault.owner === owner));
   }
 
-  /**
-   * Heals the faults that have expired at `now` (wall-clock milliseconds). If none has, only the file with the active faults is
-   * read.
-   */
+  /** `now` is wall-clock time. If no fault has expired, this only reads the ledger. */
   async expire(now: number): Promise<ClusterActionResult | null> {
     const due = (fault: LedgerEntry): boolean => fault.until !== null && fault.until <= now;
     const { faults } = await this.#host.read();
@@ -183,10 +174,7 @@ export class FaultController {
     return { text: `killed ${withPids(alive, pids)}`, fault: next.id };
   }
 
-  /**
-   * Simulates a power loss. All nodes are killed before any disk is changed, so that no node runs on after another has
-   * lost power.
-   */
+  /** Kills all nodes before it changes any disk, so that no node runs on after another has lost power. */
   async #losePower(ledger: FaultLedger, { nodes, seed, forMs }: PowerLossFaultAction): Promise<ClusterActionResult> {
     for (const node of nodes) await this.#host.assertCanLosePower?.(node);
     const fault = this.#record('power-loss', `power-loss ${nodes.join(',')}`, nodes, forMs);
@@ -199,10 +187,7 @@ export class FaultController {
     return { text: `power lost on ${words.join(', ')}`, fault: next.id };
   }
 
-  /**
-   * Simulates disk corruption: flips bits in the logs of nodes and restarts these nodes, which then detect the damage. This fault
-   * cannot be healed by command; the cluster may repair the logs.
-   */
+  /** Flips bits in the nodes' logs and restarts them. No command heals this fault; the cluster may repair the logs. */
   rot(action: LogCorruptionFaultAction): Promise<ClusterActionResult> {
     return this.#changing(async (ledger) => {
       await this.#host.assertCanStart?.();
@@ -252,10 +237,7 @@ export class FaultController {
     return { kind, command, nodes: [...nodes], ...NO_ACTIVE_FAULT_RULES, since, until, owner: this.#owner };
   }
 
-  /**
-   * Ends the faults for which `ended` returns true, and undoes their effects. Paused nodes are resumed first, since they cannot
-   * receive a new fault plan.
-   */
+  /** Paused nodes are resumed first, since they cannot receive a new fault plan. */
   async #end(ledger: FaultLedger, ended: (fault: LedgerEntry) => boolean): Promise<ClusterActionResult> {
     const over = ledger.faults.filter(ended);
     if (over.length === 0) return { text: 'no fault is active', fault: null };

@@ -9,16 +9,12 @@ import { GUARD_KEEP_NODES, GUARD_RELEASE } from './guard-messages.ts';
 export interface ClusterCleanupGuard {
   /** Starts the guard process. Await this before making changes that the guard may have to undo. */
   stand(): Promise<void>;
-  /** Tells the guard to leave the nodes running when this program ends. */
   keepNodes(): void;
   /** Ends the guard process without a cleanup, since the console has cleaned up itself. */
   release(): void;
 }
 
-/**
- * The console's pipe to its guard process. The pipe closes when this program ends, even after a crash, and the guard
- * then cleans up.
- */
+/** The pipe closes when this program ends, even after a crash, and the guard then cleans up. */
 export class ClusterCleanupGuardPipe implements ClusterCleanupGuard {
   readonly #input: Writable;
 
@@ -73,15 +69,11 @@ export class LazyClusterCleanupGuard implements ClusterCleanupGuard {
   }
 }
 
-/** Creates the id of a new console, which marks the console's faults and its guard process. */
 export function createConsoleOwnerId(): string {
   return `console-${process.pid}-${randomBytes(4).toString('hex')}`;
 }
 
-/**
- * Starts a guard process that heals the faults of `owner` after this program has ended. With `stopNodes`, it also stops
- * the nodes.
- */
+/** The guard heals the faults of `owner` after this program has ended. With `stopNodes`, it also stops the nodes. */
 export async function spawnFaultCleanupGuard(
   dir: string,
   owner: string,
@@ -93,10 +85,7 @@ export async function spawnFaultCleanupGuard(
   return new ClusterCleanupGuardPipe(input);
 }
 
-/**
- * Starts a guard process that heals one fault at the wall-clock time `at` (milliseconds since 1970), even if this
- * program has ended by then.
- */
+/** The guard heals one fault at the wall-clock time `at`, even if this program has ended by then. */
 export async function spawnFaultExpiryGuard(dir: string, fault: number, at: number): Promise<void> {
   const args = ['guard', '--dir', dir, '--at', String(at), '--fault', String(fault)];
   await spawnDetachedCli(args, { logFile: clusterFilePaths.guardLog(dir) });

@@ -20,10 +20,7 @@ export async function isFaultActive(dir: string, fault: number): Promise<boolean
   return faults.some(({ id }) => id === fault);
 }
 
-/**
- * Heals the cluster's faults that have expired at `now` (wall-clock milliseconds). Writes an error to stderr instead of
- * rejecting.
- */
+/** `now` is wall-clock time. Writes an error to stderr instead of rejecting. */
 export async function healExpiredFaults(dir: string, now: number): Promise<void> {
   await withLocalFaults(dir, 'guard', (faults) => faults.expire(now)).catch((error: unknown) => {
     process.stderr.write(`${errorMessageOf(error)}\n`);

@@ -8,26 +8,18 @@ import { watch } from 'node:fs';
 import { GUARD_KEEP_NODES, GUARD_RELEASE } from './guard-messages.ts';
 
 export interface ClusterCleanupGuardOptions {
-  /** Folder of the cluster in which this guard process heals faults and stops nodes. */
   readonly dir: string;
   /** Owner whose faults this guard process heals when its standard input closes; null for a guard that only ends one fault. */
   readonly owner: string | null;
-  /** True: this guard process also stops the cluster's nodes when its standard input closes. */
   readonly stopNodes: boolean;
-  /**
-   * When this guard process heals `fault`, in wall-clock milliseconds since 1970; null for a guard that waits for its standard
-   * input to close.
-   */
+  /** The wall-clock time at which to heal `fault`; null for a guard that waits for its standard input to close. */
   readonly at: number | null;
   readonly fault: number | null;
 }
 
 const LONGEST_TIMER_MS = 2_147_483_647;
 
-/**
- * Runs the command `raftkv-tui guard`, which cleans up after a console or heals one fault at a set time. Resolves with the exit
- * code.
- */
+/** `raftkv-tui guard`: cleans up after a console, or heals one fault at a set time. Resolves with the exit code. */
 export async function runFaultCleanupGuardProcess(options: ClusterCleanupGuardOptions): Promise<number> {
   // This guard process ignores signals meant for the console, since it must clean up after the console has ended.
   for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {});
@@ -50,10 +42,7 @@ async function readToEnd(): Promise<readonly string[]> {
   return text.split('\n');
 }
 
-/**
- * Waits until the time `at`, or until another process has healed the fault. Then heals all expired faults and resolves with exit
- * code 0.
- */
+/** Waits until `at`, or until another process has healed the fault. Then heals all expired faults. */
 async function waitForTime(dir: string, at: number, fault: number): Promise<number> {
   const { healExpiredFaults, isFaultActive } = await import('./guard-work.ts');
   if (await isFaultActive(dir, fault)) await timeOrChange(dir, at, () => isFaultActive(dir, fault));

@@ -9,13 +9,9 @@ import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
 import { MAX_LINK_FAULT_UNDO_STEPS } from './ledger-limits.ts';
 
 const LEDGER_BYTES = 1_048_576;
-/** The previous setting of a changed link fault, which `undo` restores. */
 type ReplacedFault = Pick<LedgerEntry, 'command' | 'links' | 'until'>;
 
-/**
- * An active fault in the fault ledger, with the rules that the nodes apply. Faults that only affect processes, such as `kill`,
- * have no rules.
- */
+/** An active fault with the rules that the nodes apply. Faults of processes, such as `kill`, have no rules. */
 export interface LedgerEntry extends ActiveFault, ActiveFaultRules {
   /** Previous settings of this changed link fault, newest last. `undo` restores them one by one. */
   readonly replaced?: readonly ReplacedFault[] | undefined;
@@ -23,9 +19,7 @@ export interface LedgerEntry extends ActiveFault, ActiveFaultRules {
 
 export interface FaultLedger {
   readonly nextId: number;
-  /**
-   * All nodes whose logs were ever damaged by a fault. Together they must stay a minority, or acknowledged writes could be lost.
-   */
+  /** Nodes whose logs a fault has ever damaged. They must stay a minority, or acknowledged writes could be lost. */
   readonly rotten: readonly NodeId[];
   /** The active faults of a cluster, in the order of injection. */
   readonly faults: readonly LedgerEntry[];
@@ -77,7 +71,6 @@ export function toActiveFault({ links: _, disks: _disks, clocks: _clocks, replac
   return former === undefined ? fault : { ...fault, former: { command: former.command, until: former.until } };
 }
 
-/** Combines the rules of all active faults into the fault plan, which the nodes apply. */
 export function combineActiveFaultRules({ faults }: FaultLedger): ActiveFaultRules {
   return {
     links: faults.flatMap(({ links }) => links),
@@ -110,10 +103,7 @@ export function addOrReplaceLinkFault(
   );
 }
 
-/**
- * Returns the ledger with the previous setting of a changed link fault; null if it was not changed, or if that setting has
- * expired.
- */
+/** Null if the fault was not changed, or if its previous setting has expired. */
 export function restorePreviousLinkFault(
   ledger: FaultLedger,
   changed: LedgerEntry,
@@ -126,15 +116,11 @@ export function restorePreviousLinkFault(
   return addFaultToLedger(left, { ...rest, ...former, since: now, replaced: replaced.slice(0, -1) });
 }
 
-/** Returns the fault ledger without the faults for which `ended` returns true. */
 export function removeFaultsFromLedger(ledger: FaultLedger, ended: (fault: LedgerEntry) => boolean): FaultLedger {
   return { ...ledger, faults: ledger.faults.filter((fault) => !ended(fault)) };
 }
 
-/**
- * Removes `nodes` from the active faults of these `kinds`, and removes faults that have no node left. The commands of the other
- * faults then name only the remaining nodes.
- */
+/** Also removes faults that have no node left. The commands of the others then name only the remaining nodes. */
 export function removeNodesFromLedger(
   ledger: FaultLedger,
   nodes: readonly NodeId[],

@@ -21,9 +21,7 @@ export function replayDiskOperations(records: readonly DiskOperationRecord[]): R
   return { disk: replay.disk, unsynced: replay.unsynced };
 }
 
-/**
- * Ids of the disk syncs that completed, as `life/id`. `life` counts the starts of the node, since ids restart with each process.
- */
+/** Ids of completed syncs, as `life/id`. `life` counts the node's starts, since ids restart with each process. */
 function endedSyncs(records: readonly DiskOperationRecord[]): ReadonlySet<string> {
   const ended = new Set<string>();
   let life = 0;

@@ -33,7 +33,6 @@ export async function simulatePowerLoss(dir: string, id: string, random: RandomS
   return unsynced;
 }
 
-/** Reads a node's log of disk operations. Throws a ClusterError if there is none. */
 export async function readDiskOperationLog(dir: string, id: string): Promise<Buffer> {
   try {
     return await readFile(clusterFilePaths.operations(dir, id));

@@ -20,7 +20,6 @@ import {
 import { ADMIN_CERTIFICATE_UNIT } from '../../../store/net/handshake.ts';
 import { belongTogether } from '../../../store/node/load-config.ts';
 
-/** A certificate and its private key, each as PEM text. */
 export interface CertificateWithKey {
   readonly certificate: string;
   readonly key: string;

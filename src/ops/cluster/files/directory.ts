@@ -26,7 +26,6 @@ const ROLES: readonly AccessTokenRole[] = ['client', 'admin', 'peer'];
 const FILE_BYTES = 65_536;
 const TOKEN = /^[0-9a-f]{64}$/;
 
-/** Paths of the files in a cluster's folder. */
 export const clusterFilePaths = {
   cluster: (dir: string) => join(dir, 'cluster.json'),
   token: (dir: string, role: AccessTokenRole) => join(dir, `${role}.token`),
@@ -37,17 +36,13 @@ export const clusterFilePaths = {
   /** Path of the node's log of disk operations, which is outside of its data folder. */
   operations: (dir: string, id: string) => join(dir, id, 'operations.log'),
   config: (dir: string, id: string) => join(dir, id, 'node.json'),
-  /** Path of the configuration file of an etcd member. */
   etcdConfig: (dir: string, id: string) => join(dir, id, 'etcd.json'),
   log: (dir: string, id: string) => join(dir, id, 'node.log'),
   process: (dir: string, id: string) => join(dir, id, 'pid.json'),
   data: (dir: string, id: string) => join(dir, id, 'data'),
 } as const;
 
-/**
- * Creates the folder of a new cluster with new tokens, atomically. Throws if the name is taken. The folder survives a
- * power failure only after `fsyncClusterDir`.
- */
+/** Atomic; throws if the name is taken. The folder survives a power failure only after `fsyncClusterDir`. */
 export async function createClusterDir(home: string, file: ClusterConfig): Promise<string> {
   await ensureClustersHome(home);
   const dir = clusterDirPath(home, file.name);
@@ -78,10 +73,7 @@ export async function createClusterDir(home: string, file: ClusterConfig): Promi
 /** Creates a random access token as the content of a token file: 64 hexadecimal digits and a line break. */
 export const createAccessToken = (): string => `${randomBytes(32).toString('hex')}\n`;
 
-/**
- * Syncs the tokens, configurations and folder names, without which the nodes' data are useless. Nodes may start before it
- * resolves.
- */
+/** Syncs the tokens, configurations and folder names, without which the data are useless. Nodes may start meanwhile. */
 export async function fsyncClusterDir(dir: string, ids: readonly string[]): Promise<void> {
   await Promise.all(
     ids.map(async (id) => {
@@ -152,10 +144,7 @@ export async function writeClusterConfig(dir: string, file: ClusterConfig): Prom
   await replacePrivateFile(clusterFilePaths.cluster(dir), textOf(file), { durable: true });
 }
 
-/**
- * Reads the bearer token of one role, such as `admin`, from the cluster's folder. Throws a ClusterError if it is missing or
- * invalid.
- */
+/** Throws a ClusterError if the token is missing or invalid. */
 export async function readAccessToken(dir: string, role: AccessTokenRole): Promise<string> {
   const path = clusterFilePaths.token(dir, role);
   const text = await readPrivateFile(path, MAX_TOKEN_FILE_BYTES);
@@ -201,10 +190,7 @@ export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: re
   );
 }
 
-/**
- * The names of all clusters in the folder `home`, sorted. Symbolic links are included, so that `ls` can report what is
- * wrong with them.
- */
+/** Sorted. Includes symbolic links, so that `ls` can report what is wrong with them. */
 export async function listClusterNames(home: string): Promise<readonly string[]> {
   try {
     const entries = await readdir(home, { withFileTypes: true });

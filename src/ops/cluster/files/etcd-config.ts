@@ -3,10 +3,7 @@ import type { ClusterConfig } from './file-schemas.ts';
 
 const HOST = 'http://127.0.0.1';
 
-/**
- * Formats the configuration of a local etcd member as JSON. Its paths are relative to the node's folder, which is etcd's working
- * directory.
- */
+/** Paths in it are relative to the node's folder, which is etcd's working directory. */
 export function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: string): string {
   const own = nodes.find((node) => node.id === id);
   const peerUrl = (port: number | undefined): string => `${HOST}:${port}`;

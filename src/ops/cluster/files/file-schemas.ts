@@ -23,10 +23,7 @@ export const EtcdApiSettings = z.strictObject({ port: z.int().min(1).max(65_535)
 export const ClusterConfig = z.strictObject({
   name: z.string().refine(isClusterName),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
-  /**
-   * The cluster id in the nodes' data files. It differs from `clusterId` if the cluster is a copy that was given an id
-   * of its own. Default: `clusterId`.
-   */
+  /** The cluster id in the data files. Default: `clusterId`. It differs in a copy that was given an id of its own. */
   dataId: z
     .string()
     .regex(/^[0-9a-f]{32}$/)
@@ -41,7 +38,6 @@ export const ClusterConfig = z.strictObject({
         id: nodeName,
         url: z.url({ protocol: /^(?:ws|http)$/ }),
         port: z.int().min(1).max(65_535),
-        /** Port on which an etcd member accepts connections from the other members. */
         peerPort: z.int().min(1).max(65_535).optional(),
         /** True if the member was added to a running cluster: its node joins that cluster instead of forming a new one. */
         joins: z.boolean().optional(),
@@ -54,12 +50,10 @@ export const ClusterConfig = z.strictObject({
     basePort: z.int().min(1).max(65_535).nullable(),
     heartbeatMs: z.int().min(LIMITS.minHeartbeatMs).max(LIMITS.maxHeartbeatMs).optional(),
     electionMs: z.int().min(LIMITS.minElectionMs).max(LIMITS.maxElectionMs).optional(),
-    /** True if the cluster's leader may serve reads under its leader lease, without asking the other nodes. */
     leaseReads: z.boolean().optional(),
     snapshotEntries: z.int().min(1).optional(),
     historyChanges: z.int().min(0).optional(),
     quotaBytes: z.int().min(1).optional(),
-    /** True if the cluster's nodes log their disk operations, so that a power loss can be simulated. */
     operationLog: z.boolean().optional(),
     /** Absent unless the nodes serve etcd's API. `ports` has the port of each node once the cluster has started. */
     etcdApi: EtcdApiSettings.extend({ ports: z.record(nodeName, z.int().min(1).max(65_535)).optional() }).optional(),
@@ -76,7 +70,6 @@ export const NodeProcessRecord = z.strictObject({
 });
 export type NodeProcessRecord = z.infer<typeof NodeProcessRecord>;
 
-/** Schema of `faults.json`, the active faults of a cluster. */
 export const activeFaultLedgerSchema = lazyValue(() =>
   z.strictObject({
     nextId: z.int().min(1),
@@ -110,10 +103,7 @@ export const activeFaultLedgerSchema = lazyValue(() =>
   }),
 );
 
-/**
- * Parses and validates the text of a JSON file that raftkv-tui can do without. Returns null if the text is empty, torn or
- * invalid.
- */
+/** For files that the program can do without. Returns null if the text is empty, torn or invalid. */
 export function parseJsonFileTextOrNull<T>(schema: z.ZodType<T>, text: string): T | null {
   try {
     return schema.parse(JSON.parse(text));
@@ -122,10 +112,7 @@ export function parseJsonFileTextOrNull<T>(schema: z.ZodType<T>, text: string): 
   }
 }
 
-/**
- * Parses and validates a JSON file of this program. Throws a ClusterError with the file's path, the first problem, and
- * the advice `next`.
- */
+/** Throws a ClusterError with the file's path, the first problem, and the advice `next`. */
 export function parseJsonFileOrThrow<T>(schema: z.ZodType<T>, text: string, path: string, next: string): T {
   let value: unknown;
   try {

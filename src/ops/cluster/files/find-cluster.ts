@@ -22,10 +22,7 @@ export function resolveClusterDir(which: ClusterSelector): string {
   return clusterDirPath(resolveClustersHome(which), which.name ?? DEFAULT_CLUSTER_NAME);
 }
 
-/**
- * Finds an existing cluster and reads its configuration. `written` is passed to `readClusterConfig`. Throws a
- * ClusterError that tells how to create the cluster.
- */
+/** Passes `written` to `readClusterConfig`. Throws a ClusterError that says how to create the cluster. */
 export async function findCluster(
   which: ClusterSelector,
   written: ClusterConfig | null = null,

@@ -31,7 +31,6 @@ import { fileStamp, fsyncDir, readPrivateFile, replacePrivateFile } from './priv
 export interface UpdateOptions {
   /** The node that is about to be set up. The update fails unless its folder can be completed. */
   readonly target?: string;
-  /** The statuses of the nodes that answer, for their settings. */
   readonly statuses?: readonly MemberStatus[];
   /** Replaces the token files of all nodes, not only those of `target`. */
   readonly copiesTokens?: boolean;
@@ -43,7 +42,6 @@ type Member = ConnectionConfig['members'][number];
 type Write = () => Promise<void>;
 
 export interface FolderUpdate {
-  /** The new content of access.json. */
   readonly access: ConnectionConfig;
   /** What the operator should know about the settings and tokens, in sentences. */
   readonly notes: readonly string[];

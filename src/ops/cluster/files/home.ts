@@ -14,18 +14,12 @@ export function defaultClustersHome(): string {
   return RAFTKV_HOME ? resolve(RAFTKV_HOME) : join(userDataDir(), 'raftkv-tui');
 }
 
-/**
- * True for a valid cluster name, which is also safe as a folder name: lower-case letters, digits, `_` and `-`. The
- * first character is a letter or digit.
- */
+/** A valid name is also safe as the name of a folder. */
 export function isClusterName(name: string): boolean {
   return NAME.test(name);
 }
 
-/**
- * True if the text is the path of an operator's folder, like `./prod`, and not the name of a cluster. Names never
- * contain these characters.
- */
+/** Tells an operator's folder, like `./prod`, from a cluster's name, which never contains these characters. */
 export const isPath = (text: string): boolean => /[/\\.~]/.test(text);
 
 /** A sentence for a name that was probably meant as a folder of the working directory; empty if there is no such folder. */
@@ -34,7 +28,6 @@ export function folderHint(name: string): string {
   return ` Write --cluster ${quoteForPosixShell(`./${name}`)} to use the folder of that name.`;
 }
 
-/** Returns the folder of the cluster `name`. Throws if the name is not valid. */
 export function clusterDirPath(home: string, name: string): string {
   if (!isClusterName(name)) {
     throw new ClusterError(

@@ -27,7 +27,6 @@ export function parseMachineAddresses(texts: readonly string[]): readonly Machin
   return machines;
 }
 
-/** Formats a node's address as in a URL, with brackets around IPv6. */
 export function formatHostAndPort({ host, port }: Omit<MachineAddress, 'id'>): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 }

@@ -32,10 +32,7 @@ export interface MachineFoldersOptions {
   readonly clusterName?: string;
   readonly machines: readonly MachineAddress[];
   readonly settings?: SharedNodeSettings;
-  /**
-   * Writes initial data, such as those of a backup, into the empty data folder of each node. If this rejects, all created folders
-   * are removed.
-   */
+  /** Writes initial data into each node's empty data folder. If it rejects, all created folders are removed. */
   readonly fillDataDir?: (dataDir: string, node: CreatedNodeIdentity) => Promise<void>;
 }
 
@@ -55,10 +52,7 @@ interface ClusterSecrets {
   readonly tokens: Readonly<Record<AccessTokenRole, string>>;
 }
 
-/**
- * Creates the operator's folder of a new cluster on several machines, atomically and without overwriting anything. Rejects with a
- * ClusterError.
- */
+/** Creates the operator's folder atomically, without overwriting anything. Rejects with a ClusterError. */
 export async function createMachineFolders(options: MachineFoldersOptions): Promise<MachineFolders> {
   const dir = resolve(options.out);
   const access: ConnectionConfig = {
@@ -153,10 +147,7 @@ export function nodeConfigOf(machine: MachineAddress, access: ConnectionConfig):
 /** Returns the URL at which other nodes and clients reach the node on a machine. */
 export const remoteNodeWebSocketUrl = (machine: MachineAddress): string => `wss://${formatHostAndPort(machine)}/`;
 
-/**
- * Returns the address on which a node listens if others reach it at `host`: all interfaces, except for loopback. `host` itself
- * may be the address of a router or load balancer.
- */
+/** All interfaces, except for loopback: `host` itself may be the address of a router or load balancer. */
 function listenHostFor(host: string): string {
   const isLoopback = host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
   if (isLoopback) return host;

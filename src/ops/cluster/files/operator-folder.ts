@@ -36,7 +36,6 @@ export const TOKEN_ROLES: readonly AccessTokenRole[] = ['client', 'admin', 'peer
 export const DEFAULT_ETCD_PORT = 2379;
 const FILE_BYTES = 65_536;
 
-/** Paths of the files in the operator's folder. */
 export const operatorFolderPaths = {
   access: (dir: string) => join(dir, 'access.json'),
   synced: (dir: string) => join(dir, 'synced.json'),
@@ -48,7 +47,6 @@ export const operatorFolderPaths = {
   data: (dir: string, id: string) => join(dir, id, 'data'),
 } as const;
 
-/** Reads `access.json` from the operator's folder `dir`. Rejects with a ClusterError if `init` has not written this folder. */
 export async function readConnectionConfig(dir: string): Promise<ConnectionConfig> {
   const path = operatorFolderPaths.access(resolve(dir));
   const text = await readOperatorFile(path);

@@ -51,7 +51,6 @@ export async function reservePorts(): Promise<{ readonly basePort: number; reado
   throw new ClusterError(`There are no free ports on ${HOST} from ${BLOCKS.first} on.`);
 }
 
-/** True if this program could listen on the TCP port now, so that a node can use it. */
 export async function isPortFree(port: number): Promise<boolean> {
   try {
     await closed(await listen(port));

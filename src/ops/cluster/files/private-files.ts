@@ -14,10 +14,7 @@ import { editedText } from '../../../base/text/edited-text.ts';
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDONLY, O_WRONLY } = constants;
 const GROUP_OR_OTHERS = 0o077;
 const WRITABLE_BY_OTHERS = 0o022;
-/**
- * Names of files that show that a folder belongs to a cluster or to a node. The advice for wrong access rights then covers the
- * whole folder.
- */
+/** These files mark the folder of a cluster or node. The advice on access rights then covers the whole folder. */
 const OUR_FILES: readonly string[] = ['cluster.json', 'node.json'];
 
 /** Creates the folder that holds all clusters, or checks that only its owner can write to it. */
@@ -57,9 +54,7 @@ export async function assertPrivateDir(path: string): Promise<void> {
   }
 }
 
-/**
- * Reads a file that may contain tokens, of at most `maxBytes`; null if it does not exist. Throws if other users can access it.
- */
+/** Null if the file does not exist. Throws if other users can access it, since it may contain tokens. */
 export async function readPrivateFile(path: string, maxBytes: number): Promise<string | null> {
   let file: FileHandle;
   try {
@@ -126,7 +121,6 @@ export async function replacePrivateFile(
   if (options.durable) await fsyncDir(dirname(path));
 }
 
-/** The present time, as part of a file name. */
 export const fileStamp = (): string => new Date().toISOString().replace(/[:.]/g, '-');
 
 /** Syncs a folder, which makes new file names in it durable. */
@@ -141,10 +135,7 @@ export async function fsyncFile(path: string): Promise<void> {
   }
 }
 
-/**
- * Creates the error for a path that other users can access. In a cluster's folder, the error suggests one command that
- * fixes all files; elsewhere only this path is to be changed.
- */
+/** In a cluster's folder, the error suggests one command that fixes all files; elsewhere only this path. */
 async function openToOthers(path: string, folder: string, mode: string): Promise<ClusterError> {
   const isOurs = (await readdir(folder).catch(() => [])).some((name) => OUR_FILES.includes(name));
   const names = isOurs ? await readdir(folder, { recursive: true }).catch(() => []) : [];

@@ -6,10 +6,7 @@ import { clusterFilePaths } from '../files/directory.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 
-/**
- * Runs `work` while this program holds the data locks of the nodes `ids`, so that none of them can start. Rejects if
- * one of them runs.
- */
+/** Holds the nodes' data locks during `work`, so that none of them can start. Rejects if one of them runs. */
 export async function withNodeDataLocked<T>(dir: string, ids: readonly string[], work: () => Promise<T>): Promise<T> {
   const processes = await Promise.all(ids.map((id) => findNodeProcess(dir, id)));
   refuseRunning(
@@ -28,10 +25,7 @@ export async function withNodeDataLocked<T>(dir: string, ids: readonly string[],
   }
 }
 
-/**
- * True if a node's data lock could not be taken since another process holds it. Any other error means that there are no data to
- * serve.
- */
+/** Whether another process holds the lock. Any other error means that there are no data to serve. */
 function isHeld(lock: PromiseSettledResult<DirectoryLock> | undefined): boolean {
   return lock?.status === 'rejected' && lock.reason instanceof DirectoryLockHeldError;
 }

@@ -20,9 +20,7 @@ import type { ClusterLeaderInfo, LeaderWaitOptions } from './wait-for-leader.ts'
 export interface StartClusterOptions extends ClusterSelector {
   /** Number of nodes of a new cluster, 1 to 9; default 5. An existing cluster keeps its number. */
   readonly count?: number;
-  /**
-   * First of the consecutive ports for the cluster's nodes. Default: free ports, which are stored in the cluster's configuration.
-   */
+  /** The first of consecutive ports. Default: free ports, which are stored in the cluster's configuration. */
   readonly basePort?: number;
   readonly heartbeatMs?: number;
   readonly electionMs?: number;
@@ -40,10 +38,7 @@ export interface StartClusterOptions extends ClusterSelector {
   readonly etcdApi?: EtcdApiSettings;
   /** The database program that the cluster's nodes run. Default: the store of raftkv-tui. */
   readonly engine?: LocalClusterEngine;
-  /**
-   * False if a console will own the cluster: a guard process, which cleans up after the console, then starts together
-   * with the nodes. Default true.
-   */
+  /** False if a console will own the cluster: its guard process then starts together with the nodes. Default true. */
   readonly detach?: boolean;
   /** Called before the start restarts nodes of a running cluster, or changes ports. Throws to forbid it. */
   readonly beforeChange?: () => void;
@@ -51,7 +46,6 @@ export interface StartClusterOptions extends ClusterSelector {
   readonly signal?: AbortSignal;
 }
 
-/** A database program that the nodes of a local cluster run instead of the store of raftkv-tui. */
 export interface LocalClusterEngine {
   readonly name: 'etcd';
   /** Waits for a leader after the nodes were launched. Resolves when the cluster has one that serves requests. */
@@ -62,13 +56,10 @@ export interface LocalClusterEngine {
 export interface ConsoleClusterHandover {
   readonly owner: string;
   readonly guard: ClusterCleanupGuardPipe;
-  /**
-   * True if this console stops the nodes when it ends. False if some nodes were already running before it started the cluster.
-   */
+  /** Whether the console stops the nodes when it ends. False if some were running before it started the cluster. */
   readonly ownsNodes: boolean;
 }
 
-/** Progress events of a cluster start. */
 export type ClusterStartProgress =
   | { readonly type: 'created'; readonly dir: string; readonly nodes: number }
   | { readonly type: 'resumed'; readonly dir: string; readonly nodes: number }
@@ -83,14 +74,10 @@ export interface ClusterLaunchResult {
   readonly launched: readonly string[];
   /** Nodes that this start could not launch. The cluster can serve nevertheless if a majority runs. */
   readonly problems: readonly UnavailableNode[];
-  /** True if no node of the cluster was running before this start. */
   readonly wasDown: boolean;
 }
 
-/**
- * Launches those nodes of a cluster that are down. `created` is the configuration if this start has just created the
- * cluster; null otherwise.
- */
+/** Launches the nodes that are down. `created` is the configuration if this start has created the cluster. */
 export async function launchClusterNodes(
   dir: string,
   options: StartClusterOptions,
@@ -150,10 +137,7 @@ async function launchMissing(
   return { file, launched, problems, wasDown };
 }
 
-/**
- * Launches the processes of the nodes `ids`, and returns those that could not be launched. A failure does not affect the other
- * nodes.
- */
+/** Returns the nodes that could not be launched. A failure does not affect the others. */
 async function launchNodes(
   dir: string,
   file: ClusterConfig,
@@ -177,9 +161,7 @@ async function launchNodes(
   return problems.filter((problem) => problem !== null);
 }
 
-/**
- * Throws if a node's folder is empty. The node has had data since the cluster was created, so its disk is probably not mounted.
- */
+/** The node has had data since the cluster was created, so an empty folder probably means an unmounted disk. */
 async function refuseUnmounted(folder: string): Promise<void> {
   const names = await readdir(folder);
   if (names.includes('data') || names.includes('node.json')) return;
@@ -203,7 +185,6 @@ function refuseUnseen(processes: readonly MemberWithProcess[]): void {
   );
 }
 
-/** Returns the configuration with the settings for etcd's API that this start asks for. */
 function withEtcdApi(
   dir: string,
   file: ClusterConfig,

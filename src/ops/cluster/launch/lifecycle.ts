@@ -53,7 +53,6 @@ const DEFAULT_COUNT = 5;
 export interface StartedCluster {
   readonly dir: string;
   readonly file: ClusterConfig;
-  /** True if this start created the cluster; false if the cluster existed. */
   readonly created: boolean;
   /** The nodes that this start of the cluster launched; empty if all were already running. */
   readonly launched: readonly string[];
@@ -71,14 +70,10 @@ export interface ClusterSummary {
   readonly dir: string;
   readonly nodes: readonly MemberWithProcess[];
   readonly createdAt: number;
-  /**
-   * Why the cluster's folder cannot be read, for example since a file is damaged; null if it can. With a problem, `nodes` is
-   * empty.
-   */
+  /** Why the cluster's folder cannot be read; null if it can. With a problem, `nodes` is empty. */
   readonly problem: string | null;
 }
 
-/** Creates the folder of a new cluster without starting nodes. Throws a ClusterError if the name is taken. */
 export async function createClusterFolder(
   options: StartClusterOptions,
 ): Promise<{ readonly dir: string; readonly file: ClusterConfig }> {
@@ -194,7 +189,6 @@ export async function removeCluster(which: ClusterSelector): Promise<string> {
   return dir;
 }
 
-/** Lists all clusters in the folder `home` by name. Damaged ones are listed with their problem. */
 export async function listClusters(home: string = defaultClustersHome()): Promise<readonly ClusterSummary[]> {
   const names = await listClusterNames(home);
   const found = await Promise.all(names.map((name) => summarise(home, name)));
@@ -213,10 +207,7 @@ async function summarise(home: string, name: string): Promise<ClusterSummary | n
   }
 }
 
-/**
- * Finds the cluster, or creates its folder without starting it. `created` is its configuration if this call has created it; null
- * otherwise.
- */
+/** Starts nothing. `created` is the configuration if this call has created the cluster. */
 async function createOrFind(
   options: StartClusterOptions,
 ): Promise<{ readonly dir: string; readonly created: ClusterConfig | null }> {

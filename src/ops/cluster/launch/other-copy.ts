@@ -9,9 +9,7 @@ import { findNodesWithOccupiedPorts } from './usable-ports.ts';
 
 const ASK_MS = 500;
 
-/**
- * Rejects with a ClusterError while nodes of another copy of this cluster run. `processes` are the nodes of the copy in `dir`.
- */
+/** Rejects while nodes of another copy of this cluster run. `processes` are the nodes of the copy in `dir`. */
 export async function assertNoRunningClusterCopy(
   dir: string,
   file: ClusterConfig,
@@ -28,10 +26,7 @@ export async function assertNoRunningClusterCopy(
   );
 }
 
-/**
- * Returns the first of `nodes` whose port accepts this cluster's token; null if there is none. Such a port belongs to a running
- * copy of the cluster.
- */
+/** The first node whose port accepts this cluster's token, and so belongs to a running copy; null if none does. */
 async function answering(dir: string, nodes: readonly MemberWithProcess[]): Promise<MemberWithProcess | null> {
   if (nodes.length === 0) return null;
   const [token, { dialNode }] = await Promise.all([readAccessToken(dir, 'client'), import('../../../client/dial.ts')]);

@@ -16,10 +16,7 @@ import { readNodeExitReason, readNodeStartupProgress } from '../processes/node-l
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline, progressFingerprint, readNodeStatuses } from './wait-for-leader.ts';
 
-/**
- * Milliseconds that the other nodes have to store all committed entries, before a node's data are moved aside to be replaced by
- * the leader's.
- */
+/** Time for the other nodes to store all committed entries, before a node's data are moved aside. */
 const OTHERS_READY_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;
 const STATUS_TIMEOUT_MS = 1_000;
@@ -56,10 +53,7 @@ export async function refillNodeFromLeader(parts: RefillNodeDependencies, node: 
   return { text: `filled ${node} again from ${leader}; its old data are in ${kept}`, fault: null };
 }
 
-/**
- * Waits until a majority of the cluster has all committed entries without counting this node, which is about to lose
- * its data. In a cluster of two, the other node must have them.
- */
+/** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
 async function waitUntilSpared({ file, client }: RefillNodeDependencies, node: NodeId): Promise<void> {
   const count = file.nodes.length;
   const needed = Math.min(count - 1, majority(count));
@@ -86,10 +80,7 @@ function isLevel({ id, repairing, divergence, halted }: MemberStatus, leader: Me
   return match >= leader.commitIndex;
 }
 
-/**
- * Waits until a node that was emptied has the leader's state again. Returns that leader. `kept` is the folder with the node's old
- * data.
- */
+/** Waits until the emptied node has the leader's state, and returns the leader. `kept` has the old data. */
 async function waitUntilEqual({ dir, file, client }: RefillNodeDependencies, node: NodeId, kept: string): Promise<NodeId> {
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   while (!deadline.hasPassed) {

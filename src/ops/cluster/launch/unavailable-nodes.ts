@@ -10,7 +10,6 @@ export interface UnavailableNode {
   readonly reason: string;
 }
 
-/** Returns those nodes of `ids` whose process has ended, with the reason. */
 export async function findEndedNodes(dir: string, ids: readonly string[]): Promise<readonly UnavailableNode[]> {
   const found = await Promise.all(
     ids.map(async (node) => {

@@ -13,10 +13,7 @@ export interface NodePortReplacementResult {
   readonly blocked: readonly UnavailableNode[];
 }
 
-/**
- * Replaces ports that other programs use, unless the user chose them or running nodes rely on them. `missing` are the
- * nodes that are down.
- */
+/** Keeps ports that the user chose or that running nodes rely on. `missing` are the nodes that are down. */
 export async function replaceOccupiedNodePorts(
   dir: string,
   file: ClusterConfig,
@@ -54,7 +51,6 @@ export async function replaceOccupiedNodePorts(
 
 type Member = ClusterConfig['nodes'][number];
 
-/** Returns the nodes whose port is used by another program. */
 export async function findNodesWithOccupiedPorts<Node extends Member>(nodes: readonly Node[]): Promise<readonly Node[]> {
   const isFree = await Promise.all(nodes.map(({ port }) => isPortFree(port)));
   return nodes.filter((_, place) => isFree[place] === false);
@@ -75,7 +71,6 @@ function portProblem({ id, port }: Member, isChosen: boolean): UnavailableNode {
   };
 }
 
-/** Returns `count` consecutive ports, the first one being `basePort`. Throws a ClusterError if this exceeds the valid ports. */
 export function consecutivePorts(basePort: number, count: number): readonly number[] {
   if (!Number.isInteger(basePort) || basePort < 1 || basePort + count - 1 > 65_535) {
     throw new ClusterError(

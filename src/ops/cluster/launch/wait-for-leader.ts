@@ -17,15 +17,9 @@ import { assertMajorityAvailable, findEndedNodes, type UnavailableNode } from '.
 export const NODE_PROGRESS_TIMEOUT_MS = 15_000;
 const POLL_MS = 20;
 const STATUS_TIMEOUT_MS = 400;
-/**
- * Milliseconds for which the start of a cluster waits for the remaining nodes after a leader serves. They may be reading a large
- * store.
- */
+/** Once a leader serves, the start waits this long for the remaining nodes. They may be reading a large store. */
 const SETTLE_MS = 1_000;
-/**
- * Interval in milliseconds at which a start asks a node to campaign. An election takes about a round trip and two disk writes,
- * which another campaign would disturb.
- */
+/** An election takes about a round trip and two disk writes, which another campaign would disturb. */
 const CAMPAIGN_INTERVAL_MS = 250;
 /** Minimum number of unapplied log entries that is displayed while a cluster starts; smaller backlogs disappear too quickly. */
 const MIN_SHOWN_BACKLOG = 10_000;
@@ -109,10 +103,7 @@ export class ProgressDeadline {
   }
 }
 
-/**
- * Tracks the launched nodes: which of them have neither responded nor ended, and how far they have loaded their data
- * and applied their logs.
- */
+/** Tracks the launched nodes that have neither responded nor ended, and how far they have loaded their data. */
 class StartingNodes {
   readonly #dir: string;
   readonly #options: LeaderWaitOptions;
@@ -182,10 +173,7 @@ export function isServingLeader({ role, tail, term, commitIndex, appliedIndex }:
   return tail.terms[commitIndex - tail.first] === term && tail.terms[appliedIndex - tail.first] === term;
 }
 
-/**
- * Returns a text that changes when the node's log grows or is applied, or when its connections change. Terms are left
- * out, since failing elections raise them without progress.
- */
+/** Changes with a node's log and connections. Terms are left out, since failing elections raise them too. */
 export function progressFingerprint({ id, lastIndex, commitIndex, appliedIndex, links }: MemberStatus): string {
   return [id, lastIndex, commitIndex, appliedIndex, links.filter(({ connected }) => connected).length].join(' ');
 }

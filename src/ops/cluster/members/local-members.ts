@@ -24,17 +24,11 @@ import { createMemberConfig } from '../launch/usable-ports.ts';
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { requestMembershipChange } from './request-change.ts';
 
-/**
- * Milliseconds for which adding a member waits until the new member has caught up. After that, it continues to catch up in the
- * background.
- */
+/** How long adding a member waits for it to catch up. After that, it continues in the background. */
 const CATCH_UP_MS = 30_000;
 const POLL_MS = 50;
 const ASK_MS = 1_000;
-/**
- * Milliseconds to wait for a membership change while holding the cluster's lock. Other commands wait longer for the
- * lock, so they can still heal a fault that blocks the change.
- */
+/** Waited with the cluster's lock held. Other commands wait longer for it, so they can still heal a blocking fault. */
 const CHANGE_TIMEOUT_MS = 8_000;
 
 type Member = ClusterConfig['nodes'][number];

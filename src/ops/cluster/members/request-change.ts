@@ -9,30 +9,21 @@ import type { MembershipRefusalReason } from '../../../store/raft/members/change
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 
-/**
- * Maximum duration of a membership change in milliseconds, including the wait for an election or for another membership change.
- */
+/** For the whole change, including the wait for an election or for another change. */
 const TIMEOUT_MS = 15_000;
-/**
- * Timeout in milliseconds for one attempt to request a membership change. A leader that has not responded by then may have been
- * replaced.
- */
+/** A leader that has not responded to an attempt by then may have been replaced. */
 const ATTEMPT_MS = 3_000;
 const RETRY_MS = 50;
 const ASK_MS = 1_000;
 
 export interface ChangeRequestOptions {
   readonly admin: Pick<ClusterClient, 'admin' | 'status'>;
-  /** Returns the ids of all known members, among which the leader for the membership change is searched. */
   readonly nodes: () => readonly NodeId[];
   /** Timeout in milliseconds for the whole membership change. Default: 15,000. */
   readonly timeoutMs?: number;
 }
 
-/**
- * The reason with which a leader refuses to repeat a membership change that an earlier attempt has completed; null if it does not
- * refuse.
- */
+/** The reason with which a leader refuses to repeat a completed change; null if it does not refuse. */
 const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalReason | null>> = {
   'cluster.addMember': 'already-member',
   'cluster.promoteMember': 'already-member',

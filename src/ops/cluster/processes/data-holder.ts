@@ -5,18 +5,12 @@ import { assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../store/
 import { hasProcessFileOpen } from './process-table.ts';
 
 export interface NodeDataLockHolder {
-  /**
-   * Id of the process that holds the lock of a node's data; null if it cannot be determined, since the process is paused or runs
-   * in another container.
-   */
+  /** Null if the holder cannot be identified, since it is paused or runs in another container. */
   readonly pid: number | null;
 }
 
 const RETRY_MS = 20;
-/**
- * Timeout in milliseconds for identifying the process that holds the lock of a node's data. One that exceeds it is paused, or
- * runs in another container.
- */
+/** A holder that does not identify itself in time is paused, or runs in another container. */
 const TIMEOUT_MS = 500;
 
 /**

@@ -28,7 +28,6 @@ export async function readNodeStartupProgress(dir: string, id: string): Promise<
   return message?.startsWith(prefix) === true ? message.slice(prefix.length) : null;
 }
 
-/** Returns the last `count` lines of a node's log file that are not empty. */
 export async function readLastLogFileLines(dir: string, id: string, count: number): Promise<readonly string[]> {
   let file: FileHandle;
   try {

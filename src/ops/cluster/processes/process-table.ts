@@ -60,10 +60,7 @@ export async function recordWorkingDirectory(folder: string): Promise<{ readonly
   return number === null ? {} : { folder: number };
 }
 
-/**
- * True if the working directory of a process is `folder`, even if the folder was moved. Null if the system does not
- * tell, for example while the process is ending.
- */
+/** Also true if the folder was moved. Null if the system does not say, as while the process is ending. */
 export async function isProcessWorkingDirectory(
   record: { readonly pid: number; readonly folder?: string | undefined },
   folder: string,
@@ -109,7 +106,6 @@ export interface ListedProcess {
   readonly isForeground: boolean;
 }
 
-/** Lists the processes that have not ended. */
 export async function listProcesses(): Promise<readonly ListedProcess[]> {
   const proc = procPath('');
   if (proc === null) return listProcessesWithPs();

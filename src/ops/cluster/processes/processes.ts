@@ -54,10 +54,7 @@ export async function findNodeProcess(dir: string, id: string): Promise<ClusterN
   return facts === null || facts.state === 'ended' ? DOWN : { state: stateOf(facts), pid: holder.pid };
 }
 
-/**
- * For a node that is down: true if the process in its `pid.json` still runs. That process then serves another copy of
- * this folder.
- */
+/** For a node that is down: whether the process in its `pid.json` runs, and so serves another copy of this folder. */
 export async function isNodeRunningFromFolderCopy(dir: string, id: string): Promise<boolean> {
   const record = await readRecord(dir, id);
   return record !== null && (await inspectRecord(record)).pid !== null;
@@ -129,10 +126,7 @@ export async function stopNode(dir: string, id: string): Promise<boolean> {
   return true;
 }
 
-/**
- * Deletes the node's `pid.json`, which marks the node as stopped on purpose. A node that is down but still has this
- * file has crashed or was killed.
- */
+/** Marks the node as stopped on purpose. A node that is down but still has its `pid.json` crashed or was killed. */
 export async function removeNodeProcessRecord(dir: string, id: string): Promise<void> {
   await rm(clusterFilePaths.process(dir, id), { force: true });
 }
@@ -192,10 +186,7 @@ function stateOf({ state }: OsProcessInfo): NodeProcessState {
   return state === 'stopped' ? 'paused' : 'up';
 }
 
-/**
- * Reads a node's `pid.json`. Returns null if the file is missing, or empty or torn after a power failure: it is written
- * without a sync.
- */
+/** Null if `pid.json` is missing, or empty or torn after a power failure: it is written without a sync. */
 async function readRecord(dir: string, id: string): Promise<NodeProcessRecord | null> {
   const text = await readPrivateFile(clusterFilePaths.process(dir, id), 4_096);
   if (text === null) return null;

@@ -10,9 +10,7 @@ import { isLibrary, packageFileUrl } from '../../../base/package-files.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/ready-descriptor.ts';
 
 const LOG_FLAGS = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;
-/**
- * Size limit of a program's log file in bytes. A larger file is renamed to `.1` at the next start, replacing the previous one.
- */
+/** A larger log file is renamed to `.1` at the next start, replacing the previous one. */
 const LOG_TURNOVER_BYTES = 8 * 1_024 * 1_024;
 
 export interface DetachedCliProcess {
@@ -25,7 +23,6 @@ export interface DetachedCliOptions {
   readonly logFile: string;
   /** Working directory of the program to start. Default: that of this process, or the root if it is a user's program. */
   readonly folder?: string;
-  /** True: the standard input of the started process is a pipe from this program. */
   readonly piped?: boolean;
 }
 

@@ -17,10 +17,7 @@ import type {
 } from '../driver.ts';
 import type { RecordedChecks } from './recorded-checks.ts';
 
-/**
- * A frame of a recording, with the fields of the cluster status that changed. A key frame holds all fields, so reading can start
- * there.
- */
+/** The fields of the cluster status that changed. A key frame holds all fields, so reading can start there. */
 export interface RecordingFrame {
   /** When this frame of the recording was written, in wall-clock milliseconds since 1970. */
   readonly time: number;
@@ -48,17 +45,11 @@ export interface RecordedNodeChange {
   readonly url?: string | undefined;
   readonly pid?: number | null | undefined;
   readonly state?: NodeProcessState | undefined;
-  /**
-   * When the newest data from the node arrived, as wall-clock time: monotonic times are meaningless to the process that reads the
-   * recording.
-   */
+  /** When the node's newest data arrived, as wall-clock time: monotonic times mean nothing to another process. */
   readonly seen?: number | null | undefined;
   /** The fields of the node's status that changed since the previous frame of the recording; null if its status is unknown. */
   readonly status?: object | null | undefined;
-  /**
-   * Size of the node's database file, if it changed since the previous frame of the recording. Null: the node has no such file,
-   * or none is known.
-   */
+  /** Present if it changed since the previous frame. Null: the node has no database file, or none is known. */
   readonly database?: EtcdDatabaseSize | null | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
   readonly silence?: string | null | undefined;
@@ -68,7 +59,6 @@ export interface RecordedNodeChange {
   readonly gone?: readonly string[] | undefined;
 }
 
-/** Creates frames of a recording. Remembers the last recorded values, so that a frame holds only changes. */
 export class FrameEncoder {
   #last: ClusterStatus | null = null;
   /** The last recorded status fields of each node, by name; lists and objects as JSON text. */

@@ -14,10 +14,7 @@ export class RecordedClusterDriver implements ClusterDriver {
   readonly #status: ClusterStatus;
   readonly #events: readonly ClusterEvent[];
 
-  /**
-   * `reads` serves reads of keys as they were at the recorded moment. By default such reads are rejected, since a recording holds
-   * no keys.
-   */
+  /** `reads` serves keys as of the recorded moment. By default it rejects, since a recording holds no keys. */
   constructor(status: ClusterStatus, events: readonly ClusterEvent[], reads: KvClient = pastClient(NO_KEYS)) {
     this.#status = status;
     this.#events = events;

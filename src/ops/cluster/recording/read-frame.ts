@@ -104,7 +104,6 @@ const frame = lazyValue(
     }) satisfies z.ZodType<RecordingFrame>,
 );
 
-/** Parses one frame of a recording. Throws a SyntaxError or a ZodError if the line is not a frame. */
 export function parseRecordingFrame(line: string): RecordingFrame {
   return frame().parse(JSON.parse(line));
 }

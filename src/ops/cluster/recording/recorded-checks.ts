@@ -56,10 +56,7 @@ export class ChecksRecorder {
   #verdicts = '';
   #writtenAt = Number.NEGATIVE_INFINITY;
 
-  /**
-   * Returns the check results to record; null if this frame needs none. `key`: this is a key frame, which needs them. `rides`:
-   * the frame is written anyway.
-   */
+  /** Null if this frame needs no results. A `key` frame always does; one that `hasChanges` is written anyway. */
   write(
     checks: SafetyChecks | null,
     wall: number,

@@ -11,7 +11,6 @@ const header = lazyValue(() =>
   z.object({ raftkvRecording: z.literal(FORMAT), cluster: z.string().max(4_096), saved: z.number() }),
 );
 
-/** A file that is not a valid recording. The message names the position of the problem. */
 export class InvalidRecordingError extends Error {
   override readonly name = 'RecordingError';
 }
@@ -39,10 +38,7 @@ export async function saveClusterRecording(
   }
 }
 
-/**
- * Receives each cluster status of a recording with its time, oldest first, while the file is loaded. Callers thus need
- * not decode all frames again.
- */
+/** Receives each status while the file is loaded, oldest first, so that callers need not decode the frames again. */
 type OnStatus = (status: ClusterStatus, time: number) => void;
 
 /** Loads a recording. Rejects with an InvalidRecordingError, or with the system's error if the file cannot be read. */
@@ -58,10 +54,7 @@ export async function loadClusterRecording(file: string, onStatus: OnStatus = ()
   }
 }
 
-/**
- * Parses the text of a recording. Throws an InvalidRecordingError that names the line. An incomplete last line, as
- * after a full disk, is ignored.
- */
+/** Throws an InvalidRecordingError that names the line. Ignores an incomplete last line, as after a full disk. */
 export function parseClusterRecording(text: string, onStatus: OnStatus = () => {}): ClusterRecording {
   const [first = '', ...lines] = text.split('\n');
   if (!header().safeParse(parsedJson(first)).success) throw new InvalidRecordingError('line 1 is not the header of a recording');

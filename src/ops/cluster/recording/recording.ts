@@ -14,15 +14,11 @@ interface Kept {
   readonly time: number;
   readonly line: string;
   readonly key: boolean;
-  /** True if this recorded frame contains results of the cluster's checks. */
   readonly checks: boolean;
   readonly events: readonly ClusterEvent[];
 }
 
-/**
- * An event of the cluster with the number of the recording's frame that holds it. Frames are numbered from the first one ever
- * recorded.
- */
+/** Frames are numbered from the first one ever recorded. */
 export interface RecordedClusterEvent {
   readonly event: ClusterEvent;
   readonly frame: number;
@@ -58,10 +54,7 @@ export class ClusterRecording {
     return first === undefined || last === undefined ? null : { from: first.time, to: last.time };
   }
 
-  /**
-   * Records the changes of the cluster status since the last call, and the new events. If the size limit is exceeded, the oldest
-   * frames are discarded.
-   */
+  /** Records the changes since the last call, and the new events. Discards the oldest frames at the size limit. */
   append(
     status: ClusterStatus,
     events: readonly ClusterEvent[],
@@ -78,10 +71,7 @@ export class ClusterRecording {
     this.#keep({ time: wall, line: JSON.stringify(frame), key, events, checks: checks !== null });
   }
 
-  /**
-   * Adds one line of a recording file and returns the cluster status at that frame. Throws if the line is not a frame,
-   * or does not fit the previous ones.
-   */
+  /** Adds a line of a file and returns the status at that frame. Throws if it is not a frame that fits the others. */
   read(line: string): ClusterStatus {
     const frame = parseRecordingFrame(line);
     const last = this.#kept.at(-1);
@@ -129,10 +119,7 @@ export class ClusterRecording {
     return this.#first + Math.max(0, found);
   }
 
-  /**
-   * Returns the recorded cluster status at a frame, with times in milliseconds since 1970. For a discarded frame, returns the
-   * status at the oldest remaining one.
-   */
+  /** Times in the result are milliseconds since 1970. For a discarded frame, returns the oldest remaining status. */
   statusAt(frame: number): ClusterStatus {
     const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
     const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
@@ -146,7 +133,6 @@ export class ClusterRecording {
     return status;
   }
 
-  /** Results of the cluster's checks at a frame of the recording; null if none were recorded. */
   checksAt(frame: number): SafetyChecks | null {
     const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
     const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);

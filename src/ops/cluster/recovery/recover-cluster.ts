@@ -86,7 +86,6 @@ export interface NodeConfigAndDataDir {
   readonly dataDir: string;
 }
 
-/** Reads the configuration of a node. `path` is its node.json, or the folder that contains it. */
 export async function readNodeConfigFromFolder(path: string): Promise<NodeConfigAndDataDir> {
   const isFile = (await stat(path).catch(() => null))?.isFile() ?? basename(path).endsWith('.json');
   const file = isFile ? resolve(path) : join(resolve(path), 'node.json');

@@ -21,7 +21,6 @@ export interface RestoreClusterOptions
   readonly replaces: boolean;
 }
 
-/** Rejects with a ClusterError if the name of the cluster is taken. */
 export async function assertClusterNameFree(which: ClusterSelector): Promise<void> {
   const dir = resolveClusterDir(which);
   if ((await listNodeFolders(dir)) === null) return;
@@ -30,10 +29,7 @@ export async function assertClusterNameFree(which: ClusterSelector): Promise<voi
   );
 }
 
-/**
- * Creates a new local cluster from a backup, without starting it. The folder appears under its final name only when it is
- * complete.
- */
+/** Does not start the cluster. The folder appears under its final name only when it is complete. */
 export async function createClusterFromBackup(
   options: RestoreClusterOptions,
   seed: RestoredClusterInitialData,

@@ -12,7 +12,6 @@ import { nodeFsDisk } from '../../../store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../../store/storage/open-log-store.ts';
 import { firstNumber } from './first-number.ts';
 
-/** The initial state of a new cluster that starts from the data of another one, such as a backup. */
 export interface RestoredClusterInitialData {
   readonly machine: KvStateMachine;
   /** Last log entry that the initial state covers; the new cluster's log continues after it. */
@@ -20,7 +19,6 @@ export interface RestoredClusterInitialData {
   readonly time: WallClockTime;
 }
 
-/** What is left of the former cluster. */
 export interface SeedSource {
   readonly machine: KvStateMachine;
   /** Its last known log index, and the time of that state in milliseconds since 1970. */
@@ -43,7 +41,6 @@ export function createSeed({ machine, index, time, term }: SeedSource, now: numb
 
 export interface InitialDataTargetNode {
   readonly id: string;
-  /** Path of the node's new, empty data folder, into which its initial data are written. */
   readonly dataDir: string;
 }
 

@@ -11,10 +11,7 @@ export class NodeStillRunningError extends ClusterError {
   override readonly name = 'NodeStillRunningError';
 }
 
-/**
- * Reads a stopped node's data without changing them. Rejects with a NodeStillRunningError if the node runs, or with a
- * ClusterError if `dir` does not exist.
- */
+/** Rejects with a NodeStillRunningError if the node runs, or with a ClusterError if `dir` does not exist. */
 export async function readStoppedNodeData(dir: string): Promise<DataDirectoryInspection> {
   const data = dataDirIn(resolve(dir));
   await assertStopped(data);

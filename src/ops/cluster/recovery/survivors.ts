@@ -10,23 +10,17 @@ import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
 import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
 
-/** The data that a node still has on its disk. */
 export interface SurvivingNodeData {
   readonly id: string;
-  /**
-   * `whole`: nothing is missing. `damaged`: log entries or the vote are lost. `empty`: nothing was ever written.
-   * `lost`: the data cannot be read.
-   */
+  /** `damaged`: entries or the vote are lost. `empty`: nothing was ever written. `lost`: the data cannot be read. */
   readonly state: 'whole' | 'damaged' | 'empty' | 'lost';
   readonly last: LogEntryId | null;
   readonly term: number;
-  /** Why the node's data cannot be read; null if they can. */
   readonly problem: string | null;
 }
 
 export interface ClusterRecoveryPlan {
   readonly nodes: readonly SurvivingNodeData[];
-  /** The data of the node with the most complete log. */
   readonly best: DataDirectoryInspection;
   /** The voting members of the cluster, according to the most complete log. */
   readonly voters: readonly string[];
@@ -82,10 +76,7 @@ async function inspectNode(
   }
 }
 
-/**
- * True if log `one` is more complete than `other`. Entries known to be committed count first, then term and index of
- * the last entry, as in an election (Raft §5.4.1).
- */
+/** Compares the entries known to be committed first, then the last entries as in an election (Raft §5.4.1). */
 function hasMore(one: DataDirectoryInspection, other: DataDirectoryInspection): boolean {
   if (!holdsCommitted(one, other)) return false;
   if (!holdsCommitted(other, one)) return true;

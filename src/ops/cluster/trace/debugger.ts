@@ -9,7 +9,6 @@ export type FlightVerb = (typeof FLIGHT_VERBS)[number];
 /** Virtual time per real time. */
 export const DEBUG_SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10] as const;
 
-/** A message on its way. */
 export interface Flight {
   readonly id: number;
   readonly message: TracedMessage;
@@ -26,7 +25,6 @@ const UPKEEP = new Set(['hello', 'state-hash', 'lease-promise']);
 /** Whether a message is this implementation's own, and not part of Raft as the paper describes it. */
 export const isUpkeep = ({ kind }: TracedMessage): boolean => UPKEEP.has(kind);
 
-/** Where the student is in an exercise. */
 export interface GoalStatus {
   /** Number of goals reached. If that is `count`, the exercise is solved and `text` is empty. */
   readonly reached: number;

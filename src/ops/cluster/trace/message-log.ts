@@ -74,7 +74,6 @@ export class MessageLog {
     return this.#trace;
   }
 
-  /** An independent log with the same content. */
   copy(): MessageLog {
     const log = new MessageLog();
     log.#rows = [...this.#rows];

@@ -19,7 +19,7 @@ export interface HistoryVerdict {
   readonly verdict: 'linearizable' | 'not-linearizable' | 'gave-up';
   readonly violations: readonly string[];
   readonly states: number;
-  /** The timeline of a violation: `picture` for a terminal, `page` as HTML. Without a violation, empty and null. */
+  /** The timeline of a violation, for a terminal and in `page` as HTML. Without a violation, empty and null. */
   readonly timeline: readonly string[];
   readonly page: string | null;
 }

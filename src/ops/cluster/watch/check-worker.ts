@@ -19,7 +19,6 @@ export class CheckWorker {
     return this.#waiting.length;
   }
 
-  /** Checks a complete history. */
   check(title: string, operations: readonly RecordedOperation[]): Promise<HistoryVerdict> {
     return this.#ask({ type: 'history', title, operations }) as Promise<HistoryVerdict>;
   }

@@ -19,24 +19,13 @@ import { NodeWatch } from './node-watch.ts';
 import { describeSilence, judgeSilentNode, NO_ANSWER } from './silent-nodes.ts';
 import type { ClusterStatusStore } from './status-store.ts';
 
-/**
- * Interval in milliseconds at which node processes and faults are read, if the system has no file notifications or a fault
- * expires by itself.
- */
+/** Used if the system has no file notifications, or if a fault expires by itself. */
 const POLL_MS = 500;
-/**
- * Number of lines read from the end of the log of a node that has ended: enough to find an exception's message above its stack.
- */
+/** Lines read from the log of a node that has ended: enough to find an exception's message above its stack. */
 const LOG_LINES = 40;
-/**
- * Interval in milliseconds at which node processes and faults are read although changes are normally reported: by file
- * notifications, closed connections, or missing heartbeats.
- */
+/** Used while file notifications, closed connections and missing heartbeats report the changes. */
 const SLOW_POLL_MS = 10_000;
-/**
- * Milliseconds without a status after which a node counts as silent, so that its process is checked. Nodes send their status
- * every second.
- */
+/** Nodes send their status every second. After this time without one, the node's process is checked. */
 const SILENT_MS = 1_400;
 
 const REMEMBERED_EVENTS = 512;
@@ -47,7 +36,6 @@ export interface ClusterMonitorDependencies {
   readonly members: Pick<MemberTracker, 'poll' | 'hear'>;
   /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
   readonly dir: string | null;
-  /** Receives the statuses and events of the nodes, to check Raft's invariants. */
   readonly checks: Pick<LiveClusterChecks, 'observe' | 'event' | 'lost'>;
   /** Called after each check of the node processes, for periodic work such as healing expired faults. */
   readonly onPoll: () => void;
@@ -81,7 +69,6 @@ export class ClusterMonitor {
     if (this.#options.dir !== null) this.#wind();
   }
 
-  /** Subscribes to the events of all current members of the cluster, and unsubscribes from all former ones. */
   #followNodes(): void {
     if (!this.#started || this.#stopped) return;
     const { client, keeper, dir } = this.#options;
@@ -115,17 +102,13 @@ export class ClusterMonitor {
     this.#listeners.clear();
   }
 
-  /**
-   * Calls `listener` with the past events of the cluster, sorted by time and not by the order in which nodes reported them, then
-   * with each new one.
-   */
+  /** Replays the past events, sorted by time and not by arrival, then reports each new one. */
   onEvent(listener: (event: ClusterEvent) => void): () => void {
     for (const event of this.#past.toSorted((a, b) => a.time - b.time || a.seq - b.seq)) listener(event);
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Stores the status that a node has just sent. */
   noteStatus(id: NodeId, status: MemberStatus): void {
     const { dir, keeper } = this.#options;
     const state = dir === null ? ({ state: 'up' } as const) : {};
@@ -133,7 +116,6 @@ export class ClusterMonitor {
     this.#judgeSilentNodes();
   }
 
-  /** Stores why a node could not be asked. */
   noteFailure(id: NodeId, error: unknown): void {
     const { dir, keeper } = this.#options;
     const silence = describeSilence(id, keeper.node(id)?.url ?? '', error);
@@ -153,14 +135,11 @@ export class ClusterMonitor {
     for (const node of nodes) keeper.updateNode(node.id, judgeSilentNode(node, nodes, dir !== null));
   }
 
-  /** Reports the violation of a Raft invariant or of linearizability as an event of the cluster. */
   breach(text: string): void {
     this.#emit(null, 'note', 'error', text);
   }
 
-  /**
-   * Reads the state of all node processes and the active faults. Never rejects: after an error, the next call reads them again.
-   */
+  /** Reads the node processes and the active faults. Never rejects: after an error, the next call tries again. */
   poll(): Promise<void> {
     this.#polling ??= this.#pollAll()
       .catch((error: unknown) => this.#emit(null, 'note', 'warn', `cannot look at the cluster: ${String(error)}`))
@@ -187,10 +166,7 @@ export class ClusterMonitor {
     this.#timer = setTimeout(() => void due(), isWatched ? SLOW_POLL_MS : POLL_MS);
   }
 
-  /**
-   * Checks the node processes if a message from node `id` contradicts the known cluster status: the message proves that this node
-   * runs, and other nodes may have become silent.
-   */
+  /** Checks the processes if a message from `id` contradicts the status: that node runs, and others may be silent. */
   #notice(id: NodeId): void {
     const now = performance.now();
     if (now - this.#lookedAt < POLL_MS) return;
@@ -350,7 +326,6 @@ export class ClusterMonitor {
   }
 }
 
-/** Whether a link fault replaces another one on the same link. */
 function takesPlaceOf(fresh: ActiveFault, old: ActiveFault): boolean {
   const ends = ({ command }: ActiveFault): string => command.split(' ').slice(0, 3).join(' ');
   return fresh.id > old.id && fresh.kind === 'link' && old.kind === 'link' && ends(fresh) === ends(old);

@@ -8,9 +8,7 @@ import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 const PAGE_ROWS = 256;
 /** Interval in milliseconds between reads of log pages, which allows more than a thousand entries a second per node. */
 const PAGE_EVERY_MS = 200;
-/**
- * Maximum milliseconds to wait until a growing log has committed the next whole page. Pages end at the same indexes on all nodes.
- */
+/** The longest wait for a growing log to commit the next whole page. Pages end at the same indexes on all nodes. */
 const WHOLE_PAGE_MS = 1_000;
 const AFTER_FAILURE_MS = 1_000;
 /** Number of committed log entries before the newest one that are still read when the checks of a running cluster begin. */
@@ -20,22 +18,13 @@ const MAX_BEHIND = 4_096;
 
 export interface CommittedReaderOptions {
   readonly read: (from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
-  /**
-   * Called with each page of the node's log. `previous` is the term of the entry before the first row; null if that entry was not
-   * read.
-   */
+  /** `previous` is the term of the entry before the first row; null if that entry was not read. */
   readonly onRows: (status: MemberStatus, previous: Term | null, rows: readonly LogRow[]) => void;
-  /**
-   * Reserves the next free time for a read of the node's log, and returns the milliseconds until then. Default: reads start at
-   * once.
-   */
+  /** Reserves a time for the next read, and returns the milliseconds until then. Default: reads start at once. */
   readonly turn?: () => number;
 }
 
-/**
- * Schedules the reads of log pages from all nodes one after the other, since each page occupies this program for some
- * milliseconds.
- */
+/** Reads the pages of all nodes one after the other, since each occupies this program for some milliseconds. */
 export class LogPageReadScheduler {
   static readonly APART_MS = 25;
   #next = 0;
@@ -90,9 +79,7 @@ export class CommittedReader {
     if (!this.#reading && this.#timer === null) this.#begin();
   }
 
-  /**
-   * Called when the connection to the node is lost. A log page that is still being read is then not compared with a later status.
-   */
+  /** Called when the connection is lost, so that a page in flight is not compared with a later status. */
   pause(): void {
     this.#status = null;
   }
@@ -102,7 +89,6 @@ export class CommittedReader {
     if (this.#timer !== null) clearTimeout(this.#timer);
   }
 
-  /** True if the node has committed all entries of the log page that is read next. */
   #isWhole({ commitIndex }: MemberStatus): boolean {
     return commitIndex >= pageEnd(this.#upTo ?? 0);
   }

@@ -7,9 +7,7 @@ export class ClusterFolderWatcher {
   readonly #watchers: FSWatcher[] = [];
   #works = true;
 
-  /**
-   * Calls `onChange` for each change of the cluster's members, faults or node processes in its folder, sometimes more than once.
-   */
+  /** Calls `onChange` for each change of members, faults or processes, sometimes more than once. */
   constructor(dir: string, ids: readonly string[], onChange: () => void) {
     const folders = [
       { folder: dir, file: clusterFilePaths.faults(dir) },
@@ -19,10 +17,7 @@ export class ClusterFolderWatcher {
     for (const { folder, file } of folders) this.#watch(folder, basename(file), onChange);
   }
 
-  /**
-   * False if the system does not support file notifications or has none left: the caller must then read the cluster's files at
-   * intervals.
-   */
+  /** False if the system has no file notifications, or none left. The caller must then poll. */
   get works(): boolean {
     return this.#works;
   }

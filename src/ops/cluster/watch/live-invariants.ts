@@ -20,17 +20,13 @@ import type { ComparedLogRange, InvariantCheckResult } from '../driver.ts';
 import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
 import { WriteCounter } from './write-count.ts';
 
-/**
- * Number of log indexes below the newest commit index for which entries, state hashes and acknowledgements are kept, to compare
- * nodes.
- */
+/** Entries, state hashes and acknowledgements are kept for this many indexes below the newest commit index. */
 const KEPT_ENTRIES = 8_192;
 const FORGET_STEP = 1_024;
 const KEPT_TERMS = 1_024;
 
 export interface InvariantCallbacks {
   readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
-  /** Called when a Raft invariant is violated for the first time. */
   readonly onBroken: (broken: InvariantCheckResult) => void;
 }
 
@@ -108,9 +104,7 @@ export class LiveInvariantMonitor {
     this.#count();
   }
 
-  /**
-   * Checks a Raft event that `node` reported. Votes count once the candidate has received them: the voter cannot take them back.
-   */
+  /** Votes count once the candidate has received them: the voter cannot take them back. */
   event(node: NodeId, event: RaftEvent): void {
     if (event.type === 'role' && event.role === 'leader') this.#checker.leads(node, event.term);
     else if (event.type === 'vote-received' && event.granted && !event.preVote) {
@@ -121,9 +115,7 @@ export class LiveInvariantMonitor {
     this.#count();
   }
 
-  /**
-   * Notes that the connection to a node has ended. The node may have restarted, so its last vote is checked when it reconnects.
-   */
+  /** The node may have restarted, so its last vote is checked when it reconnects. */
   lost(node: NodeId): void {
     this.#lost.set(node, this.#votes.get(node) ?? null);
     this.#readers.get(node)?.pause();
@@ -139,10 +131,7 @@ export class LiveInvariantMonitor {
     for (const reader of this.#readers.values()) reader.stop();
   }
 
-  /**
-   * Resets the invariant checks for a node that has lost all or part of its disk, and thus the state that it reported
-   * (docs/decisions/0005-repair.md).
-   */
+  /** A node that has lost all or part of its disk has lost the state it reported (docs/decisions/0005-repair.md). */
   #diskLost(id: NodeId): void {
     this.#checker.diskLost(id);
     this.#votes.delete(id);
@@ -213,7 +202,6 @@ export class LiveInvariantMonitor {
   }
 }
 
-/** Returns the newest entries of a node's log, as its status reports them. */
 function tailOf({ tail, lastIndex }: MemberStatus): {
   readonly entries: (from: LogIndex, limit: number) => readonly LogEntryForInvariantCheck[];
   readonly known: KnownLogRange;

@@ -18,10 +18,7 @@ const ASK_MS = 1_000;
 
 export class MemberTracker {
   readonly #options: MemberTrackerOptions;
-  /**
-   * The last read content of `cluster.json`, the configuration of a local cluster; null for a cluster that is known only by its
-   * URLs.
-   */
+  /** The last content of `cluster.json`; null for a cluster that is known only by its URLs. */
   #file: ClusterConfig | null;
   #asking = false;
 
@@ -45,10 +42,7 @@ export class MemberTracker {
     return this.#replace(file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url })));
   }
 
-  /**
-   * Processes a node's status. Returns true if the list of nodes has changed. Only the leader's status counts, since
-   * the leader has the newest configuration.
-   */
+  /** Returns whether the nodes have changed. Only the leader's status counts, since it has the newest configuration. */
   async hear({ configuration, id, role }: MemberStatus): Promise<boolean> {
     const { clients, keeper, local } = this.#options;
     if (local !== null || role !== 'leader' || this.#asking) return false;

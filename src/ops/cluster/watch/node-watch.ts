@@ -16,9 +16,7 @@ export interface NodeWatchOptions {
   readonly node: NodeId;
   readonly onEvent: (event: NodeEvent) => void;
   readonly onConnected: (connected: boolean) => void;
-  /** Called after each failed attempt to subscribe. */
   readonly onFailure: (error: unknown) => void;
-  /** Called when a connected node has sent nothing for too long. */
   readonly onLate: () => void;
   /** Called after each attempt that finds a node of another cluster at the address. */
   readonly onOtherCluster: () => void;
@@ -34,10 +32,7 @@ export class NodeWatch {
   #connected = false;
   #lost = false;
   #stopped = false;
-  /**
-   * The newest event received from the node. A new subscription repeats earlier events, which are skipped. Time is compared too,
-   * since sequence numbers restart with each process.
-   */
+  /** A new subscription repeats earlier events. Time is compared too, since sequence numbers restart with a process. */
   #newest = { time: 0, seq: 0 };
 
   constructor(options: NodeWatchOptions) {

@@ -19,7 +19,6 @@ export class SequenceNumberSet {
     return (number >= this.#first && number <= this.#last) || this.#apart.has(number);
   }
 
-  /** Adds a number to this set. Returns false if the set already contains it. */
   add(number: number): boolean {
     if (this.has(number)) return false;
     if (number === this.#last + 1) {

@@ -11,17 +11,12 @@ import type { LinearizabilityStatus } from '../driver.ts';
 
 /** Number of waiting operations at which their linearizability check starts at once, instead of after a pause in the calls. */
 const SLICE = 1_024;
-/**
- * Maximum number of operations that wait while others are checked for linearizability. At the limit, the older ones are left out.
- */
+/** Operations that may wait while others are checked. At the limit, the older ones are left out. */
 const MAX_WAITING = 4_096;
 const PAUSE_MS = 200;
 /** Steady traffic never pauses, and its verdict must not wait for a full slice. */
 const MAX_WAIT_MS = 3_000;
-/**
- * Maximum length of a value that is recorded in full for the linearizability check. Longer values are shortened and told apart by
- * a checksum.
- */
+/** Longer values are shortened, and told apart by a checksum. */
 const SHORT_VALUE = 48;
 /** Maximum number of rows of a range response that are recorded for the linearizability check. Further rows are left out. */
 const MAX_ROWS = 64;
@@ -32,7 +27,6 @@ export interface LinearizabilityCallbacks {
   readonly onVerdict: () => void;
 }
 
-/** A call of this program to the store that has not returned yet, as the linearizability check sees it. */
 export interface InFlightKvOperation {
   readonly id: number;
   readonly slot: number;
@@ -153,7 +147,6 @@ export class LinearizabilityMonitor {
     this.#options.onVerdict();
   }
 
-  /** Records a linearizability violation. Only the first one is kept. */
   #breach(detail: string, culprit: LinearizabilityStatus['culprit']): void {
     if (this.#status.verdict === 'not-linearizable') return;
     this.#status = { ...this.#status, verdict: 'not-linearizable', lastAt: Date.now(), detail, culprit };
@@ -199,10 +192,7 @@ function shortRange({
   return { kvs: kept, count, more: more === true || kvs.length > MAX_ROWS };
 }
 
-/**
- * Shortens a long value for the linearizability check. Two different values get the same short form only with a probability of 1
- * in 2^53.
- */
+/** Two different values get the same short form only with a probability of 1 in 2^53. */
 function short(value: string): string {
   if (value.length <= SHORT_VALUE) return value;
   const hash = new StateHasher();

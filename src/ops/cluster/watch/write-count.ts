@@ -17,26 +17,17 @@ interface Point {
 export interface WriteCount {
   readonly from: Point;
   readonly to: Point;
-  /**
-   * Number of distinct client writes in the log between `from` and `to`. Retries are not counted. The revision may not grow by
-   * more.
-   */
+  /** Distinct client writes between `from` and `to`, without retries. The revision may not grow by more. */
   readonly writes: number;
 }
 
 export class WriteCounter {
   readonly #judge: (count: WriteCount) => void;
-  /**
-   * Sequence numbers of the counted writes, by client session, to recognise retries. When this map is full, it replaces
-   * `#olderNames`, whose content is dropped.
-   */
+  /** Counted sequence numbers by session, to recognise retries. When full, this map replaces `#olderNames`. */
   #names = new Map<number, SequenceNumberSet>();
   #olderNames = new Map<number, SequenceNumberSet>();
   #room = 0;
-  /**
-   * Start of the counted part of the log: `#counts[i]` is the number of distinct writes up to and including log index `#base +
-   * i`.
-   */
+  /** `#counts[i]` is the number of distinct writes up to and including log index `#base + i`. */
   #base = 0;
   #counts: number[] = [0];
   #reference: Point | null = null;
@@ -46,9 +37,7 @@ export class WriteCounter {
     this.#judge = judge;
   }
 
-  /**
-   * Adds committed log rows, in log order, from any node. Known rows are skipped. After a gap in the log, counting starts again.
-   */
+  /** Takes committed rows in log order, from any node. Skips known rows. After a gap, counting starts again. */
   rows(rows: readonly LogRow[]): void {
     for (const row of rows) {
       const next = this.#base + this.#counts.length;
@@ -60,10 +49,7 @@ export class WriteCounter {
     this.#judgeWaiting();
   }
 
-  /**
-   * Reports that a node has this revision after applying all log entries up to `index`, to compare it with the number of distinct
-   * writes.
-   */
+  /** Compares a node's revision after entry `index` with the number of distinct writes. */
   applied(index: number, revision: number): void {
     if (index <= (this.#waiting.at(-1)?.index ?? this.#reference?.index ?? -1)) return;
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ index, revision });
@@ -88,10 +74,7 @@ export class WriteCounter {
     return this.#counts[index - this.#base] ?? 0;
   }
 
-  /**
-   * True if the write was not counted yet, so it is no retry. A write that was dropped from memory counts as new, so the check
-   * may miss a violation but never reports a false one.
-   */
+  /** A write that was dropped from memory counts as new, so the check may miss a violation but never invents one. */
   #isNew({ kind, request }: LogRow): boolean {
     if (kind !== 'command') return false;
     if (request === null) return true;
