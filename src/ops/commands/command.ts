@@ -30,7 +30,6 @@ export interface CommandParamSpec {
   readonly required: boolean;
   /** Flags that can replace this parameter of a command; with one of them the parameter is optional. */
   readonly replacedBy?: readonly string[];
-  /** Whether this parameter takes all the remaining words of the command line. */
   readonly rest?: boolean;
   /** Whether this parameter takes all the remaining words of the command line as one text. */
   readonly isPhrase?: boolean;
@@ -40,7 +39,6 @@ export interface CommandParamSpec {
 }
 
 export interface CommandArgs<F extends Flags = Flags> {
-  /** Positional values by parameter name. */
   readonly values: ReadonlyMap<string, string>;
   readonly rest: readonly string[];
   readonly flags: FlagValues<F>;
@@ -53,10 +51,7 @@ export interface CommandContext {
   /** The node under the cursor in the full-screen console; null if there is none. */
   readonly cursor: NodeId | null;
   readonly signal: AbortSignal;
-  /**
-   * Prints a part of the command's result while the command still runs. Resolves when more can be written. Absent where partial
-   * results are not shown.
-   */
+  /** Prints a partial result, and resolves when more can be written. Absent where partial results are not shown. */
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
   /** Shows `lines` and asks the user whether the command may continue. Absent without a terminal. */
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
@@ -104,10 +99,7 @@ export interface CommandResultTable {
   readonly rows: readonly (readonly string[])[];
 }
 
-/**
- * Colour themes of the console, in the order in which its theme key cycles through them. `auto` follows the terminal's
- * background.
- */
+/** In the order in which the theme key cycles through them. `auto` follows the terminal's background. */
 export const THEME_NAMES = ['auto', 'dark', 'light', '16', 'colour-blind', 'mono'] as const;
 export type ThemeName = (typeof THEME_NAMES)[number];
 
@@ -115,12 +107,8 @@ export function isThemeName(name: string): name is ThemeName {
   return THEME_NAMES.some((theme) => theme === name);
 }
 
-/** Functions of the full-screen console that commands can call. */
 export interface ConsoleControls {
-  /**
-   * Saves the console's recording of the cluster and resolves with the path of the new file. `file` null: in the current folder,
-   * with a generated name.
-   */
+  /** Resolves with the path of the new file. Without `file`, it gets a generated name in the current folder. */
   saveRecording(file: string | null): Promise<string>;
   setWritable(on: boolean): void;
   setTheme(theme: ThemeName): void;
@@ -134,10 +122,7 @@ export interface ConsoleControls {
   playScenario(name: string | null): Promise<string>;
 }
 
-/**
- * The result of a command. `lines` is text for people; it is not escaped, so use `escapeForTerminal` before printing
- * it. `json` is the same result for programs. `exit` is the exit code.
- */
+/** `lines` is for people and not escaped: print it through `escapeForTerminal`. `json` is the same for programs. */
 export interface CommandResult {
   readonly lines: readonly string[];
   readonly json: unknown;
@@ -152,14 +137,10 @@ export interface CommandResult {
   readonly notice?: string;
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
-  /** The command's result as a table; absent if it has no columns. */
   readonly table?: CommandResultTable;
 }
 
-/**
- * A part of a command's result, printed while the command still runs. `json` null: the part does not appear in JSON output.
- * `raw`: the output for a pipe.
- */
+/** Printed while the command still runs. With `json` null, it does not appear in JSON output. */
 export type PartialCommandResult = Required<Pick<CommandResult, 'lines' | 'json' | 'raw'>> & Pick<CommandResult, 'notice'>;
 
 export interface CommandSpec<F extends Flags = Flags> {

@@ -6,7 +6,6 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { LastFailure } from '../explain/last-failure.ts';
 import type { CommandResult } from './command.ts';
 
-/** The JSON object that a failed command prints on stdout with `--json`. */
 export interface CommandErrorJson {
   readonly error: {
     readonly kind: ErrorKind | 'USAGE' | 'FAILED';
@@ -29,10 +28,7 @@ const NEXT: Partial<Record<ErrorKind, string>> = {
   UPGRADE_NEEDED: 'member shows the version of each node',
 };
 
-/**
- * Advice for the user by the specific reason of a failed command. It takes precedence over the advice for the error kind; null:
- * no advice.
- */
+/** Advice by the reason of a failure, which takes precedence over that by its kind; null: no advice. */
 const NEXT_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or give the nodes more: quotaBytes in node.json, or memory',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',

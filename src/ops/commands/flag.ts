@@ -83,7 +83,6 @@ export function listFlags(flags: Flags): readonly NamedFlag[] {
   return Object.entries(flags).map(([key, each]) => ({ ...each, key, name: key.replace(/[A-Z]/g, '-$&').toLowerCase() }));
 }
 
-/** One occurrence of a flag in a command. */
 export interface GivenFlag {
   readonly key: string;
   readonly text: string;

@@ -18,7 +18,6 @@ export interface NodeSelectionContext {
   readonly random: () => number;
 }
 
-/** Words that select nodes in a command, such as `leader`, with their descriptions for help and completion. */
 export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['leader', 'the current leader'],
   ['followers', 'all nodes except the leader'],
@@ -29,10 +28,7 @@ export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['all', 'every node'],
 ]);
 
-/**
- * Parses the node set of a command, such as `n1,n3` or `!leader`. The result is in cluster order, without duplicates, and never
- * empty. Throws UsageError.
- */
+/** Parses `n1,n3` or `!leader`. The result is in cluster order, distinct and never empty. Throws UsageError. */
 export function parseNodeSet(text: string, scope: NodeSelectionContext): readonly NodeId[] {
   const chosen = new Set<NodeId>();
   for (const part of text.split(',')) {
@@ -53,7 +49,6 @@ export function parseSingleNodeId(text: string, scope: NodeSelectionContext): No
   return first;
 }
 
-/** Named layouts of a network partition, such as `ring`, with their descriptions for help and completion. */
 export const PARTITION_LAYOUT_KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['ring', 'each node reaches only the two beside it'],
   ['bridge', 'two halves that see each other only through one node: bridge n3'],

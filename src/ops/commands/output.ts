@@ -15,7 +15,6 @@ export function isOutputFormat(form: string | undefined): form is OutputFormat {
   return OUTPUT_FORMATS.some((known) => known === form);
 }
 
-/** Creates the output format setting of a shell or console session, which the `output` command can change. */
 export function createOutputFormatSetting({
   json,
   table = false,
@@ -44,16 +43,12 @@ export function asJsonLine(result: CommandResult): CommandResult {
   return result.json === null ? result : asText(result, [stringifyTerminalSafeJson(result.json)]);
 }
 
-/**
- * Replaces the text of a command's result by `lines`. Keeps the trailer only below a table, since programs parse a single line of
- * JSON as it is.
- */
+/** Keeps the trailer only below a table, since programs parse a single line of JSON as it is. */
 function asText({ trailer, ...result }: CommandResult, lines: readonly string[]): CommandResult {
   const shown = { ...result, prose: false, lines, raw: lines.map((line) => `${line}\n`).join('') };
   return result.table === undefined || lines.length < 2 || trailer === undefined ? shown : { ...shown, trailer };
 }
 
-/** Wraps `emit`, which prints partial results of a running command, so that it prints them in the output format. */
 export function createResultEmitter(emit: CommandContext['emit'], form: OutputFormat): CommandContext['emit'] {
   if (emit === undefined || form !== 'json') return emit;
   return (part) => {

@@ -6,7 +6,6 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { CommandArgs, CommandParamSpec, CommandSpec } from './command.ts';
 import { atColumn, type Flag, type Flags, type GivenFlag, listFlags, type NamedFlag, parseChoice, parseFlags } from './flag.ts';
 
-/** The parts of a command's spec that the argument parser needs. */
 export type CommandSyntax<F extends Flags = Flags> = Pick<CommandSpec, 'name' | 'params'> & { readonly flags: F };
 
 /** Formats how a command is typed, for help and error texts, for example `put KEY VALUE [--deadline DURATION]`. */
@@ -25,9 +24,7 @@ export function flagValuePlaceholder({ choices, placeholder, kind }: Flag): stri
 
 export const formatFlag = (flag: NamedFlag): string => `--${flag.name} ${flagValuePlaceholder(flag)}`.trimEnd();
 
-/**
- * Converts an argument list to words with columns, as if the arguments were typed on one line. Errors can then point to a word.
- */
+/** Gives the arguments columns, as if they were typed on one line, so that errors can point to a word. */
 export function commandLineWordsFromArgv(texts: readonly string[]): readonly CommandLineWord[] {
   let start = 0;
   return texts.map((text) => {

@@ -526,7 +526,6 @@ export const PROGRAM_COMMANDS = [
 ] as const;
 
 type ProgramCommand = (typeof PROGRAM_COMMANDS)[number];
-/** The parsed flags of each command, by its name. */
 export type ProgramFlags = { readonly [Command in ProgramCommand as Command['name']]: FlagValues<Command['flags']> };
 
 type Typed<Name, F> = Omit<CommandSpec, 'name' | 'flags'> & { readonly name: Name; readonly flags: F };

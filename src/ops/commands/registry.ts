@@ -36,10 +36,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   ...DEBUG_COMMANDS,
 ];
 
-/**
- * Lists the commands that are available on a surface, such as the shell. `capabilities` null: commands are not filtered by what
- * the cluster supports.
- */
+/** With `capabilities` null, commands are not filtered by what the cluster supports. */
 export function listAvailableCommands(
   surface: CommandSurface,
   capabilities: ReadonlySet<DriverCapability> | null,
@@ -59,14 +56,11 @@ export function findCommand(
   return among.find((spec) => spec.name === wanted || spec.aliases.includes(wanted)) ?? null;
 }
 
-/** Lists all names and aliases of the given commands. */
 export function commandNamesAndAliases(among: readonly CommandSpec[]): readonly string[] {
   return among.flatMap((spec) => [spec.name, ...spec.aliases]);
 }
 
-/**
- * Creates the error for an unknown command, with the most similar name as a suggestion. `others`: further valid words to suggest.
- */
+/** Suggests the most similar name. `others` are further valid words to suggest. */
 export function unknownCommandError(
   name: string,
   among: readonly CommandSpec[],

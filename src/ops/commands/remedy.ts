@@ -9,7 +9,6 @@ import { describeFinding, type Finding, isOutage, type RemedyStep } from '../exp
 import { type DiagnosisContext, listFindings } from '../explain/findings.ts';
 import { argvName, type CommandContext, type CommandSpec } from './command.ts';
 
-/** Where a remedy will be typed. */
 export interface RemedyTarget {
   readonly commands: readonly CommandSpec[];
   readonly status: Pick<ClusterStatus, 'dir' | 'operatorDir'>;
@@ -95,7 +94,6 @@ export function readDiagnosisContext(driver: ClusterDriver, wall?: number): Diag
   return { status: driver.status(), events, wall: wall ?? Date.now(), now: wall ?? performance.now() };
 }
 
-/** The findings that are errors or warnings. */
 export const listProblems = (context: DiagnosisContext): readonly Finding[] =>
   listFindings(context).filter(({ severity }) => severity !== 'info');
 

@@ -7,7 +7,6 @@ export function formatForTerminal(result: CommandResult): readonly string[] {
   return result.lines.map((line) => escapeForTerminal(line));
 }
 
-/** Formats a command's result for a pipe: exactly the value, or plain lines. */
 export function formatForPipe(result: CommandResult): string {
   return result.raw ?? result.lines.map((line) => `${line}\n`).join('');
 }

@@ -137,7 +137,6 @@ function stateOf(node: ObservedNode): string {
   return node.status?.halted === undefined ? 'diverged' : 'halted';
 }
 
-/** Role of a node in the leader's member configuration. */
 function roleOf({ leader, nodes }: ClusterStatus, { id }: ObservedNode): 'voter' | 'learner' | 'leaving' {
   const configuration = nodes.find((node) => node.id === leader)?.status?.configuration;
   if (configuration === undefined || configuration.voters.includes(id)) return 'voter';

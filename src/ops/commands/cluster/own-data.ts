@@ -7,10 +7,7 @@ import type { KeyValue } from '../../../store/kv/commands.ts';
 import { compareKeys } from '../../../store/kv/key-order.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 
-/**
- * A key whose value on the examined node differs from the leader's. `leader`: the leader's version, null if it does not
- * have the key.
- */
+/** A key whose value differs from the leader's. `leader` is null if the leader does not have the key. */
 export interface DivergentKey {
   readonly key: string;
   readonly value: string;
@@ -20,9 +17,7 @@ export interface DivergentKey {
 
 export interface NodeDataDifference {
   readonly keys: readonly DivergentKey[];
-  /** Number of keys that the leader has and the compared node does not have. */
   readonly missing: number;
-  /** The newest store revision on the node that is compared with the leader. */
   readonly revision: number;
 }
 
@@ -58,10 +53,7 @@ export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId)
   return { keys, missing, revision };
 }
 
-/**
- * Finds the leader's revision with which a node's data are compared: `wanted`, or the newest if `wanted` is compacted or does not
- * exist yet.
- */
+/** Returns `wanted`, or the leader's newest revision if `wanted` is compacted or does not exist yet. */
 async function leaderAt(kv: KvClient, wanted: number): Promise<number> {
   const { revision: newest } = await kv.range({ countOnly: true });
   if (wanted >= newest) return newest;

@@ -90,7 +90,6 @@ async function reportProgress({ driver, emit }: CommandContext, node: NodeId, do
   }
 }
 
-/** Lists the manual steps to refill a node, for clusters whose node processes this program cannot control. */
 function elsewhere(node: NodeId, report: readonly string[], json: object, needsFolder: boolean): CommandResult {
   const steps = [
     `stop ${node} on its machine`,

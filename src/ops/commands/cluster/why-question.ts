@@ -19,10 +19,7 @@ const MAX_LESSONS = 2;
 /** Maximum age in milliseconds of a failed command that `why` without a question explains. */
 const RECENT_MS = 60_000;
 
-/**
- * Answers the question of the `why` command, one sentence per line. `about`: `leader`, `refused`, a node, or a log index; null
- * explains the most serious current problem.
- */
+/** `about` is `leader`, `refused`, a node or a log index; null explains the most serious current problem. */
 export function answerWhyQuestion(
   context: ExplanationContext,
   about: string | null,

@@ -35,13 +35,11 @@ function defineFault<F extends Flags = Record<never, never>>(
   return defineCommand({ ...base, group: 'faults', cluster: 'local', effect: 'changes', action });
 }
 
-/** Name, summary, examples and required capability of a fault's command, from its descriptor. */
 function describeFault(kind: keyof typeof PROCESS_AND_LINK_FAULTS): Pick<CommandSpec, 'name' | 'summary' | 'examples' | 'needs'> {
   const { examples, needs, summary } = PROCESS_AND_LINK_FAULTS[kind];
   return { name: kind, summary, examples, needs };
 }
 
-/** Creates a fault command whose only parameter is a set of nodes. */
 function defineNodeSetFault(kind: 'kill' | 'pause' | 'isolate'): CommandSpec {
   return defineFault({ ...describeFault(kind), params: [NODES_PARAM], flags: FAULT_FLAGS }, (context, args) => ({
     type: kind,
@@ -169,7 +167,6 @@ function toFlag(option: NodeFaultOption): Flag<string | null> {
   return type === 'choice' ? flag.choice(summary, option.choices) : flag.custom({ kind: VALUE_KINDS[type], summary }, String);
 }
 
-/** Commands of the node faults, such as `disk` and `clock`, created from the faults' descriptors. */
 const DESCRIBED_COMMANDS = NODE_FAULT_KINDS.map((kind) => {
   const { examples, options, summary }: NodeFaultDescriptor = NODE_FAULTS[kind];
   const flags = { ...Object.fromEntries(Object.values(options).map((option) => [option.flag, toFlag(option)])), ...FAULT_FLAGS };

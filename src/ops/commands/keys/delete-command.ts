@@ -18,10 +18,7 @@ import { prefixFromGlobPattern } from './key-pattern.ts';
 import { previewKeyChange, previewRangeDelete } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
-/**
- * Number of keys that `del` deletes per call. It is half of the limit per revision, since other clients may add keys between the
- * count and the deletion.
- */
+/** Half of the limit per revision, since other clients may add keys between the count and the deletion. */
 const BATCH_KEYS = LIMITS.changesPerRevision / 2;
 
 const FLAGS = {
@@ -63,10 +60,7 @@ export const DELETE_COMMAND = defineCommand({
   },
 });
 
-/**
- * Reads the key range of `del` from its flags; null if no flag names a range. Throws a UsageError for a range that is probably a
- * mistake.
- */
+/** Null if no flag names a range. Throws a UsageError for a range that is probably a mistake. */
 function rangeFromFlags(args: Args): KeyRange | null {
   const { prefix, from: start, to: end } = args.flags;
   const bounds = { ...(prefix == null ? {} : { prefix }), ...(start == null ? {} : { start }), ...(end == null ? {} : { end }) };

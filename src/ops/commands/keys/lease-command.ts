@@ -19,13 +19,11 @@ import { parseLeaseId, parseTimeToLive, requireTransactionalStore } from './tran
 
 const LEASE_ACTIONS = ['grant', 'revoke', 'keep-alive', 'ttl', 'ls'] as const;
 type LeaseAction = (typeof LEASE_ACTIONS)[number];
-/** Subcommands of `lease` as etcdctl spells them, with the equivalent names of this program. */
 export const LEASE_ACTION_ALIASES: Readonly<Record<string, LeaseAction>> = {
   list: 'ls',
   timetolive: 'ttl',
   keepalive: 'keep-alive',
 };
-/** Fraction of a lease's time to live after which `lease` sends the next keep-alive. */
 const RENEWAL_SHARE = 1 / 3;
 const RETRY_MS = 500;
 const DEFAULT_ROWS = 50;
@@ -177,10 +175,7 @@ const leaseToJson = ({ id, remainingMs, ...rest }: LeaseTimeToLive): object => (
   ...rest,
 });
 
-/**
- * Rounds a lease's remaining time down to whole seconds, so that the displayed time is never longer than the real one. Times
- * below a second keep their milliseconds.
- */
+/** Rounds down, so that the shown time is never longer than the real one. Times below a second stay exact. */
 const floorToSecond = (ms: number): number => (ms < 1_000 ? Math.floor(ms) : Math.floor(ms / 1_000) * 1_000);
 
 async function keepLeaseAlive(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {

@@ -70,9 +70,7 @@ export interface LockOrElectionClaims {
   readonly claims: readonly KeyValue[];
 }
 
-/**
- * Reads the locks and elections that have an owner, by name. A claim on a name is a key `NAME/<id of its lease in hexadecimal>`.
- */
+/** The locks and elections that have an owner. A claim is a key `NAME/<id of its lease in hexadecimal>`. */
 export async function readHeldLocksAndElections(
   store: KvClient,
   { leases }: LeaseList,

@@ -1,7 +1,6 @@
 import type { WatchOptions } from '../../../client/kv-types.ts';
 import type { CommandContext } from '../command.ts';
 
-/** Watch options that print one line when a node is lost and one when a node accepts the watch again. */
 export function reportOutages({ emit }: CommandContext): WatchOptions {
   let isLost = false;
   const report = (notice: string): void => void emit?.({ lines: [`(${notice})`], raw: '', json: null, notice });

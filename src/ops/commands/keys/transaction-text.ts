@@ -72,10 +72,7 @@ const OPERATIONS = [
   })),
 ];
 
-/**
- * Parses a transaction of the `txn` command, with one statement per element: comparisons, `then`, operations, `else`, operations.
- * `then` is optional. Throws UsageError.
- */
+/** One statement per element: comparisons, an optional `then`, operations, `else`, operations. Throws UsageError. */
 export function parseTransactionStatements(statements: readonly string[], store: Store = { isEtcd: false }): TransactionRequest {
   const compare: Comparison[] = [];
   const success: TransactionStep[] = [];

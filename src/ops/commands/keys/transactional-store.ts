@@ -16,10 +16,7 @@ export function requireTransactionalStore({ driver, wall }: Pick<CommandContext,
   throw new UsageError('transactions, leases and locks of the past are not recorded', { next: 'Esc returns to the present' });
 }
 
-/**
- * Parses the time to live of a lease, and returns milliseconds. A number alone counts seconds, as in other tools. Throws
- * UsageError.
- */
+/** Returns milliseconds. A bare number counts seconds, as in other tools. Throws UsageError. */
 export function parseTimeToLive(text: string): number {
   const inHours = text.replace(/^(\d+)d$/, (_, days: string) => `${24 * Number(days)}h`);
   const ttlMs = parseDuration(/^\d+$/.test(text) ? `${text}s` : inHours, Number.POSITIVE_INFINITY);
