@@ -10,22 +10,13 @@ import { RaftEventFormatter } from '../cluster/watch/event-formatter.ts';
 
 export type UnnumberedClusterEvent = Omit<ClusterEvent, 'seq' | 'time'>;
 
-/**
- * Sync time in milliseconds above which the slow disk of etcd's former leader is reported as the cause of an election. etcd's
- * default election timeout is 1,000 ms.
- */
+/** A slower sync of the former leader is reported as an election's cause. etcd's default timeout is 1,000 ms. */
 const SLOW_SYNC_MS = 250;
 /** Share of etcd's database quota above which the database is reported as nearly full. */
 export const ETCD_QUOTA_WARNING_RATIO = 0.8;
-/**
- * Milliseconds after which an election in etcd is reported even if its cause is unknown. Until then, the status of the former
- * leader is awaited.
- */
+/** The longest wait for the former leader's status. Then the election is reported without a cause. */
 const CAUSE_TIMEOUT_MS = 3_000;
-/**
- * Uptime in milliseconds below which the former leader of etcd counts as restarted, which is then reported as the cause of the
- * election.
- */
+/** A former leader with a shorter uptime counts as restarted, which is reported as the election's cause. */
 const YOUNG_MS = 60_000;
 
 interface PendingElection {
@@ -46,10 +37,7 @@ export class EtcdClusterEventDetector {
     this.#transferredTo = to;
   }
 
-  /**
-   * Returns the events that explain the differences between two statuses of an etcd cluster. `now` is monotonic, like the times
-   * in the statuses.
-   */
+  /** The events that explain the differences between two statuses. `now` is monotonic, like the times in them. */
   compare(before: ClusterStatus, after: ClusterStatus, now: number): readonly UnnumberedClusterEvent[] {
     const events: UnnumberedClusterEvent[] = [];
     for (const node of after.nodes) {
@@ -110,10 +98,7 @@ export class EtcdClusterEventDetector {
     return isSame ? [] : this.#describe(now, after, before === null ? null : '');
   }
 
-  /**
-   * Describes the role of an etcd member as an event. `reason` is null if the role is older than this program's connection: it is
-   * then not reported as a Raft event.
-   */
+  /** `reason` is null for a role that is older than this program's connection. That is not reported as a Raft event. */
   #describe(
     { id }: ObservedNode,
     { leader, role, term }: Pick<MemberStatus, 'leader' | 'role' | 'term'>,

@@ -31,7 +31,6 @@ const START_MS = 30_000;
 const POLL_MS = 50;
 const STATUS_MS = 500;
 
-/** Throws a ClusterError that says how to install etcd if it is not installed. */
 export function assertEtcdInstalled(): void {
   const found = spawnSync('etcd', ['--version'], { stdio: 'ignore' });
   if (found.status === 0) return;
@@ -81,7 +80,6 @@ export interface OpenLocalEtcdOptions {
   readonly guard?: ClusterCleanupGuard | null;
 }
 
-/** Opens the etcd cluster on this machine whose folder is `dir`. Its `cluster.json` names etcd as the engine. */
 export async function openLocalEtcdCluster(
   dir: string,
   file: ClusterConfig,

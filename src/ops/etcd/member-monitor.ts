@@ -3,7 +3,6 @@
 /** Clock and timers for polling etcd members. Tests replace them, so that they need not wait. */
 export interface EtcdMonitorTimers {
   now(): number;
-  /** Calls `run` after `delayMs` milliseconds, to poll an etcd member again. Returns a function that cancels the timer. */
   after(delayMs: number, run: () => void): () => void;
 }
 
@@ -15,21 +14,13 @@ export const ETCD_MONITOR_SYSTEM_TIMERS: EtcdMonitorTimers = {
   },
 };
 
-/**
- * Kinds of status request to an etcd member. `raft` is small and changes with each election; `metrics` returns a page of 150 KB.
- */
+/** `raft` is small and changes with each election; `metrics` returns a page of 150 KB. */
 export type EtcdMemberPollKind = 'raft' | 'status' | 'metrics';
 
-/**
- * Polling interval of an etcd member for each kind of status request, in milliseconds. Together they cause 1.4 requests per
- * second.
- */
+/** Together they cause 1.4 requests per second. */
 const INTERVALS_MS: Readonly<Record<EtcdMemberPollKind, number>> = { raft: 1_000, status: 3_000, metrics: 15_000 };
 const QUESTIONS: readonly EtcdMemberPollKind[] = ['raft', 'status', 'metrics'];
-/**
- * Response time in milliseconds above which an etcd member is polled less often. Each slow response doubles the intervals, up to
- * the factor `MAX_SLOWDOWN`.
- */
+/** Each slower response doubles the polling intervals, up to the factor `MAX_SLOWDOWN`. */
 const SLOW_MS = 300;
 const MAX_SLOWDOWN = 8;
 /** Maximum polling interval of an unreachable etcd member in milliseconds, so that its return is noticed. */
@@ -38,7 +29,6 @@ const TIMEOUT_MS = 1_500;
 
 export interface MemberMonitorOptions {
   readonly timers: EtcdMonitorTimers;
-  /** Sends one status request to the etcd member. Rejects if the member does not respond within `timeoutMs`. */
   readonly ask: (question: EtcdMemberPollKind, timeoutMs: number) => Promise<void>;
   readonly onSilence: (error: unknown) => void;
 }
@@ -72,10 +62,7 @@ export class EtcdMemberMonitor {
     for (const question of QUESTIONS) if (!(await this.#ask(question, timeoutMs))) return;
   }
 
-  /**
-   * Sends the due status requests to the etcd member one at a time, so that a slow member never has more than one from this
-   * program.
-   */
+  /** Sends one request at a time, so that a slow member never has more than one from this program. */
   async #askDue(): Promise<void> {
     const { timers } = this.#options;
     for (const question of QUESTIONS) {

@@ -1,9 +1,6 @@
 /** Parses the `/metrics` page of an etcd member. Pure functions. */
 
-/**
- * A histogram of durations on etcd's metrics page, as in Prometheus: upper bounds in seconds, each with the number of values up
- * to it.
- */
+/** As in Prometheus: upper bounds in seconds, each with the number of values up to it. */
 export interface EtcdDurationHistogram {
   readonly buckets: readonly (readonly [upToSeconds: number, count: number])[];
   readonly count: number;
@@ -21,9 +18,7 @@ export interface EtcdMetrics {
   /** When the process of the etcd member started, in seconds since 1970. */
   readonly startedAt: number;
   readonly fsync: EtcdDurationHistogram;
-  /**
-   * Mean round-trip time from this etcd member to each other one since the start, in milliseconds, by the other's hexadecimal id.
-   */
+  /** The mean since the member's start, by the other member's hexadecimal id. */
   readonly roundTripMs: ReadonlyMap<string, number>;
   /** The etcd members that are connected to this one; null if this release of etcd does not report them. */
   readonly activePeers: ReadonlySet<string> | null;
@@ -78,10 +73,7 @@ export function subtractHistogram(now: EtcdDurationHistogram, before: EtcdDurati
   };
 }
 
-/**
- * Estimates a quantile of durations in milliseconds as Prometheus does: values are spread evenly within a bucket. 0 without
- * values.
- */
+/** As in Prometheus, values count as spread evenly within a bucket. 0 without values. */
 export function estimateHistogramQuantileMs({ buckets, count }: EtcdDurationHistogram, share: number): number {
   const wanted = count * share;
   let from = 0;

@@ -16,18 +16,12 @@ import type {
 const MAX_VERSIONS = 20;
 /** Maximum number of cached versions of etcd keys. A version never changes, so the cache is never out of date. */
 const REMEMBERED_VERSIONS = 500;
-/**
- * Number of revisions before the creation of an etcd key that are searched for the key's last deletion. etcd reads all of them
- * for this search.
- */
+/** Revisions before a key's creation that are searched for its last deletion. etcd reads all of them. */
 const DELETION_SEARCH_REVISIONS = 1_000;
 /** Milliseconds without an event after which an etcd watch is assumed to have sent all old events. */
 const SILENCE_MS = 300;
 
-/**
- * The version of an etcd key before another one. `version` is null if it cannot be read: revisions below `compactedBelow` may
- * have been compacted.
- */
+/** `version` is null if it cannot be read: revisions below `compactedBelow` may have been compacted. */
 type Predecessor =
   | { readonly version: KeyVersionWithOptionalOrigin }
   | { readonly version: null; readonly compactedBelow: Revision };

@@ -2,15 +2,12 @@
 
 export interface EtcdKeyCountWithFirstKey {
   readonly count: number;
-  /** The first of the counted etcd keys; null if there are none. */
   readonly first: Buffer | null;
 }
 
 export interface EtcdLastKeysSearchOptions {
   readonly start: Buffer;
-  /**
-   * Number of keys wanted from the end of the etcd range. The search result covers at least this many keys, and not many more.
-   */
+  /** Keys wanted from the end of the range. The result covers at least this many, and not many more. */
   readonly wanted: number;
   /** Counts the etcd keys from `from` to the end of the range, and returns the first of them. */
   readonly keysFrom: (from: Buffer) => Promise<EtcdKeyCountWithFirstKey>;
@@ -18,10 +15,7 @@ export interface EtcdLastKeysSearchOptions {
 
 /** The search for the last etcd keys may end when it covers up to this many times the wanted number of keys. */
 const SPARE = 4;
-/**
- * Maximum number of rounds of the search for the last etcd keys. Each round determines one more byte of the first key, with about
- * 12 count requests.
- */
+/** Each round determines one more byte of the first key, with about 12 count requests. */
 const MAX_ROUNDS = 12;
 
 export async function findStartOfLastEtcdKeys({ keysFrom, start, wanted }: EtcdLastKeysSearchOptions): Promise<Buffer> {

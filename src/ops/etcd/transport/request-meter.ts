@@ -2,7 +2,6 @@
  * Counts the requests that this program sends to each etcd member, so that the console can show the load that it causes itself.
  */
 
-/** Milliseconds over which the rate of this program's requests to an etcd member is averaged. */
 const WINDOW_MS = 10_000;
 
 export class EtcdRequestRateMeter {
