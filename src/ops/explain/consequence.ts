@@ -35,10 +35,7 @@ export interface ActionConsequence {
   readonly harm?: string;
 }
 
-/**
- * Predicts the effect of an action from the last known cluster status. The status may be outdated, so the prediction is
- * no guarantee.
- */
+/** The status may be outdated, so the prediction is not a guarantee. */
 export function predictActionConsequence(status: ClusterStatus, action: ClusterAction): ActionConsequence {
   switch (action.type) {
     case 'kill':
@@ -114,7 +111,6 @@ function ofLosing(
   return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${lasting(action.forMs)}` };
 }
 
-/** Why a node does not count for a quorum. */
 function describeIdleState({ nodes }: ClusterStatus, id: NodeId): string {
   const node = nodes.find((each) => each.id === id);
   if (node?.unknown !== undefined) return 'not reachable';
@@ -160,7 +156,6 @@ function withWords(words: string, { level, text }: ActionConsequence): ActionCon
   return { level, text: `${words}; ${text}` };
 }
 
-/** Describes how an action changes the number of connected voters, and whether it would stop writes that are possible before. */
 function compare(
   status: ClusterStatus,
   before: ClusterConnectivity,
@@ -199,10 +194,7 @@ function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'par
   };
 }
 
-/**
- * Predicts the effect of a partition whose groups overlap, such as a ring or a bridge. The links of each node count for it, not
- * the groups.
- */
+/** For overlapping groups, such as a ring or a bridge, the links of each node count instead of the groups. */
 function ofOverlap(
   status: ClusterStatus,
   action: ClusterAction & { type: 'partition' },

@@ -8,19 +8,14 @@ import { observeMargin } from './diagnosis/margin.ts';
 
 type DatabaseAction = Extract<ClusterAction, { readonly type: 'compact' | 'defragment' | 'disarm' }>;
 
-/**
- * Predicted effect of compacting, defragmenting or disarming etcd. Level 0 runs at once; level 1 must be confirmed by the user.
- */
+/** Level 0 runs at once; level 1 must be confirmed by the user. */
 export interface DatabaseConsequence {
   readonly level: 0 | 1;
   readonly text: string;
   readonly harm?: string;
 }
 
-/**
- * Estimated speed of defragmenting an etcd database, in bytes per second: 15 s for 4 GB were measured on one machine; others
- * differ.
- */
+/** 15 s for 4 GB were measured on one machine; others differ. */
 const DEFRAGMENT_BYTES_PER_SECOND = 4e9 / 15;
 
 export function predictEtcdDatabaseAction(status: ClusterStatus, action: DatabaseAction): DatabaseConsequence {

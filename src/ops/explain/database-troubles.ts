@@ -5,16 +5,10 @@ import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { byHand, type Finding, runCommand } from './finding.ts';
 
-/**
- * Share of etcd's quota above which a warning is shown. It and the limit for free space in the file are the values of etcd's own
- * alerts.
- */
+/** This ratio and the limit for free space in the file are those of etcd's own alerts. */
 const ETCD_QUOTA_WARNING_RATIO = 0.8;
 const FRAGMENTED = 0.5;
-/**
- * Minimum size in bytes of an etcd database file for a fragmentation warning: defragmenting blocks the node, which is not worth
- * it for smaller files.
- */
+/** Defragmenting blocks the node, which is not worth it for smaller files. */
 const MIN_FRAGMENTED_BYTES = 100 * 1_024 * 1_024;
 
 export function findEtcdDatabaseProblems(status: ClusterStatus): readonly Finding[] {
@@ -95,10 +89,7 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {
   ];
 }
 
-/**
- * Finds etcd nodes whose database is near its quota. The advice depends on what can be freed: file space, old revisions, or only
- * a higher quota.
- */
+/** The advice depends on what can be freed: file space, old revisions, or nothing but a higher quota. */
 function findNearQuota(nodes: readonly ObservedNode[]): readonly Finding[] {
   return nodes.flatMap(({ alarms = [], database, id }) => {
     if (database?.quotaBytes == null || alarms.includes('no-space')) return [];

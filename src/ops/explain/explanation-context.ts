@@ -15,7 +15,6 @@ export interface ExplanationContext {
   readonly failure: LastFailure | null;
 }
 
-/** A cluster event whose `raft` field is known to be a `RaftEvent` of this type. */
 export type ClusterEventOfRaftType<Type extends RaftEvent['type']> = ClusterEvent & {
   readonly node: NodeId;
   readonly raft: RaftEvent & { readonly type: Type };
@@ -28,7 +27,6 @@ export function isRaftEventOfType<Type extends RaftEvent['type']>(
   return event.node !== null && event.raft?.type === type;
 }
 
-/** The newest Raft event of this type for which `wanted` returns true; null if none is recorded. */
 export function findNewestRaftEvent<Type extends RaftEvent['type']>(
   { events }: Pick<ExplanationContext, 'events'>,
   type: Type,

@@ -1,6 +1,5 @@
 import type { ErrorKind } from '../../base/errors.ts';
 
-/** The last command that failed in this console, which `why refused` explains. */
 export interface LastFailure {
   readonly line: string;
   /** When the command failed, in wall-clock milliseconds since 1970. */

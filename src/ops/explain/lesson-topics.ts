@@ -4,7 +4,6 @@
  */
 
 export interface LessonFaqEntry {
-  /** The name of the lesson that answers the question. */
   readonly lesson: string;
   readonly question: Readonly<Record<'en' | 'zh', string>>;
   /** Further words under which a search finds this question. */
@@ -73,7 +72,6 @@ export const LESSON_FAQ_ENTRIES: readonly LessonFaqEntry[] = [
   topic('skip-list', 'How does a skip list find a key?', '跳表怎样找到一个键？', 'search tree comparisons data structure'),
 ];
 
-/** Common words that are ignored when questions are searched. */
 const FILLERS: ReadonlySet<string> = new Set(
   'a an and are be can did do does for from how i in is it my not of on or so that the then there this to was what when which why will with'.split(
     ' ',

@@ -187,9 +187,7 @@ export function listLogBorders(logs: ClusterStatusWithLogEntries): readonly numb
   return [...new Set([1, ...borders])].filter(Number.isFinite).sort((a, b) => a - b);
 }
 
-/**
- * Returns the log cell of an entry that the leader knows to be on a follower's disk, even if the follower's own status is older.
- */
+/** For an entry that the leader knows to be on a follower's disk, even if the follower's own status is older. */
 function acknowledged(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell | null {
   const leader = findLeaderNode(logs.status);
   if (leader === null || !followsLeader(node, leader)) return null;

@@ -24,10 +24,7 @@ export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, strin
   'storage-stalled': 'had a stalled disk, and could not save a vote',
 };
 
-/**
- * Explains how `leader` won the election for `term`, one line for each event in order of time; empty if nothing about it is
- * recorded.
- */
+/** One line for each event, in order of time; empty if nothing about the election is recorded. */
 export function explainElectionWin(context: ExplanationContext, leader: NodeId, term: number): readonly string[] {
   const won = findNewestRaftEvent(
     context,
@@ -58,10 +55,7 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
   ];
 }
 
-/**
- * Explains why a candidate started an election. The reason is taken from its first pre-vote for that term, which is more specific
- * than that of the vote.
- */
+/** Takes the reason from the first pre-vote for that term, which is more specific than that of the vote. */
 function standLine(context: ExplanationContext, candidacy: ClusterEventOfRaftType<'election'>): string {
   const asked = context.events.find(
     (event) =>
@@ -78,9 +72,7 @@ function standLine(context: ExplanationContext, candidacy: ClusterEventOfRaftTyp
   return `${candidacy.node} started an election at ${formatClockTime(candidacy.time)}${cause === '' ? '' : `: ${cause}`}.`;
 }
 
-/**
- * Explains why the previous leader lost its role, from the newest event about it before the next candidate started an election.
- */
+/** Uses the newest event about the previous leader from before the next candidate's election. */
 function endOfLeadership(
   context: ExplanationContext,
   term: number,
@@ -109,7 +101,6 @@ function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
   return isRaftEventOfType(event, 'role') && event.raft.role !== 'leader';
 }
 
-/** Returns one line for each reason for which nodes refused their votes, with the nodes that gave it. */
 export function explainVoteRefusals(votes: readonly ClusterEventOfRaftType<'vote-received'>[]): readonly string[] {
   const byReason = new Map<VoteRefusalReason, Set<NodeId>>();
   for (const { raft } of votes) {
@@ -122,7 +113,6 @@ export function explainVoteRefusals(votes: readonly ClusterEventOfRaftType<'vote
   );
 }
 
-/** Returns the newest vote replies to the current election attempt of a candidate. */
 export function findVoteRepliesToCandidate(
   { events }: ExplanationContext,
   candidate: NodeId,

@@ -60,10 +60,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   ];
 }
 
-/**
- * Explains the state of a log entry that is too old for the node statuses, which contain only the newest ones. A committed entry
- * never changes, so its state is still known.
- */
+/** For an entry that is too old for the statuses. A committed entry never changes, so its state is still known. */
 function agedLines({ nodes }: ClusterStatus, index: number): readonly string[] {
   const holders = nodes.filter(({ state, status }) => state === 'up' && (status?.commitIndex ?? 0) >= index).map(({ id }) => id);
   return holders.length === 0
@@ -79,10 +76,7 @@ function findBestInformedNode({ nodes }: ClusterStatus, index: number): Observed
   );
 }
 
-/**
- * Explains why a log entry is not committed yet. A leader commits entries of earlier terms only through an entry of its own term
- * (Raft §5.4.2).
- */
+/** A leader commits entries of earlier terms only through an entry of its own term (Raft §5.4.2). */
 export function explainPendingCommit(
   status: ClusterStatus,
   { index, term }: EntryId,
@@ -104,7 +98,6 @@ export function explainPendingCommit(
   return `Waiting for ${joinWithConjunction([...awaited, ...down], 'or')}.`;
 }
 
-/** Returns one line for each node that does not have the log entry, with the reason. */
 function lacking(
   context: ExplanationContext,
   leader: ObservedNode | null,

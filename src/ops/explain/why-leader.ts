@@ -90,7 +90,6 @@ function whyNone(context: ExplanationContext): readonly string[] {
   ];
 }
 
-/** Returns one line for each node that cannot take part in elections, with the reason. */
 function missing(context: ExplanationContext): readonly string[] {
   const { status } = context;
   const links = observeConnectivity(status);

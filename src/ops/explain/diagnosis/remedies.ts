@@ -9,12 +9,10 @@ export const isLocal = ({ dir }: ClusterStatus): boolean => dir !== null;
 export const isEtcd = ({ nodes, polling }: ClusterStatus): boolean =>
   polling !== undefined || nodes.some(({ database }) => database !== undefined);
 
-/** The node's address as `host:port`. */
 export function addressOf(cluster: ClusterStatus, id: string): string {
   return urlOf(cluster, id)?.host || id;
 }
 
-/** A URL as `host:port`. */
 export const hostOf = (url: string): string => URL.parse(url)?.host || url;
 
 function urlOf({ nodes }: ClusterStatus, id: string): URL | null {
