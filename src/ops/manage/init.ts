@@ -35,7 +35,6 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
   return 0;
 }
 
-/** The output of `init`: the created folders, and the commands that copy them to their machines and start the nodes. */
 export function describeMachineFolders(created: MachineFolders, machines: readonly MachineAddress[]): readonly string[] {
   const dir = relative(process.cwd(), created.dir) || '.';
   const shown = quoteWordIfNeeded(dir.startsWith('..') ? created.dir : dir);
