@@ -13,9 +13,7 @@ import { parseRepeatCount } from './repeat.ts';
 import { findCommandOrEquivalent, REDIS_ETCD_COMMAND_NAMES } from './spellings.ts';
 
 export interface CompletionCandidate {
-  /** The text that is inserted into the command line if this completion candidate is chosen. */
   readonly text: string;
-  /** A short description of the completion candidate; may be empty. */
   readonly summary: string;
 }
 
@@ -29,7 +27,6 @@ export interface CommandLineCompletion {
 const MAX_KEYS = 50;
 const KEYS_DEADLINE_MS = 400;
 
-/** What is being typed at the cursor of a command line: the command, its parameter or flag, and the text typed so far. */
 interface Place {
   readonly spec: CommandSpec | null;
   /** Whether a repeat count precedes the typed command, as in `5 put k v`. */
@@ -37,7 +34,6 @@ interface Place {
   readonly words: readonly CommandLineWord[];
   readonly typed: string;
   readonly from: number;
-  /** The command's flag whose value is being typed; null if there is none. */
   readonly flag: string | null;
   readonly position: number;
   readonly flagsEnded: boolean;
@@ -70,9 +66,7 @@ export function commonCompletionPrefix(completion: CommandLineCompletion, line: 
   return common.length > typed.length ? common : null;
 }
 
-/**
- * Suggests how to continue a typed command line: the rest of the newest history line that begins with it; empty if there is none.
- */
+/** The rest of the newest history line that begins with `line`; empty if there is none. */
 export function suggestFromHistory(line: string, history: readonly string[]): string {
   if (line.trim() === '') return '';
   for (let i = history.length - 1; i >= 0; i -= 1) {
@@ -82,9 +76,7 @@ export function suggestFromHistory(line: string, history: readonly string[]): st
   return '';
 }
 
-/**
- * Returns a hint for the arguments that a typed command still lacks, such as `VALUE [--deadline] [--secret]`; empty if unknown.
- */
+/** The arguments that a command still lacks, such as `VALUE [--deadline] [--secret]`; empty if unknown. */
 export function remainingArgumentsHint(line: string, surface: CommandSurface = 'shell'): string {
   const place = placeOf(line, listAvailableCommands(surface, null), true);
   if (place === null) return '';
@@ -105,10 +97,7 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
   return [...params, ...flags].join(' ');
 }
 
-/**
- * Determines what is being typed at the end of the text `before`, the command line up to the cursor. With `behind`, the last word
- * counts as finished.
- */
+/** What is being typed at the end of `before`. With `behind`, the last word counts as finished. */
 function placeOf(before: string, among: readonly CommandSpec[], behind = false): Place | null {
   const words = readable(before);
   if (words === null) return null;
@@ -210,10 +199,7 @@ async function valuesAt(
   return also === undefined ? values : [...values, ...beginning(wordsOf(also), typed)];
 }
 
-/**
- * Completes the name of a typed command. Aliases, and commands of redis-cli and etcdctl, are offered only if no command name
- * matches.
- */
+/** Aliases, and commands of redis-cli and etcdctl, are offered only if no command name matches. */
 function verbs(place: Place, among: readonly CommandSpec[]): readonly CompletionCandidate[] {
   if (place.words.length > 0) return [];
   const offered = place.repeated ? among.filter((spec) => spec.action === undefined) : among;

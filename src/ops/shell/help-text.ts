@@ -4,7 +4,6 @@ import type { CommandGroup, CommandSpec } from '../commands/command.ts';
 import { listFlags } from '../commands/flag.ts';
 import { formatCommandUsage, formatFlag } from '../commands/parse-arguments.ts';
 
-/** Formats the list of all commands for `help`: by group, one line each. */
 export function formatCommandList(among: readonly CommandSpec[]): readonly string[] {
   const groups: readonly CommandGroup[] = [...new Set(among.map((spec) => spec.group))];
   const width = Math.max(...among.map((spec) => spec.name.length)) + 2;
@@ -21,7 +20,6 @@ export function formatCommandList(among: readonly CommandSpec[]): readonly strin
   ];
 }
 
-/** Formats the help of one command: usage, parameters, flags and examples. */
 export function formatCommandHelp(spec: CommandSpec): readonly string[] {
   const rows = [
     ...spec.params.map((param) => [param.name.toUpperCase(), param.summary] as const),

@@ -3,7 +3,6 @@
  * does not do it.
  */
 
-/** Shown when the user presses Ctrl-Z but there is no parent shell that could resume this program. */
 export const NO_PARENT_SHELL_MESSAGE = 'There is no shell above this program to go back to.';
 
 /** Milliseconds to wait for a stop on Ctrl-Z. If the process still runs after twice this time, the stop signal had no effect. */

@@ -15,10 +15,7 @@ export type LineEditorInputEvent =
   | { readonly type: 'text'; readonly text: string }
   /** Text that the user pasted (bracketed paste). It never submits the command line. */
   | { readonly type: 'paste'; readonly text: string }
-  /**
-   * Name of a key that produces no text: `ctrl-a`, `alt-b`, `left`, `home`, `delete`, `backspace`, `enter`, `tab`,
-   * `up`, `escape`...
-   */
+  /** A key that produces no text, such as `ctrl-a`, `alt-b`, `left`, `backspace` or `enter`. */
   | { readonly type: 'key'; readonly name: string };
 
 export interface LineEditorState {
@@ -31,14 +28,10 @@ export interface LineEditorState {
   readonly recalled: number | null;
   /** The unfinished new command line, kept while the editor shows a history line. */
   readonly draft: string;
-  /**
-   * State of a Ctrl-R search: the query, the number of the history line that was found, and the text before the search.
-   * Null if there is no search.
-   */
+  /** A Ctrl-R search: its query, the number of the history line that was found, and the text before the search. */
   readonly search: { readonly query: string; readonly found: number | null; readonly before: string } | null;
 }
 
-/** What the program must do after a key in the command line editor, such as run the line (`submit`); null for nothing. */
 export type LineEditorEffect = 'submit' | 'cancel' | 'end-of-input' | 'complete' | 'redraw' | null;
 
 export interface LineEditorResult {
@@ -46,9 +39,7 @@ export interface LineEditorResult {
   readonly effect: LineEditorEffect;
 }
 
-/**
- * Maximum length of an edited command line in UTF-16 units: enough for one value of the largest size. Longer input is refused.
- */
+/** Enough for one value of the largest size. Longer input is refused. */
 const MAX_UNITS = 2_200_000;
 
 export const EMPTY_LINE_EDITOR_STATE: LineEditorState = {
@@ -60,7 +51,6 @@ export const EMPTY_LINE_EDITOR_STATE: LineEditorState = {
   search: null,
 };
 
-/** Empties the edited command line, but keeps the deleted text that Ctrl-Y inserts. */
 export function clearEditorLine(state: LineEditorState): LineEditorState {
   return { ...EMPTY_LINE_EDITOR_STATE, killed: state.killed };
 }
@@ -133,10 +123,7 @@ function insert(state: LineEditorState, text: string): LineEditorState {
   return { ...state, text: joined, cursor: boundaryFrom(joined, state.cursor + text.length), recalled: null };
 }
 
-/**
- * Moves the position `at` in the edited line to the end of its grapheme. Inserted text may combine with the text around it, as a
- * combining mark does.
- */
+/** Moves `at` to the end of its grapheme, since inserted text may combine with the text around it. */
 function boundaryFrom(text: string, at: number): number {
   return at === 0 ? 0 : Math.max(at, nextGraphemeBoundary(text, previousGraphemeBoundary(text, at)));
 }
@@ -164,7 +151,6 @@ function wellFormed(text: string): string {
   return text.replace(/\p{Cs}/gu, '\u{fffd}');
 }
 
-/** Removes control characters from text typed into the command line: they do not come from a key press. */
 function printable(text: string): string {
   return wellFormed(text.replace(/\p{Cc}/gu, ''));
 }
@@ -229,10 +215,7 @@ function editSearch(
   }
 }
 
-/**
- * Continues a Ctrl-R search: shows the newest history line that contains the query, starting with line number `from` (0 is the
- * newest) and going back.
- */
+/** Shows the newest history line that contains the query, going back from line `from` (0 is the newest). */
 function seek(state: LineEditorState, query: string, from: number, history: readonly string[]): LineEditorState {
   const before = state.search?.before ?? '';
   for (let age = from; query !== '' && age < history.length; age += 1) {

@@ -4,15 +4,11 @@ import { dirname } from 'node:path';
 
 export const MAX_HISTORY_LINES = 5_000;
 
-/**
- * Whether a command line is saved in the history. It is not if it begins with a space, as in Unix shells, or has the flag
- * `--secret`.
- */
+/** False for a line that begins with a space, as in Unix shells, or has the flag `--secret`. */
 export function isSavedInHistory(line: string): boolean {
   return line.trim() !== '' && !line.startsWith(' ') && !/(^|\s)--secret(\s|=|$)/.test(line);
 }
 
-/** Parses the text of a command history file, and returns its newest lines, oldest first. */
 export function parseShellHistory(text: string): readonly string[] {
   return text
     .split('\n')
@@ -24,23 +20,17 @@ export class ShellCommandHistory {
   readonly #file: string | null;
   #lines: string[];
 
-  /**
-   * Loads the command history from `file`. Null keeps the history only in memory. A file that cannot be read is treated as empty.
-   */
+  /** With null, the history stays in memory. A file that cannot be read is treated as empty. */
   constructor(file: string | null = null) {
     this.#file = file;
     this.#lines = file === null ? [] : load(file);
   }
 
-  /** All command lines of the history, oldest first. */
   get lines(): readonly string[] {
     return this.#lines;
   }
 
-  /**
-   * Adds a command line to the history, unless it equals the newest one or must not be saved. If the file cannot be written, the
-   * line is kept only in memory.
-   */
+  /** Skips a repetition and a line that must not be saved. If the file cannot be written, the line stays in memory. */
   add(line: string): void {
     const flat = line.replace(/\p{Cc}/gu, ' ');
     if (!isSavedInHistory(flat) || this.#lines.at(-1) === flat) return;

@@ -5,10 +5,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { type CommandContext, OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { isOutputFormat } from '../commands/output.ts';
 
-/**
- * Removes the flag `-w FORM` (as in etcdctl) from a command's words. Returns the other words and the selected output format.
- * Throws a UsageError.
- */
+/** Removes `-w FORM` (as in etcdctl), and returns the other words and the format. Throws a UsageError. */
 export function extractOutputFormatFlag(
   words: readonly CommandLineWord[],
   { output }: Pick<CommandContext, 'output'>,

@@ -7,16 +7,10 @@ import type { CommandContext, CommandResult, CommandSpec } from '../commands/com
 import { isFailedCommandResult } from '../commands/failure.ts';
 import { formatForPipe } from '../commands/render-result.ts';
 
-/**
- * Maximum number of times that a repeat count runs a command; a higher count is an error. `bench` generates and measures larger
- * loads.
- */
+/** A higher count is an error. `bench` generates and measures larger loads. */
 export const MAX_COMMAND_REPEATS = 10_000;
 
-/**
- * Parses the repeat count before a command, as in `5 put k v`, and returns it with the remaining words. Null without a count.
- * Throws UsageError.
- */
+/** Parses the count of `5 put k v`, and returns the remaining words too. Null without a count. Throws UsageError. */
 export function parseRepeatCount(
   words: readonly CommandLineWord[],
 ): { times: number; count: CommandLineWord; rest: readonly CommandLineWord[] } | null {
@@ -31,7 +25,6 @@ export function parseRepeatCount(
   throw new UsageError(`which command should run ${times} times?`, { column: count.end, next: `write ${times} put KEY VALUE` });
 }
 
-/** Throws a UsageError if a command with a repeat count needs confirmation, since such a command cannot be repeated. */
 export function assertCommandRepeatable(spec: CommandSpec, count: CommandLineWord): void {
   if (spec.action === undefined) return;
   throw new UsageError(`${spec.name} is not repeated`, { column: count.start, next: `write ${spec.name} without the number` });
@@ -72,10 +65,7 @@ function partOf({ lines, json, ...result }: CommandResult): { lines: readonly st
   return { lines, json, raw: formatForPipe({ lines, json, ...result }) };
 }
 
-/**
- * Adds a number to the result of a repeated command for the terminal: `3) OK  rev 12 …`. Output to a pipe has no numbers, but
- * each result ends with a line break.
- */
+/** `3) OK rev 12 …` on a terminal. Output to a pipe has no numbers, but each result ends with a line break. */
 function numbered({ trailer, ...result }: CommandResult, number: number, of: number): CommandResult {
   const label = `${String(number).padStart(String(of).length)}) `;
   const [first = '', ...others] = result.lines;

@@ -80,10 +80,7 @@ export async function runShellLine(
   return prepared.ok ? prepared.line.run() : prepared.problem;
 }
 
-/**
- * Removes the word `fault` before a fault command. Only the command line needs it: the shell accepts both `fault kill n2` and
- * `kill n2`.
- */
+/** Only the command line needs the word `fault`: the shell accepts both `fault kill n2` and `kill n2`. */
 function withoutGroup(
   words: readonly CommandLineWord[],
   among: readonly CommandSpec[],
@@ -142,7 +139,6 @@ function inert(result: CommandResult): CommandPreparationResult {
   return { ok: true, line: fixedResult(result) };
 }
 
-/** Converts the error of a command line to a result. If the position of the mistake in the line is known, its column is added. */
 function pointAt(line: string, error: unknown): CommandResult {
   const result = commandResultFromError(error, false);
   if (!(error instanceof UsageError) || error.column === null) return result;

@@ -35,7 +35,6 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
   }
 }
 
-/** The notice that faults injected by a script of `sh` are still active after it, with the command that ends them. */
 function leftBehind(faults: readonly ActiveFault[], flags: string): string {
   const [only, ...others] = faults;
   const listed = faults.map(({ id, command }) => `${id} (${command})`).join(', ');
@@ -44,10 +43,7 @@ function leftBehind(faults: readonly ActiveFault[], flags: string): string {
     : `faults ${listed} stay active. To end all: raftkv-tui fault heal${flags}`;
 }
 
-/**
- * Runs the `given` lines, or without any those of standard input. Resolves with the exit code of the first command
- * that failed. With --json, prints one document per line.
- */
+/** Runs the `given` lines, else those of standard input. Resolves with the exit code of the first that failed. */
 async function runScript(
   { io, globals }: CliCommandInvocation<'sh'>,
   driver: ClusterDriver,

@@ -78,7 +78,6 @@ export class InteractiveShell {
     this.#history = new ShellCommandHistory(historyFile);
   }
 
-  /** Runs the interactive shell. When the user leaves, restores the terminal and resolves with the exit code. */
   async run(): Promise<number> {
     const { input } = this.#io;
     const onEnd = (): void => this.#ended.resolve(0);
@@ -154,9 +153,7 @@ export class InteractiveShell {
     }
   }
 
-  /**
-   * For screen readers: writes text typed at the end of the shell's line without redrawing it. False if the line must be redrawn.
-   */
+  /** For screen readers: appends typed text without redrawing the line. False if the line must be redrawn. */
   #echo(before: LineEditorState): boolean {
     const { text, cursor } = this.#line;
     const added = text.slice(before.text.length);
@@ -167,9 +164,7 @@ export class InteractiveShell {
     return true;
   }
 
-  /**
-   * Accepts the shell's dimmed suggestion when the user presses the right arrow or End at the end of the line; else returns null.
-   */
+  /** Accepts the dimmed suggestion on the right arrow or End at the end of the line; otherwise returns null. */
   #acceptGhost(key: LineEditorInputEvent): LineEditorState | null {
     const { text, cursor, search } = this.#line;
     const takes = key.type === 'key' && ['right', 'ctrl-f', 'end', 'ctrl-e'].includes(key.name);

@@ -17,10 +17,7 @@ export function formatHistorySearchPrompt(search: NonNullable<LineEditorState['s
   return `(${failed}search "${escapeForTerminal(search.query)}") `;
 }
 
-/**
- * Cuts the shell's command line to the part around the cursor that fits into `cells` columns. `cursorCell` is the cursor's column
- * in that part.
- */
+/** Cuts the line to `cells` columns around the cursor. `cursorCell` is the cursor's column in that part. */
 export function fitLineAroundCursor(
   text: string,
   cursor: number,
@@ -71,7 +68,6 @@ function fitEnd(text: string, cells: number): string {
   return pieces.slice(from).join('');
 }
 
-/** Arranges words, such as completions, in as many columns as fit, in at most `maxRows` rows. */
 export function arrangeWordsInColumns(words: readonly string[], cells: number, maxRows: number): readonly string[] {
   const shown = words.map(escapeForTerminal);
   const width = Math.max(1, ...shown.map((word) => stringWidth(word))) + 2;

@@ -11,10 +11,7 @@ import { RANGE_COMMAND } from '../commands/keys/range-commands.ts';
 import { findCommand } from '../commands/registry.ts';
 import { respellEtcdctlFlags } from './etcdctl-flags.ts';
 
-/**
- * Translates a command of redis-cli or etcdctl into a line of this shell. `rest` are the words after the command; null if the
- * other tool would reject them.
- */
+/** `rest` are the words after the command. Returns null if redis-cli or etcdctl would reject them. */
 type Translation = (rest: readonly CommandLineWord[], first: CommandLineWord) => readonly CommandLineWord[] | null;
 
 const TRANSLATIONS: Readonly<Record<string, Translation>> = {
@@ -72,10 +69,7 @@ const NO_SUCH: readonly (readonly [RegExp, string])[] = [
   [/^(defrag|bgsave|save)$/, 'nodes take snapshots by themselves; raftkv-tui backup FILE saves all keys'],
 ];
 
-/**
- * Translates words in the syntax of redis-cli or etcdctl to that of this shell. Other words are returned unchanged.
- * Throws a UsageError for a command that has no equivalent.
- */
+/** Returns other words unchanged. Throws a UsageError for a command that has no equivalent. */
 export function translateRedisEtcdSyntax(
   typed: readonly CommandLineWord[],
   among: readonly CommandSpec[],
@@ -100,19 +94,13 @@ export const REDIS_ETCD_COMMAND_NAMES: readonly string[] = Object.keys(TRANSLATI
 /** For some commands of redis-cli and etcdctl: a command of this shell with the same parameters, for completion and hints. */
 const SHAPED_LIKE: Readonly<Record<string, string>> = { setnx: 'put', exists: 'get', unlink: 'del', 'move-leader': 'transfer' };
 
-/**
- * Finds a command by its name. For a name from redis-cli or etcdctl, returns a command with the same parameters; null
- * if the name is unknown.
- */
+/** For a name from redis-cli or etcdctl, returns a command with the same parameters; null if the name is unknown. */
 export function findCommandOrEquivalent(name: string, among: readonly CommandSpec[]): CommandSpec | null {
   const like = name.toLowerCase();
   return findCommand(name, among) ?? (Object.hasOwn(SHAPED_LIKE, like) ? findCommand(SHAPED_LIKE[like] ?? '', among) : null);
 }
 
-/**
- * Creates a word for a translated command line: another text at the same position in the line. It counts as unquoted, even if the
- * original word was quoted.
- */
+/** Another text at the same position in the line. It counts as unquoted, even if the original was quoted. */
 function like({ start, end }: CommandLineWord, text: string): CommandLineWord {
   return { text, start, end, quoted: false };
 }
@@ -126,10 +114,7 @@ function countOf(key: CommandLineWord, first: CommandLineWord): readonly Command
   return [like(first, 'range'), key, { ...key, text: smallestKeyAfter(key.text), quoted: true }, like(first, '--count')];
 }
 
-/**
- * Translates etcdctl's `endpoint status` and `endpoint health` to `status`. The flag `--cluster` is dropped, since
- * `status` always covers all nodes.
- */
+/** Translates etcdctl's `endpoint status` and `endpoint health`. Drops `--cluster`: `status` covers all nodes. */
 function endpointOf(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
   const asked = rest.filter(({ text }) => text !== '--cluster');
   return isOne(asked, 'status') || isOne(asked, 'health') ? [like(first, 'status')] : null;
@@ -276,10 +261,7 @@ function isUnknownToRange(word: CommandLineWord): boolean {
   return isFlag(word) && !known.includes(word.text.replace(/=.*/, ''));
 }
 
-/**
- * Translates the key pattern `user:*` to the prefix `user:`. A quoted pattern is left unchanged: it may be a key that contains a
- * star, which the command finds out.
- */
+/** Translates `user:*` to the prefix `user:`. A quoted pattern stays, since it may be a key with a star. */
 function plainPrefix(pattern: CommandLineWord): readonly CommandLineWord[] {
   if (pattern.quoted || !isKeyGlobPattern(pattern.text)) return [pattern];
   const prefix = prefixFromGlobPattern(pattern.text);
@@ -307,20 +289,14 @@ function scanOf([cursor, ...rest]: readonly CommandLineWord[], first: CommandLin
   return words;
 }
 
-/**
- * Returns a notice for a command line that redis-cli or etcdctl would interpret differently, to show with its result; null if
- * there is none.
- */
+/** A notice for a line that redis-cli or etcdctl would interpret differently; null if there is none. */
 export function differenceNotice(words: readonly CommandLineWord[]): string | null {
   const [first, cursor, ...more] = words;
   if (first?.text.toLowerCase() !== 'scan' || !isCursor(cursor) || more.length > 0) return null;
   return `scan ${cursor?.text} lists the keys from "${cursor?.text}" on; for all keys, as in redis-cli, write: scan 0 match *`;
 }
 
-/**
- * Adds a notice for people to a command's result: after the result on a terminal, or on standard error if the output goes to a
- * pipe.
- */
+/** The notice follows the result on a terminal, and goes to standard error if the output is a pipe. */
 export function withNotice(result: CommandResult, notice: string | null): CommandResult {
   if (notice === null) return result;
   const join = (text: string | undefined, between: string): string =>

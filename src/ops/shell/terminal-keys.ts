@@ -5,7 +5,6 @@ import type { LineEditorInputEvent } from './line-editor.ts';
 /** Maximum length of text that is pasted into the terminal, in UTF-16 units; the rest is discarded. */
 const MAX_PASTE_UNITS = 4_194_304;
 
-/** Calls `onInput` for each key press and paste in the terminal. Returns a function that stops listening. */
 export function listenForTerminalKeys(input: NodeJS.ReadableStream, onInput: (key: LineEditorInputEvent) => void): () => void {
   let paste: string[] | null = null;
   const onKeypress = (text: string | undefined, key: Key): void => {
