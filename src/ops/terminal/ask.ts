@@ -10,7 +10,6 @@ export function canPromptUser(io: CliIo): boolean {
   return io.input.isTTY === true && io.err.isTTY === true;
 }
 
-/** Asks the user for one line of input; null when the input ends instead. */
 export function promptForLine(io: CliIo, question: string): Promise<string | null> {
   io.err.write(escapeForTerminal(question));
   const lines = createInterface({ input: io.input, terminal: false });

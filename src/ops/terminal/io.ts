@@ -12,24 +12,18 @@ export interface TextSink {
   readonly columns?: number;
 }
 
-/**
- * Selects a cluster: one on this machine by name, one that spans several machines by its `init` folder, or any by the
- * URLs of its nodes.
- */
+/** Selects a local cluster by name, one on several machines by its `init` folder, or any by its URLs. */
 export interface ClusterTarget {
   readonly home: string | null;
   readonly cluster: string;
   readonly urls: readonly string[];
   readonly tokenFile: string | null;
   readonly caFile: string | null;
-  /** Login options, used only if the URLs belong to an etcd cluster. */
   readonly etcd?: EtcdLoginOptions;
 }
 
 export interface CliDriverOptions {
-  /** Whether the cluster driver keeps the cluster status up to date by itself. */
   readonly watch: boolean;
-  /** Whether the cluster driver stops the nodes when it closes. */
   readonly ownsNodes?: boolean;
   /** Whether the cluster driver refuses changes until the user allows them. Default false. */
   readonly isReadOnly?: boolean;
@@ -45,10 +39,8 @@ export interface CliIo {
   readonly open: (target: ClusterTarget, options: CliDriverOptions) => Promise<ClusterDriver>;
 }
 
-/** Global options of the command line, valid before and after the command. */
 export interface GlobalCliOptions extends ClusterTarget {
   readonly json: boolean;
-  /** Whether command results that have columns are printed as tables. */
   readonly table?: boolean;
   readonly color: boolean;
   readonly quiet: boolean;
@@ -113,7 +105,6 @@ async function openEtcdUrls({ caFile, etcd, urls }: ClusterTarget, { watch }: Cl
   return openEtcdCluster(urls, { watch, credentials: await readEtcdCredentials(etcd, caFile, process.env) });
 }
 
-/** Writes text to an output stream. While the stream's buffer is full, waits until its reader has caught up. */
 export function writeWithBackpressure(sink: TextSink, text: string | Uint8Array): Promise<void> {
   return new Promise((resolve) => {
     if (sink.write(text)) resolve();

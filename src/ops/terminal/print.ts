@@ -22,7 +22,6 @@ export async function printCommandResult(io: CliIo, style: Style, result: Comman
   return result.exit;
 }
 
-/** Prints a part of a command's result before the command has ended. */
 export async function printPartialResult(
   io: CliIo,
   style: Style & Partial<Pick<GlobalCliOptions, 'quiet'>>,
@@ -55,7 +54,6 @@ export async function printCommandError(io: CliIo, style: Style, error: unknown,
   return printCommandResult(io, style, commandResultFromError(error, changes));
 }
 
-/** Prints the error of a failed command in one line, and the next step for the user below it. */
 function printFailure(io: CliIo, result: CommandResult): void {
   const [first = '', ...others] = formatForTerminal(result);
   io.err.write(`raftkv-tui: ${first.replace(/^\(error\) /, '')}\n${others.map((line) => `${line}\n`).join('')}`);

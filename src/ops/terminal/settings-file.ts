@@ -13,9 +13,7 @@ export interface UserSettings {
   readonly cluster?: string;
   readonly home?: string;
   readonly lang?: string;
-  /** Whether the preferences forbid changes to the cluster with this name. */
   readonly readOnly?: (cluster: string) => boolean;
-  /** Key bindings of the console by action, as the user typed them. */
   readonly keys: ReadonlyMap<string, string>;
   /**
    * Position (FILE:LINE) and error of a damaged preferences file that may select the cluster or its home; undefined if there is
@@ -24,7 +22,6 @@ export interface UserSettings {
   readonly problem?: string;
 }
 
-/** The JSON schema of each user preference, which `config set` checks. */
 export const USER_SETTING_SCHEMAS = {
   theme: { type: 'string', enum: [...THEME_NAMES], summary: `colours of the console: ${THEME_NAMES.join(', ')}` },
   ascii: { type: 'boolean', summary: 'draw with plain characters: true or false' },
@@ -67,10 +64,7 @@ export function findJsonFileProblem(path: string, text: string): string | null {
   return found === null ? null : `${path}:${found.line}: ${found.problem}`;
 }
 
-/**
- * Reads the preferences. Invalid settings are ignored, so that a wrong theme stops no command. `problem` reports a
- * damaged file that may select a cluster.
- */
+/** Ignores invalid settings, so that a wrong theme stops no command. */
 export function readUserSettings(env: Environment): UserSettings {
   const path = userSettingsPath(env);
   let content: string;
@@ -120,7 +114,6 @@ export function readUserSettings(env: Environment): UserSettings {
   };
 }
 
-/** Line number, from 1, of a setting in the preferences file, for error messages. */
 export function settingLineNumber(content: string, name: string): number {
   return content.slice(0, Math.max(0, content.indexOf(`"${name}"`))).split('\n').length;
 }

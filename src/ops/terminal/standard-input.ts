@@ -73,10 +73,7 @@ const TRANSACTION_PARTS = [
   'operations otherwise:',
 ] as const;
 
-/**
- * Reads the statements of a transaction from standard input, in the same form as `txn` arguments. On a terminal it prompts for
- * each part.
- */
+/** Returns statements in the same form as `txn` arguments. On a terminal it prompts for each part. */
 export async function readStdinTransaction({ err, input }: Pick<CliIo, 'err' | 'input'>): Promise<readonly string[]> {
   const parts: string[][] = [[]];
   const prompt = (): void => {

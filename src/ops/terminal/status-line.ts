@@ -27,7 +27,6 @@ export class StderrStatusLine {
     this.#open = true;
   }
 
-  /** Erases the progress line of a command from the terminal. */
   end(): void {
     if (this.#open) this.#sink.write('\r\x1b[K');
     this.#open = false;

@@ -7,10 +7,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const isPinned = (env: Environment, name: string): boolean => readUserSettings(env).readOnly?.(name) === true;
 
-/**
- * Throws a ClusterError if the user's preferences make this cluster read-only. For commands that change local clusters without a
- * driver.
- */
+/** For commands that change a local cluster without a driver. Throws if the preferences make it read-only. */
 export function assertClusterNotReadOnly(env: Environment, name: string): void {
   createClusterDriverWriteProtection({ isOpen: true, pinned: isPinned(env, name) ? name : null }).setOpen(true);
 }
