@@ -11,9 +11,7 @@ export interface ImportPosition {
   readonly records: number;
 }
 
-/**
- * A key that the import has written, with its revision. A resumed import checks the key to detect that the cluster was replaced.
- */
+/** A key that the import has written. A resumed import checks it to detect that the cluster was replaced. */
 export interface VerificationKey {
   readonly key: string;
   readonly revision: number;
@@ -22,10 +20,7 @@ export interface VerificationKey {
 export interface ImportCheckpoint extends ImportPosition {
   /** A key written by the import, by which a resumed import recognizes its cluster; null in checkpoints of the first release. */
   readonly witness: VerificationKey | null;
-  /**
-   * The parse settings of the import (format, columns, separator), which must be equal to resume it. Null for line formats
-   * without settings.
-   */
+  /** Format, columns and separator, which must be equal to resume. Null for line formats without settings. */
   readonly reading: string | null;
 }
 
@@ -37,7 +32,6 @@ export function checkpointPath(folder: string, path: string, stats: Stats, clust
   return join(folder, `import-${createHash('sha256').update(identity).digest('hex').slice(0, 16)}.json`);
 }
 
-/** Reads the checkpoint of an import; null if it does not exist or is damaged. */
 export function readImportCheckpoint(file: string): ImportCheckpoint | null {
   try {
     const parsed: Record<string, unknown> = JSON.parse(readFileSync(file, 'utf8'));

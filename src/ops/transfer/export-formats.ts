@@ -55,10 +55,7 @@ const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
   },
 };
 
-/**
- * JSON export as an array of records, used if a value is not UTF-8: a plain object of keys and values could not mark it as
- * base64.
- */
+/** Used if a value is not UTF-8: a plain object of keys and values could not mark it as base64. */
 const JSON_ARRAY: ExportFileSyntax = { head: '[', row: (kv) => `\n${jsonRecordOf(kv)}`, between: ',', tail: '\n]\n' };
 
 function jsonRecordOf({ key, value }: KeyValue): string {
@@ -80,20 +77,14 @@ function textOf({ key, value }: KeyValue, format: string): string {
   );
 }
 
-/**
- * Layout of a CSV export in which a third column marks the cells that were protected with an apostrophe, so that an import
- * removes only those.
- */
+/** A third column marks the cells that are protected with an apostrophe, so that an import removes only those. */
 const PROTECTED_CSV: ExportFileSyntax = {
   ...SHAPES.csv,
   head: `key,value,${MARK_COLUMN}\n`,
   row: (kv) => protectedRow(kv, againstFormulas),
 };
 
-/**
- * Selects the layout of an export. `isSpecial`: at least one key or value needs the protected layout
- * (`needsEscaping`).
- */
+/** `isSpecial`: at least one key or value needs the protected layout (`needsEscaping`). */
 export function selectExportLayout(format: ExportFormat, isSpecial: boolean): ExportFileSyntax {
   if (!isSpecial) return SHAPES[format];
   return format === 'csv' ? PROTECTED_CSV : format === 'json' ? JSON_ARRAY : SHAPES[format];

@@ -19,12 +19,10 @@ export interface ExportTarget {
 }
 
 const STANDARD_OUTPUT: readonly string[] = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
-/** Interval in milliseconds at which an export to a named pipe checks whether a program reads the pipe. */
 const READER_POLL_MS = 50;
 
 export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.includes(path);
 
-/** Opens a file, pipe, device or standard output for an export. Throws a UsageError if the path cannot be written. */
 export async function openExportTarget(path: string, out: TextSink, signal: AbortSignal): Promise<ExportTarget> {
   if (isStandardOutputPath(path))
     return { write: (data) => writeWithBackpressure(out, data), restart: null, finish: done, discard: done };
@@ -87,10 +85,7 @@ async function keepAccess(file: FileHandle, { uid, gid, mode }: Stats): Promise<
   await file.chmod(mode & 0o777);
 }
 
-/**
- * Opens a named pipe for an export once another program reads it. An open() that blocks a thread would prevent this process from
- * exiting.
- */
+/** Waits until another program reads the pipe. An open() that blocks a thread would keep this process from exiting. */
 async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
   for (;;) {
     try {

@@ -88,7 +88,6 @@ interface Export {
 
 interface Exported {
   readonly keys: number;
-  /** Number of exported keys that are attached to a lease. */
   readonly leased: number;
   /** Number of values above the limit of `import`. Clients of etcd's API can write them. */
   readonly oversized: number;

@@ -23,10 +23,7 @@ const PIECE_BYTES = 65_536;
 /** After this time, a slow pipe is judged by the lines that have arrived. */
 const HEAD_WAIT_MS = 1_000;
 
-/**
- * Returns the metadata of the import file; null for standard input. Throws a UsageError if the file does not exist or cannot be
- * read.
- */
+/** Null for standard input. Throws a UsageError if the file does not exist or cannot be read. */
 export function statImportFile(path: string): Stats | null {
   if (STANDARD_INPUT.includes(path)) return null;
   try {
@@ -105,10 +102,7 @@ function toBytes(chunk: unknown): Buffer {
   return Buffer.from(chunk instanceof Uint8Array ? chunk : String(chunk));
 }
 
-/**
- * Opens a named pipe for an import without waiting for a writer: a thread blocked in open() would prevent the process from
- * exiting.
- */
+/** Does not wait for a writer: a thread blocked in open() would keep the process from exiting. */
 function openPipe(path: string): Socket {
   try {
     const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);

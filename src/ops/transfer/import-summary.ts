@@ -16,7 +16,6 @@ export interface ImportSummaryInput {
   readonly tally: Tally;
   readonly reader: ImportReader;
   readonly start: ImportPosition;
-  /** Whether running the same command again resumes the import. */
   readonly canResume: boolean;
   readonly elapsedMs: number;
 }
@@ -44,9 +43,7 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
   return failed?.exit ?? (complete ? 0 : 1);
 }
 
-/**
- * The last output line of an incomplete import: where and why it stopped, how many records were imported, and how to continue.
- */
+/** Says where and why an incomplete import stopped, how many records it imported, and how to continue. */
 function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: ImportSummaryInput): string {
   const { failure, failedRecord, imported, position } = importer;
   const place = failedRecord === null ? '' : ` (line ${formatWithCommas(failedRecord.line)}, key ${excerpt(failedRecord.key)})`;

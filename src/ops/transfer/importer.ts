@@ -22,10 +22,7 @@ interface Slot {
 export class KeyValueImporter {
   readonly #kv: KvClient;
   readonly #options: KeyValueImportOptions;
-  /**
-   * Imported records that are not yet acknowledged, and finished ones after them, in file order. The first is the oldest
-   * unacknowledged record.
-   */
+  /** In file order, from the oldest unacknowledged record on. Finished records after it are included. */
   readonly #slots: Slot[] = [];
   #head = 0;
   /** Pending writes of the import by key: two writes of one key must not overtake each other. */
@@ -57,7 +54,6 @@ export class KeyValueImporter {
     return this.#witness;
   }
 
-  /** Number of records that this run of the import has written and the cluster has acknowledged. */
   get imported(): number {
     return this.#imported;
   }
@@ -75,10 +71,7 @@ export class KeyValueImporter {
     return this.#failure !== null || this.#options.signal.aborted;
   }
 
-  /**
-   * Writes an imported record to the cluster. Waits first for a pending write of the same key, and while too many writes are in
-   * flight.
-   */
+  /** Waits first for a pending write of the same key, and while too many writes are in flight. */
   async put(item: ImportRecord & Place): Promise<void> {
     await this.#busyKeys.get(item.key);
     while (this.#inFlight >= this.#options.inFlight) await this.#room();
@@ -99,7 +92,6 @@ export class KeyValueImporter {
     this.#advance();
   }
 
-  /** Resolves when every write that the import has sent has ended. */
   async drain(): Promise<void> {
     while (this.#inFlight > 0) await this.#room();
   }

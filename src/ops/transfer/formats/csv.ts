@@ -26,7 +26,6 @@ const OPTIONS: Options = {
   ignore_last_delimiters: MAX_CELLS + 1,
 };
 
-/** Error messages for the user about wrong quotes in a CSV file, by error code of csv-parse. */
 const MESSAGES: Readonly<Record<string, string>> = {
   INVALID_OPENING_QUOTE: 'a quote stands inside a cell: put the whole cell in quotes, and double those inside',
   CSV_INVALID_CLOSING_QUOTE: 'text follows the closing quote of a cell: double the quotes inside a cell',

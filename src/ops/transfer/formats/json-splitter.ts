@@ -15,10 +15,7 @@ export function splitMember(text: string): { readonly name: string; readonly sou
   }
 }
 
-/**
- * One part of a JSON import file: a `member` of an object, an `element` of an array, or a `problem`, after which nothing is
- * returned.
- */
+/** A `member` of an object, an `element` of an array, or a `problem`, after which nothing is returned. */
 export interface Part {
   readonly type: 'member' | 'element' | 'problem';
   readonly text: string;
@@ -43,19 +40,13 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const MAX_NAME_LENGTH = 2_048;
 
-/**
- * Splits a JSON document of any size into the members of its outer object or array, without parsing the members. So an import
- * needs no memory for the whole file.
- */
+/** Splits a document into the members of its outer object or array without parsing them, so it may have any size. */
 export class JsonSplitter {
   readonly #inner: string | null;
   readonly #isSequence: boolean;
   #previous = 0;
   #line = 1;
-  /**
-   * The objects and arrays of the JSON document that enclose the current position, from the outermost to the one that is being
-   * split.
-   */
+  /** The objects and arrays around the current position, from the outermost to the one that is being split. */
   #containers: ('{' | '[')[] = [];
   #closed = false;
   #failed = false;

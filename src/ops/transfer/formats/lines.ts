@@ -89,7 +89,6 @@ class LineSplitter {
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Collects the lines of one record and parses them. */
 class LineJoiner {
   readonly #parser: LineParser;
   #lines: string[] = [];
