@@ -13,7 +13,6 @@ import {
   type ProcessFaultAction,
 } from './process-faults.ts';
 
-/** A fault inside of nodes, such as a slow disk or a wrong clock, with the values of its options. */
 export type NodeFaultAction = {
   readonly [Kind in NodeFaultKind]: {
     readonly type: Kind;
@@ -23,7 +22,6 @@ export type NodeFaultAction = {
   };
 }[NodeFaultKind];
 
-/** Faults that are active until they are healed or expire. */
 export type LastingFaultAction = ProcessFaultAction | PowerLossFaultAction | LinkFaultAction | NodeFaultAction;
 export type ClusterFaultKind = LastingFaultAction['type'];
 export type FaultAction = LastingFaultAction | EventLoopStallFaultAction | LogCorruptionFaultAction;
@@ -56,23 +54,18 @@ function isLinkFaultKind(kind: string): kind is LinkFaultAction['type'] {
   return Object.hasOwn(LINK_FAULTS, kind);
 }
 
-/**
- * Returns the descriptor of the fault that an action injects. The cast is safe because each descriptor is selected by its own
- * action type.
- */
+/** The cast is safe because each descriptor is selected by its own action type. */
 function descriptorOf(action: DescribedFaultAction): FaultCommandDescriptor<DescribedFaultAction> {
   return PROCESS_AND_LINK_FAULTS[action.type] as unknown as FaultCommandDescriptor<DescribedFaultAction>;
 }
 
 type FaultSummary = Pick<FaultCommandDescriptor<never>, 'summary' | 'stopsProcesses' | 'warning'>;
 
-/** Finds the descriptor of a process or link fault by its kind; null for faults inside of nodes. */
 export function findFaultDescriptor(kind: ClusterFaultKind): FaultSummary | null {
   const all: Readonly<Record<string, FaultSummary>> = PROCESS_AND_LINK_FAULTS;
   return all[kind] ?? null;
 }
 
-/** Formats a fault action as the command that a user would type for it. */
 export function formatFaultCommand(action: FaultAction): string {
   if (!isNodeFaultAction(action)) return descriptorOf(action).formatCommand(action);
   return [action.type, action.nodes.join(','), ...formatNodeFaultFlags(action.type, action.effect)].join(' ');
@@ -82,10 +75,7 @@ export function listNodesAffectedByFault(action: FaultAction): readonly NodeId[]
   return isNodeFaultAction(action) ? action.nodes : descriptorOf(action).affectedNodes(action);
 }
 
-/**
- * Creates the fault rules that nodes receive for a fault action. `all`: the cluster's nodes. `until`: time at which the rules
- * expire.
- */
+/** `all` are the cluster's nodes, and `until` is the time at which the rules expire. */
 export function buildFaultRules(action: FaultAction, all: readonly NodeId[], until: number | null): ActiveFaultRules {
   if (!isNodeFaultAction(action))
     return { ...NO_ACTIVE_FAULT_RULES, links: descriptorOf(action).linkRules?.(action, all, until) ?? [] };

@@ -8,7 +8,6 @@ export interface TortureFaultTargets {
   readonly leader: NodeId;
   readonly followers: readonly NodeId[];
   readonly all: readonly NodeId[];
-  /** The largest number of the cluster's nodes that can fail while a majority remains. */
   readonly minority: number;
   /** Nodes whose logs this torture run has damaged before. Together they must stay a minority. */
   readonly damaged: ReadonlySet<NodeId>;
@@ -18,26 +17,20 @@ export interface TortureFaultTargets {
 }
 
 export interface FaultCommandDescriptor<Action> {
-  /** Summary of the command that injects this fault, for the help. */
   readonly summary: string;
   readonly examples: readonly string[];
-  /** The capability that a cluster driver must have to inject the fault. */
   readonly needs: 'process-faults' | 'link-faults' | 'node-faults' | 'power-loss';
   /** True if the fault's nodes do not run until it is healed. */
   readonly stopsProcesses?: true;
   /** Warning shown before this fault is injected, besides the predicted effect on the majority. */
   readonly warning?: string;
   readonly affectedNodes: (action: Action) => readonly NodeId[];
-  /** Formats the fault action as the command that a user would type for it. */
   readonly formatCommand: (action: Action) => string;
   /** Creates the rules for messages that implement the fault in a cluster with the nodes `all`. */
   readonly linkRules?: (action: Action, all: readonly NodeId[], until: number | null) => readonly LinkFault[];
   /** Parses the words of the command that injects the fault; null if they are invalid. */
   readonly parseCommand?: (words: readonly string[], all: readonly NodeId[]) => Action | null;
-  /**
-   * Variants of the fault for torture runs, by name. Each creates an action; null if the cluster is too small, or no
-   * further node may be damaged.
-   */
+  /** Variants by name. Each returns null if the cluster is too small, or no further node may be damaged. */
   readonly torture: Readonly<Record<string, (targets: TortureFaultTargets) => Action | null>>;
 }
 

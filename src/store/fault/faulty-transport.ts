@@ -15,10 +15,7 @@ export class FaultyRaftTransport implements RaftTransport {
   #closed = false;
   onDrop: (message: RaftMessage) => void = () => {};
 
-  /**
-   * Wraps `inner` so that link faults apply. `maxHeld`: maximum number of delayed messages at a time. Above it, a message to be
-   * delayed is dropped.
-   */
+  /** While `maxHeld` messages are delayed, a further one that is to be delayed is dropped. */
   constructor(inner: RaftTransport, filter: LinkFaultApplier, clock: ReplicaClock, maxHeld: number = LIMITS.heldMessages) {
     this.#inner = inner;
     this.#filter = filter;
@@ -26,7 +23,6 @@ export class FaultyRaftTransport implements RaftTransport {
     this.#maxHeld = maxHeld;
   }
 
-  /** Number of messages that a link fault delays and that are not sent yet. */
   get held(): number {
     return this.#held.size;
   }
@@ -48,7 +44,6 @@ export class FaultyRaftTransport implements RaftTransport {
     }
   }
 
-  /** Ends the delay of a message. */
   release(message: RaftMessage): void {
     for (const [cancel, held] of this.#held) {
       if (held !== message) continue;
@@ -62,10 +57,7 @@ export class FaultyRaftTransport implements RaftTransport {
     this.#inner.flush?.();
   }
 
-  /**
-   * Drops all messages that link faults delay, and sends no further ones. Does not close the inner transport, which belongs to
-   * the caller.
-   */
+  /** Drops all delayed messages, and sends no further ones. The inner transport belongs to the caller and stays open. */
   close(): void {
     this.#closed = true;
     for (const cancel of this.#held.keys()) cancel();

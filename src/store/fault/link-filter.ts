@@ -8,7 +8,6 @@ import { type ActiveFaultRules, cutsLink, type LinkFault } from './plan.ts';
 /** What link faults do to one message: drop it, or deliver copies, each after its delay in milliseconds. 0 delivers at once. */
 export type MessageDeliveryDecision = 'drop' | { readonly delaysMs: readonly number[] };
 
-/** The part of a fault plan with the rules for links, which decide what happens to messages between nodes. */
 type LinkPlan = Pick<ActiveFaultRules, 'links'>;
 
 export const DELIVER_IMMEDIATELY: MessageDeliveryDecision = { delaysMs: [0] };
@@ -35,7 +34,6 @@ export class LinkFaultApplier {
     return this.#plan;
   }
 
-  /** The link fault rules that have not expired, for display. */
   active(): readonly LinkFault[] {
     return this.#plan.links.filter((rule) => this.#isActive(rule));
   }
@@ -54,7 +52,6 @@ export class LinkFaultApplier {
     return { delaysMs: Array.from({ length: copies }, () => this.#delay(rules)) };
   }
 
-  /** Whether every message from this node to `to` is dropped. */
   isCut(to: NodeId): boolean {
     return this.#plan.links.some((rule) => cutsLink(rule) && this.#appliesTo(rule, this.#self, to));
   }

@@ -16,7 +16,6 @@ type Values = Readonly<Record<string, unknown>>;
 const optionsOf = (kind: NodeFaultKind): readonly (readonly [name: string, option: NodeFaultOption])[] =>
   Object.entries<NodeFaultOption>(NODE_FAULTS[kind].options);
 
-/** The value with which a node fault's option has no effect. */
 function neutralValue({ type }: NodeFaultOption): unknown {
   if (type === 'delay') return [0, 0];
   if (type === 'switch') return false;
@@ -74,7 +73,6 @@ function parseValue(option: NodeFaultOption, text: string): unknown {
   }
 }
 
-/** Returns the options of a node fault that have an effect, with their values. */
 function activeOptions(kind: NodeFaultKind, effect: Values): readonly (readonly [option: NodeFaultOption, value: unknown])[] {
   return optionsOf(kind).flatMap(([name, option]) => {
     const value = effect[name];
@@ -100,7 +98,6 @@ function formatValue(type: NodeFaultOption['type'], value: unknown): string {
   return ms % 1_000 === 0 ? `${ms / 1_000}s` : `${ms}ms`;
 }
 
-/** Describes in words what a fault does to the nodes that it hits. */
 export function describeNodeFault(kind: NodeFaultKind, effect: Values, hit: FaultedNodes): string {
   return activeOptions(kind, effect)
     .map(([option, value]) => (option.describe as (value: unknown, hit: FaultedNodes) => string)(value, hit))

@@ -7,30 +7,23 @@ import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 
-/** The nodes that a fault hits and the current leader, for describing the fault in words. */
 export interface FaultedNodes {
   readonly nodes: readonly NodeId[];
   readonly leader: NodeId | null;
 }
 
 interface FaultOptionBase<Value> {
-  /** Name of the command-line flag that sets this option of a node fault, such as `hang` for `--hang`. */
   readonly flag: string;
   readonly summary: string;
   /** Text for the protocol reference: how the fault plan that nodes receive represents this option's value. */
   readonly inPlan: string;
-  /** Describes in words what this option does to the nodes that the fault hits. */
   readonly describe: (value: Value, hit: FaultedNodes) => string;
   /** What the nodes cannot do while this option of the fault is set: write, or run at all. */
   readonly stops?: 'writes' | 'process';
 }
 
-/** One option of a fault inside nodes, such as a disk's delay. Its type determines the valid values and their syntax. */
 export type NodeFaultOption =
-  /**
-   * An option that delays operations, with a range such as `20ms..80ms`: for each operation, a delay in this range is drawn at
-   * random.
-   */
+  /** A range such as `20ms..80ms`, from which a delay is drawn for each operation. */
   | (FaultOptionBase<readonly [number, number]> & { readonly type: 'delay'; readonly maxMs: number })
   | (FaultOptionBase<true> & { readonly type: 'switch' })
   | (FaultOptionBase<string> & { readonly type: 'choice'; readonly choices: readonly string[] })
@@ -45,7 +38,6 @@ export interface NodeFaultDescriptor {
   /** Error message if the fault's command is typed without any option. `advice` tells what to type next. */
   readonly question: string;
   readonly advice: string;
-  /** The options of this node fault, by their field names in the fault plan. */
   readonly options: Readonly<Record<string, NodeFaultOption>>;
   /** Variants of this node fault for torture runs, by name. Each returns random values for the fault's options. */
   readonly torture: Readonly<Record<string, (random: RandomSource) => Readonly<Record<string, unknown>>>>;
@@ -147,7 +139,6 @@ type OptionValue<Option> = Option extends { readonly type: 'delay' }
       ? Choice | null
       : number;
 
-/** The effect of a fault inside nodes: a value for each of the fault's options. */
 export type NodeFaultEffect<Kind extends NodeFaultKind> = {
   readonly [Name in keyof (typeof NODE_FAULTS)[Kind]['options']]: OptionValue<(typeof NODE_FAULTS)[Kind]['options'][Name]>;
 };

@@ -11,10 +11,7 @@ export interface LinkFault {
   readonly to: NodeId | '*';
   /** Probability in [0, 1] that the link fault drops a message; 1 cuts the link. */
   readonly drop: number;
-  /**
-   * Extra latency of the link fault in milliseconds, drawn uniformly from [least, most] for each message, so messages may
-   * overtake each other.
-   */
+  /** Extra latency, drawn uniformly from [least, most] for each message, so messages may overtake each other. */
   readonly delayMs: readonly [number, number];
   /** Probability in [0, 1] that the link fault delivers a message twice. */
   readonly duplicate: number;
@@ -24,7 +21,6 @@ export interface LinkFault {
   readonly until: number | null;
 }
 
-/** Whether a rule drops every message. */
 export const cutsLink = ({ drop, only }: Pick<LinkFault, 'drop' | 'only'>): boolean => drop >= 1 && only === undefined;
 
 /** Effect of a disk fault on a node. If several disk faults hit one node, their effects add up. */

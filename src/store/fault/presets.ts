@@ -16,7 +16,6 @@ export function toBidirectionalLinkFaults(rule: LinkFault): readonly LinkFault[]
   return rule.from === rule.to ? [rule] : [rule, { ...rule, from: rule.to, to: rule.from }];
 }
 
-/** Creates the link fault rules that cut `node` off from all others, in both directions. */
 export function createNodeIsolationFaults(
   node: NodeId,
   all: readonly NodeId[],

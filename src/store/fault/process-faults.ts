@@ -2,20 +2,14 @@
 import type { NodeId } from '../../base/brand.ts';
 import { type FaultCommandDescriptor, pickTortureFaultTarget } from './descriptor.ts';
 
-/**
- * Fault action: kills or pauses nodes. The fault ends by itself after `forMs` milliseconds; with null, it lasts until it is
- * healed.
- */
+/** The fault ends by itself after `forMs`; with null, it lasts until it is healed. */
 export type ProcessFaultAction = {
   readonly type: 'kill' | 'pause';
   readonly nodes: readonly NodeId[];
   readonly forMs: number | null;
 };
 
-/**
- * Fault action: kills the nodes and discards a random part of the data that was not synced to disk. The same seed and log lose
- * the same part.
- */
+/** Kills the nodes and discards a random part of their unsynced data. The same seed and log lose the same part. */
 export interface PowerLossFaultAction {
   readonly type: 'power-loss';
   readonly nodes: readonly NodeId[];
@@ -30,10 +24,7 @@ export interface EventLoopStallFaultAction {
   readonly stallMs: number;
 }
 
-/**
- * Fault action: kills the nodes, flips bits in their logs, and restarts them. Damaging more than a minority over the cluster's
- * lifetime needs `force`.
- */
+/** Flips bits in the logs of killed nodes. Damaging more than a minority over the cluster's life needs `force`. */
 export interface LogCorruptionFaultAction {
   readonly type: 'rot';
   readonly nodes: readonly NodeId[];
@@ -45,7 +36,6 @@ const affectedNodes = ({ nodes }: { readonly nodes: readonly NodeId[] }): readon
 const formatCommand = ({ type, nodes }: { readonly type: string; readonly nodes: readonly NodeId[] }): string =>
   `${type} ${nodes.join(',')}`;
 
-/** Creates the action that kills or pauses these nodes; null if there are none. */
 function on(type: ProcessFaultAction['type'], nodes: readonly NodeId[]): ProcessFaultAction | null {
   return nodes.length === 0 ? null : { type, nodes, forMs: null };
 }
