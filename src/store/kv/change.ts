@@ -24,10 +24,7 @@ export type KeyChange =
       readonly type: 'put';
       readonly kv: StoredKeyValue;
       readonly previous: StoredKeyValue | null;
-      /**
-       * Revision at which the key was deleted before this put created it again. Null if the put replaced a version, or if no
-       * deletion is known.
-       */
+      /** When the key was deleted before this put. Null if the put replaced a version, or if no deletion is known. */
       readonly deletedAt: Revision | null;
     })
   | (Changed & { readonly type: 'delete'; readonly key: string; readonly previous: StoredKeyValue });

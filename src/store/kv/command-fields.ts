@@ -1,18 +1,12 @@
 import { bytesOf, isBinary, type StoredValue, ValueBytes } from './memory/value-bytes.ts';
 
-/**
- * Encodes a value for the text of a log entry, as its length and its text. Bytes that are not UTF-8 become `- `, a length and
- * base64.
- */
+/** Length and text. Bytes that are not UTF-8 become `- `, a length and base64. */
 export function encodeKvCommandValueField(value: StoredValue): string {
   const text = isBinary(value) ? bytesOf(value).toString('base64') : value.toString();
   return `${isBinary(value) ? '- ' : ''}${text.length} ${text}`;
 }
 
-/**
- * Returns a copy of the key. A slice would keep the whole text of the log entry in memory, and V8 needs three times as long to
- * compare slices.
- */
+/** Copies the key. A slice would keep the whole entry in memory, and V8 compares slices three times as slowly. */
 export function createFlatKeyString(key: string): string {
   return [key.slice(0, 1), key.slice(1)].join('');
 }
@@ -21,10 +15,7 @@ const ZERO = 0x30;
 const SPACE = 0x20;
 const LONGEST_NUMBER = String(Number.MAX_SAFE_INTEGER).length;
 
-/**
- * Reads the fields of an encoded key-value command one by one, starting at the third character of its text. After an invalid
- * field, all others are invalid too.
- */
+/** Reads the fields of a command from its third character on. After an invalid field, all others are invalid too. */
 export class KvCommandFieldReader {
   readonly #text: string;
   #at = 2;
@@ -34,7 +25,6 @@ export class KvCommandFieldReader {
     this.#text = text;
   }
 
-  /** Whether all fields of the encoded command were valid and its text was read to the end. */
   get isComplete(): boolean {
     return !this.#failed && this.#at === this.#text.length;
   }
@@ -43,10 +33,7 @@ export class KvCommandFieldReader {
     return this.#failed;
   }
 
-  /**
-   * Reads the next field of the encoded command as a decimal integer without leading zeros, followed by a space. Returns -1 if
-   * there is none.
-   */
+  /** Reads a decimal integer without leading zeros, followed by a space. Returns -1 if there is none. */
   number(): number {
     const first = this.#at;
     let at = first;
@@ -71,7 +58,6 @@ export class KvCommandFieldReader {
     return text;
   }
 
-  /** Skips `mark` if it comes next. Returns whether it did. */
   skips(mark: string): boolean {
     const found = this.#text.startsWith(mark, this.#at);
     if (found) this.#at += mark.length;
@@ -83,7 +69,6 @@ export class KvCommandFieldReader {
     return this.skips('- ');
   }
 
-  /** Reads the next field of the encoded command: a number, or `- `, which stands for null. */
   numberOrDash(): number | null {
     return this.dash() ? null : this.number();
   }
@@ -95,7 +80,6 @@ export class KvCommandFieldReader {
     return meaning !== undefined && this.#text.charCodeAt(this.#at - 1) === SPACE ? meaning : this.#fail();
   }
 
-  /** Reads a value that `encodeKvCommandValueField` wrote into the text of a command. */
   value(): StoredValue {
     const isBase64 = this.dash();
     const text = this.take(this.number()) ?? '';

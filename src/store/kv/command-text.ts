@@ -21,10 +21,7 @@ import { createFlatKeyString, KvCommandFieldReader } from './command-fields.ts';
 import type { KvCommand, SessionRequestId } from './commands.ts';
 import { decodeEtcdTransactionBody, decodeTransactionBody, encodeTransactionBody } from './transaction-text.ts';
 
-/**
- * Encodes a key-value command as the text of a log entry. The values of `put` and `cas` must be UTF-8; other bytes can only be
- * written by a transaction.
- */
+/** The values of `put` and `cas` must be UTF-8; only a transaction can write other bytes. */
 export function encodeKvCommand(command: KvCommand): string {
   if (command.type === 'open-session') return 'o';
   const request = requestText(command.request);
@@ -92,10 +89,7 @@ export function decodeKvCommand(text: string): KvCommand | null {
   }
 }
 
-/**
- * Converts the three numbers of an encoded command that identify the client's request. Returns null for a client without a
- * session, and undefined if the numbers are invalid.
- */
+/** Null for a client without a session, and undefined if the numbers are invalid. */
 function requestOf(session: number, sequence: number, acknowledged: number): SessionRequestId | null | undefined {
   if (session === 0 && sequence === 0 && acknowledged === 0) return null;
   return session >= 1 && sequence >= 1 && acknowledged >= 0 ? { session, sequence, acknowledged } : undefined;

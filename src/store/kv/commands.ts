@@ -22,10 +22,7 @@ export type TransactionKeyComparison = {
       readonly operand: StoredValue;
     }
   | {
-      /**
-       * Compares a number stored with the key with `operand`. The number is 0 if the key does not exist; `lease` is also 0 if the
-       * key has none.
-       */
+      /** The number is 0 if the key does not exist; `lease` is also 0 if the key has none. */
       readonly target: 'version' | 'create-revision' | 'mod-revision' | 'lease';
       readonly operand: number;
     }
@@ -40,10 +37,7 @@ export type TransactionOperation =
       /** Id of the lease whose end deletes the key; null for none. */
       readonly lease: number | null;
     }
-  /**
-   * Transaction operation that deletes all keys in [start, end). A null `end` means no upper bound. `singleKeyRange` returns the
-   * range of one key.
-   */
+  /** Deletes all keys in [start, end). A null `end` means no upper bound. `singleKeyRange` selects one key. */
   | { readonly type: 'delete'; readonly start: string; readonly end: string | null }
   | { readonly type: 'range'; readonly query: RangeQuery };
 
@@ -70,9 +64,7 @@ export type KvCommand =
    * one. `alias` is the id that a client of etcd's API has chosen (leases.ts).
    */
   | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly alias?: string; readonly request: SessionRequestId | null }
-  /** Command that ends a lease and deletes its keys. */
   | { readonly type: 'revoke-lease'; readonly lease: number; readonly request: SessionRequestId | null }
-  /** Command that compacts all revisions before `revision`; they can no longer be read. */
   | { readonly type: 'compact'; readonly revision: Revision; readonly request: SessionRequestId | null };
 
 /** Command that executes `success` if all comparisons hold, else `failure`. All changes of the transaction share one revision. */
