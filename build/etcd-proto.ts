@@ -19,6 +19,8 @@ const SCALARS: Readonly<Record<string, string>> = {
 export function generateFiles(): Readonly<Record<string, string>> {
   const path = createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto');
   const root = new protobuf.Root().loadSync(path, { keepCase: true });
+  // etcd 3.6 has added this field, and the package has the definitions of 3.5.
+  root.lookupType('StatusResponse').add(new protobuf.Field('dbSizeQuota', 12, 'int64'));
   root.resolveAll();
   const all = root.nestedArray.flatMap((space) => (space as protobuf.Namespace).nestedArray);
   const types = all.filter((item) => item instanceof protobuf.Type);

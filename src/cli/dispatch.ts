@@ -7,7 +7,14 @@ import { type GivenFlag, listFlags, parseFlags } from '../ops/commands/flag.ts';
 import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
 import { listAvailableCommands } from '../ops/commands/registry.ts';
-import { completeEtcdUrls, isClusterUrl, parseUrlList, readEtcdEndpoints } from '../ops/terminal/etcd-target.ts';
+import {
+  completeEtcdUrls,
+  isClusterUrl,
+  isEtcdUrl,
+  parseUrlList,
+  readEtcdEndpoints,
+  skipsTlsVerification,
+} from '../ops/terminal/etcd-target.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
@@ -25,6 +32,7 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   const globals = globalsOf(given, io, spec, positional);
   assertSupportsCluster(spec, globals);
   assertComplete(spec, positional, given);
+  warnOfUnverifiedTls(io, globals);
   const args = bindArguments(spec, positional, given);
   const invocation = { io, globals, args: positional, flags: args.flags, flagWords: toWords(spec, given) };
   const program = PROGRAM_COMMANDS.find((each) => each === spec);
@@ -35,6 +43,16 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   const name = await clusterOnDisk(spec, args, globals.cluster);
   if (name !== null) assertClusterNotReadOnly(io.env, name);
   return run({ ...invocation, io: { ...io, open: openWritable(io.open) } });
+}
+
+/** `--quiet` does not hide the warning. The flag is refused for this store, whose certificates are always verified. */
+function warnOfUnverifiedTls({ env, err }: CliIo, { etcd, urls }: GlobalCliOptions): void {
+  if (etcd?.skipsVerification === true && !urls.some(isEtcdUrl))
+    throw new UsageError('--insecure-skip-tls-verify works only with the endpoints of etcd', {
+      next: 'add --endpoints HOST:PORT; for this store, give --ca FILE',
+    });
+  if (skipsTlsVerification(etcd, env) && urls.some((url) => url.startsWith('https:')))
+    err.write("warning: etcd's certificates are not verified, so an impostor could read your password and data\n");
 }
 
 function toWords(spec: CommandSpec, given: readonly GivenFlag[]): readonly string[] {
@@ -88,7 +106,13 @@ function globalsOf(
   const json = flags.json || flags.writeOut === 'json';
   const login = {
     caFile: flags.ca ?? flags.cacert,
-    etcd: { certFile: flags.cert, keyFile: flags.key, user: flags.user, passwordFile: flags.passwordFile },
+    etcd: {
+      certFile: flags.cert,
+      keyFile: flags.key,
+      user: flags.user,
+      passwordFile: flags.passwordFile,
+      skipsVerification: flags.insecureSkipTlsVerify,
+    },
   };
   const attached = spec.name === 'attach' ? positional : [];
   const urls = parseUrlList([...flags.url, ...flags.endpoints, ...attached.filter(isClusterUrl)]);

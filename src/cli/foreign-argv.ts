@@ -13,6 +13,7 @@ const globalWords = (takesValue: boolean): readonly string[] =>
     .flatMap(({ name, short }) => (short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]));
 const GLOBALS_WITH_VALUE = globalWords(true);
 const BARE_GLOBALS = globalWords(false);
+const SKIP_VERIFY = '--insecure-skip-tls-verify';
 
 /**
  * Translates a redis-cli or etcdctl command line into one of this program. Null if it belongs to neither tool. Throws a
@@ -25,6 +26,7 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
     });
   // A command line that contains `--` is never translated from redis-cli or etcdctl.
   if (argv.includes('--')) return null;
+  if (argv.includes(`${SKIP_VERIFY}=true`)) return argv.map((text) => (text === `${SKIP_VERIFY}=true` ? SKIP_VERIFY : text));
   const globals: string[] = [];
   const typed: string[] = [];
   for (let i = 0; i < argv.length; i += 1) {

@@ -18,6 +18,7 @@ export const GLOBAL_FLAGS = {
   key: flag.file('its key (default: $ETCDCTL_KEY)'),
   user: flag.text('a user of etcd (default: $ETCDCTL_USER)', 'name'),
   passwordFile: flag.file('the password of that user (default: $ETCDCTL_PASSWORD)'),
+  insecureSkipTlsVerify: flag.switch('accept any certificate of etcd; unsafe (default: $ETCDCTL_INSECURE_SKIP_TLS_VERIFY)'),
   json: flag.switch('machine-readable standard output, errors too: {"error":{kind,outcome,message,next}}'),
   writeOut: { ...flag.choice('the output format; json is the same as --json', OUTPUT_FORMATS), short: 'w' },
   noColor: flag.switch('no colours (as with NO_COLOR)'),

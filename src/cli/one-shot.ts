@@ -94,7 +94,8 @@ function clusterFlagsOf({ caFile, etcd, named, tokenFile, urls }: GlobalCliOptio
     ['--user', etcd?.user?.split(':')[0]],
     ['--password-file', etcd?.passwordFile],
   ];
-  return flags.flatMap(([flag, value]) => (flag == null || value == null ? [] : [flag, value]));
+  const words = flags.flatMap(([flag, value]) => (flag == null || value == null ? [] : [flag, value]));
+  return etcd?.skipsVerification === true ? [...words, '--insecure-skip-tls-verify'] : words;
 }
 
 function asked(io: CliIo, lines: readonly string[], consequence: ActionConsequence): Promise<boolean> {

@@ -2,6 +2,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
+import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
+import { readActiveFaultLedger } from '../../src/ops/cluster/faults/ledger.ts';
+import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { type EtcdMembers, type EtcdMembersOptions, portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
 import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
@@ -91,6 +95,34 @@ describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
       break;
     }
     expect(await json('usage', 'app/')).toMatchObject({ keys: 2 });
+  });
+
+  it('is trusted by a certificate that is not a root, or without verification', async () => {
+    const { dir, urls, flags } = await etcdWith({ isSecure: true });
+    const { rk } = commandsOn({ urls, flags: flags.slice(2) });
+    const trusting = (name: string) => ['--cacert', join(dir, name)];
+    expect(await rk('put', 'k', 'v', ...trusting('server.crt'))).toMatchObject({ exit: 0, err: '' });
+    expect((await rk('attach', '--diagnose', ...trusting('server.crt'))).exit).toBe(0);
+    for (const trust of [trusting('ann.crt'), []]) expect((await rk('attach', '--diagnose', ...trust)).exit).toBe(4);
+    for (const flag of ['--insecure-skip-tls-verify', '--insecure-skip-tls-verify=true'])
+      expect(await rk('get', 'k', '--quiet', flag)).toMatchObject({
+        exit: 0,
+        err: expect.stringMatching(/^warning: .*not verified/),
+      });
+    expect((await rk('doctor', '--insecure-skip-tls-verify')).out).toContain('TLS certificates are not verified');
+    expect(await run('status', '--insecure-skip-tls-verify')).toMatchObject({ exit: 2 });
+  });
+
+  it('has its timed faults ended and its members stopped by the guard', async () => {
+    await run('start', '1', '--engine', 'etcd', '--detach');
+    const dir = join(home.path, 'default');
+    const becomes = (state: string) =>
+      until(async () => ((await findNodeProcess(dir, asNodeId('n1'))).state === state ? true : null));
+    expect((await run('fault', 'pause', 'n1', '--for', '200ms')).exit).toBe(0);
+    await until(async () => ((await readActiveFaultLedger(dir)).faults.length === 0 ? true : null));
+    await becomes('up');
+    await cleanUpClusterAfterConsole(dir, 'a console', true);
+    await becomes('down');
   });
 
   it('takes back its snapshots, exports and backups, with keys and values that this store cannot hold', async () => {

@@ -1,7 +1,7 @@
 /** Tests a connection to a node step by step and reports the failing one. */
 import { lookup } from 'node:dns/promises';
 import { connect as connectTcp, type Socket } from 'node:net';
-import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import { RpcError } from '../../base/errors.ts';
 import { dialNode } from '../../client/dial.ts';
 import { describeConnectError } from '../../store/net/connect-problem.ts';
@@ -100,7 +100,7 @@ export async function describeTcpReachability(at: HostAndPort): Promise<string> 
  */
 export async function describeServerCertificate(
   at: HostAndPort,
-  tls: { readonly ca?: string; readonly cert?: string; readonly key?: string },
+  tls: Pick<ConnectionOptions, 'ca' | 'cert' | 'key' | 'allowPartialTrustChain' | 'rejectUnauthorized'>,
 ): Promise<string> {
   // This TLS check ignores the name in the node's certificate, which may be the node's name instead of its address. The later
   // step "token" checks the name.
@@ -109,7 +109,8 @@ export async function describeServerCertificate(
   const { subjectaltname = 'no names', valid_to } = socket.getPeerCertificate();
   socket.destroy();
   const days = Math.floor((Date.parse(valid_to) - Date.now()) / DAY_MS);
-  return `the certificate is trusted, names ${subjectaltname} and expires in ${days} days`;
+  const trust = tls.rejectUnauthorized === false ? 'was not verified' : 'is trusted';
+  return `the certificate ${trust}, names ${subjectaltname} and expires in ${days} days`;
 }
 
 async function presentToken({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {

@@ -183,6 +183,8 @@ export interface ClusterStatus {
   readonly databases?: EtcdDatabasesStatus | undefined;
   /** Another cluster has taken this one's place, as after `recover`. The driver does not follow it. */
   readonly isReplaced?: boolean;
+  /** The user has turned off the verification of the nodes' certificates. */
+  readonly isUnverified?: boolean;
 }
 
 /** A Raft invariant and the result of its checks so far. A violation is permanent. */

@@ -3,6 +3,7 @@
 import { alignTextColumns } from '../../base/text/columns.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { isServing } from '../explain/connectivity.ts';
+import { isEtcd } from '../explain/diagnosis/remedies.ts';
 import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
 import { isAdvice } from '../explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
@@ -69,9 +70,10 @@ function roleWord({ silence, state, status, unknown }: ObservedNode, isLocal: bo
   return status?.repairing ? 'repairing' : (status?.role ?? 'starting');
 }
 
-/** Exit code of `status`: 4 if the cluster does not serve although it was not stopped on purpose, else 0. */
-export function clusterStatusExitCode(status: ClusterStatus): 0 | 4 {
-  return !isStopped(status) && listProblems(status).some(isOutage) ? 4 : 0;
+/** Exit code of `status`: 4 if the cluster does not serve although it was not stopped on purpose; 1 if it shows only a part of etcd. */
+export function clusterStatusExitCode(status: ClusterStatus): 0 | 1 | 4 {
+  if (!isStopped(status) && listProblems(status).some(isOutage)) return 4;
+  return isEtcd(status) && status.nodes.some(({ unknown }) => unknown !== undefined) ? 1 : 0;
 }
 
 const isStopped = ({ nodes }: ClusterStatus): boolean => nodes.every((node) => node.isStopped === true);

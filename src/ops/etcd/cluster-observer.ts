@@ -86,6 +86,7 @@ export class EtcdClusterObserver {
     const { caller, dir, name } = options;
     this.store = new ClusterStatusStore({ name, dir, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
+    if (!caller.transport.tls.rejectUnauthorized) this.store.markUnverified();
     if (options.findProcess === null) for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_ASKED });
     this.#showMembers();
     this.#compared = this.store.status;

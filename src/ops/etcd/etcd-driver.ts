@@ -124,14 +124,10 @@ export class EtcdDriver implements ClusterDriver {
   async compareData(signal: AbortSignal): Promise<void> {
     const { store } = this.#observer;
     const { caller } = this.#options;
-    const asked = caller.members.filter(({ id, isLearner }) => !isLearner && store.node(id)?.state === 'up');
-    store.updateDatabases({
-      comparison: await compareMembers(
-        caller,
-        asked.map(({ id }) => id),
-        signal,
-      ),
-    });
+    // etcd's learners serve neither hashes nor linearizable reads.
+    const voters = caller.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+    const silent = voters.filter((id) => store.node(id)?.state !== 'up');
+    store.updateDatabases({ comparison: await compareMembers(caller, voters, silent, signal) });
   }
 
   snapshot(signal: AbortSignal): AsyncIterable<SnapshotPart> {

@@ -108,7 +108,7 @@ async function compact(context: EtcdMaintenanceDependencies, revision: number | 
 
 /**
  * Defragments the databases of etcd members, the followers first and the leader last. Stops at the first member that fails; the
- * error names the members that are done.
+ * error names the members that are done. It also fails in the end if a member did not answer.
  */
 async function defragment(context: EtcdMaintenanceDependencies, nodes: readonly NodeId[]): Promise<string> {
   const { observer } = context;
@@ -135,8 +135,9 @@ async function defragment(context: EtcdMaintenanceDependencies, nodes: readonly 
     // only one is missing at a time.
     if (node !== order.at(-1)) await waitUntilServing(context, node);
   }
-  const left = silent.length === 0 ? '' : `; left out: ${silent.join(', ')}, which did not answer`;
-  return `defragmented ${done.join(', ')}${left}`;
+  if (silent.length === 0) return `defragmented ${done.join(', ')}`;
+  const count = `${done.length} of ${nodes.length} members`;
+  throw new ClusterError(`Defragmented only ${count}: ${done.join(', ')}. No answer from ${silent.join(', ')}: see doctor.`);
 }
 
 function databaseBytes({ observer }: EtcdMaintenanceDependencies, id: NodeId): number {

@@ -43,6 +43,7 @@ export const FINDING_KINDS = [
   'settings',
   'versions',
   'even-voters',
+  'unverified',
   'faults',
 ] as const;
 export type FindingKind = (typeof FINDING_KINDS)[number];

@@ -12,6 +12,7 @@ export interface EtcdLoginOptions {
   /** User of the etcd cluster: `NAME`, or `NAME:PASSWORD` as etcdctl has it. */
   readonly user: string | null;
   readonly passwordFile: string | null;
+  readonly skipsVerification?: boolean;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -35,13 +36,18 @@ export function readEtcdEndpoints(env: Environment): readonly string[] {
   return parseUrlList([env['ETCDCTL_ENDPOINTS'] || '127.0.0.1:2379']);
 }
 
-/** Completes `host:port` as etcdctl does: with TLS if there is a certificate file. Throws a UsageError for an unusable URL. */
+export function skipsTlsVerification(options: EtcdLoginOptions | undefined, env: Environment): boolean {
+  return options?.skipsVerification === true || /^(?:1|t|true)$/i.test(env['ETCDCTL_INSECURE_SKIP_TLS_VERIFY'] ?? '');
+}
+
+/** Completes `host:port` as etcdctl does: with TLS if an option for TLS is given. Throws a UsageError for an unusable URL. */
 export function completeEtcdUrls(
   urls: readonly string[],
   { caFile, etcd }: { readonly caFile: string | null; readonly etcd?: EtcdLoginOptions },
   env: Environment,
 ): readonly string[] {
-  const hasTls = Boolean(caFile ?? etcd?.certFile ?? (env['ETCDCTL_CACERT'] || env['ETCDCTL_CERT']));
+  const hasTls =
+    Boolean(caFile ?? etcd?.certFile ?? (env['ETCDCTL_CACERT'] || env['ETCDCTL_CERT'])) || skipsTlsVerification(etcd, env);
   return urls.map((given) => {
     if (/^wss?:/.test(given)) return given;
     // The URL is not quoted, since it holds a password.
@@ -71,7 +77,7 @@ export async function readEtcdCredentials(
   const secret = password ?? (await readPassword(options?.passwordFile ?? null)) ?? env['ETCDCTL_PASSWORD'] ?? null;
   if (user !== null && secret === null)
     throw new UsageError(`the password of ${user} is missing`, { next: 'give --password-file FILE, or set ETCDCTL_PASSWORD' });
-  return { ca, cert, key, user, password: secret };
+  return { ca, cert, key, user, password: secret, ...(skipsTlsVerification(options, env) && { skipsVerification: true }) };
 }
 
 function splitUser(text: string | null): readonly [string | null, string | null] {

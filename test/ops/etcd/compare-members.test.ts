@@ -10,7 +10,7 @@ interface Member {
   readonly compacted?: () => number;
 }
 
-function compare(members: Readonly<Record<string, Member>>) {
+function compare(members: Readonly<Record<string, Member>>, ...silent: string[]) {
   const call = async (method: string, request: { revision?: number }, { node }: { node: string }): Promise<object> => {
     const { revision = () => 9, hash = (at: number) => at, compacted = () => -1 } = members[node] ?? {};
     const header = { revision: revision() };
@@ -19,7 +19,12 @@ function compare(members: Readonly<Record<string, Member>>) {
     if (request.revision !== 0 && (request.revision ?? 0) <= compact_revision) throw new RpcError('COMPACTED');
     return { header, hash: hash(request.revision || header.revision), compact_revision };
   };
-  return compareMembers({ call } as unknown as EtcdCaller, Object.keys(members).map(asNodeId), new AbortController().signal);
+  return compareMembers(
+    { call } as unknown as EtcdCaller,
+    Object.keys(members).map(asNodeId),
+    silent.map(asNodeId),
+    new AbortController().signal,
+  );
 }
 
 const groupsOf = async (members: Readonly<Record<string, Member>>) =>
@@ -45,7 +50,13 @@ it('says which members it could not compare', async () => {
   const denied = (): never => {
     throw new RpcError('FORBIDDEN', { reason: 'etcd-permission' });
   };
-  expect((await compare({ a: {}, b: { hash: denied } })).skipped).toEqual([{ node: 'b', reason: expect.stringMatching(/root/) }]);
+  const three = await compare({ a: {}, b: { hash: denied }, c: {} });
+  expect(three.skipped).toEqual([{ node: 'b', reason: expect.stringMatching(/root/) }]);
+  for (const [silent, skipped] of [
+    ['c', 'c'],
+    ['bc', 'bca'],
+  ] as const)
+    expect((await compare({ a: {}, b: {}, c: {} }, ...silent)).skipped.map(({ node }) => node)).toEqual([...skipped]);
   const uneven = await compare({ a: { compacted: () => 1 }, b: { compacted: () => 2 } });
   expect([uneven.groups, uneven.skipped.length]).toEqual([[], 2]);
 });

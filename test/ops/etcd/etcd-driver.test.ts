@@ -6,6 +6,7 @@ import { EtcdCaller } from '../../../src/ops/etcd/caller.ts';
 import { EtcdDriver, type LocalEtcdMemberController } from '../../../src/ops/etcd/etcd-driver.ts';
 import { openEtcdCluster } from '../../../src/ops/etcd/open-etcd.ts';
 import { EtcdTransport, NO_CREDENTIALS } from '../../../src/ops/etcd/transport/transport.ts';
+import { runCommand } from '../../process/run-command.ts';
 import { type FakeAnswer, fakeEtcd } from '../../support/fake-etcd.ts';
 
 const REFRESH_MS = 20_000;
@@ -134,6 +135,30 @@ it.each([
   expect(secondOf(driver)?.alarms).toEqual(['no-space']);
   expect(driver.status().databases?.formerAlarms).toEqual([{ memberId: 'ff', alarm: 'corrupt' }]);
   expect(first.requests.filter(({ path }) => /hash/.test(path))).toEqual([]);
+});
+
+it('says in text and exit code that a result is partial', async () => {
+  const { first } = await openWith(await closedPort());
+  const run = (...args: string[]) => runCommand([...args, '--endpoints', first.url], { XDG_CONFIG_HOME: '/nonexistent' });
+  expect(await run('status')).toMatchObject({ exit: 1, out: expect.stringContaining('1 unknown') });
+  expect(await run('doctor')).toMatchObject({
+    exit: 1,
+    out: expect.stringMatching(/n2 were not compared.*n1 were not compared/s),
+  });
+  expect(await run('defragment', 'all')).toMatchObject({ exit: 1, err: expect.stringMatching(/only 1 of 2.*No answer from n2/) });
+  expect(first.requests.filter(({ path }) => path === 'maintenance/defragment')).toHaveLength(1);
+});
+
+it.each([
+  ['9000', 9_000],
+  ['0', 7_000],
+])('prefers the quota of the status (%s) to that of the metrics', async (dbSizeQuota, quotaBytes) => {
+  const answers: Readonly<Record<string, object | string>> = {
+    'maintenance/status': { ...STATUS, dbSizeQuota },
+    '/metrics': 'etcd_server_quota_backend_bytes 7000\n',
+  };
+  const { driver } = await openWith(await closedPort(), ({ path }) => answers[path]);
+  expect(driver.status().nodes[0]?.database).toMatchObject({ quotaBytes });
 });
 
 it('refuses a snapshot whose checksum is wrong or missing', async () => {

@@ -55,10 +55,10 @@ export async function withLocalFaults<T>(
 ): Promise<T> {
   const file = await readClusterConfig(dir);
   if (file === null) throw new ClusterError(`There is no cluster in ${dir} any more.`);
-  const admin = await createLocalClusterClient(dir, file, 'admin');
+  const admin = file.engine === 'etcd' ? null : await createLocalClusterClient(dir, file, 'admin');
   try {
-    return await work(localFaults(dir, file, owner, file.engine === undefined ? admin : null), file);
+    return await work(localFaults(dir, file, owner, admin), file);
   } finally {
-    admin.close();
+    admin?.close();
   }
 }

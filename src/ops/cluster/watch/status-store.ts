@@ -90,6 +90,11 @@ export class ClusterStatusStore {
     this.#announce();
   }
 
+  markUnverified(): void {
+    this.#status = { ...this.#status, isUnverified: true };
+    this.#announce();
+  }
+
   updateReplaced(isReplaced: boolean): void {
     if (isReplaced === (this.#status.isReplaced ?? false)) return;
     this.#status = { ...this.#status, isReplaced };

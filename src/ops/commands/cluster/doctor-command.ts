@@ -10,7 +10,7 @@ export const DOCTOR_COMMAND = defineCommand({
   name: 'doctor',
   group: 'clusters',
   summary:
-    'List the problems of the cluster with their remedies. Exit 4: it does not serve; 1: another error; 0: warnings at most.',
+    'List the problems of the cluster with their remedies. Exit 4: it does not serve; 1: another error, or data of etcd were not compared; 0: warnings at most.',
   examples: ['doctor'],
   effect: 'reads',
   watches: true,
@@ -23,7 +23,8 @@ export const DOCTOR_COMMAND = defineCommand({
     const notes = listUncompared(context.driver.status(), audit);
     const target = remedyTargetOf(context);
     const lines = formatFindings(problems, target);
-    const exit = problems.some(isOutage) ? 4 : problems.some(({ severity }) => severity === 'error') ? 1 : 0;
+    const hasFailed = problems.some(({ kind, severity }) => severity === 'error' || kind === 'uncompared');
+    const exit = problems.some(isOutage) ? 4 : hasFailed ? 1 : 0;
     const troubles = problems.map((finding) => findingJson(finding, target));
     return {
       lines: [...(lines.length === 0 ? ['No problems found.'] : lines), ...notes],

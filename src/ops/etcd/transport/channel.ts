@@ -4,11 +4,14 @@ import type { MethodName, RequestOf, ResponseOf } from '../../../store/etcd-prot
 
 export type Request<M extends MethodName> = Init<RequestOf<M>>;
 
-/** PEM texts. */
-export interface TlsFiles {
+/** Options of node:tls. The files are PEM texts. */
+export interface TlsOptions {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
+  /** As in Go, each certificate in `ca` is trusted, also if it is not a root. */
+  readonly allowPartialTrustChain: true;
+  readonly rejectUnauthorized: boolean;
 }
 
 export interface Timing {

@@ -1,6 +1,6 @@
 /** One gRPC connection to etcd. It never reconnects: the transport opens a new one and checks which member answers. */
 import { isIP } from 'node:net';
-import { checkServerIdentity } from 'node:tls';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, Client, connectivityState, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { onAbort } from '../../../client/deadline.ts';
 import { grpcMethod, type MethodName, type ResponseOf } from '../../../store/etcd-proto/services.ts';
@@ -13,7 +13,7 @@ import {
   PING_EVERY_MS,
   PING_TIMEOUT_MS,
   type Request,
-  type TlsFiles,
+  type TlsOptions,
 } from './channel.ts';
 
 const SETTINGS = {
@@ -37,7 +37,7 @@ export class GrpcChannel implements Channel {
   readonly #url: string;
   readonly #client: Client;
 
-  constructor(url: string, tls: TlsFiles) {
+  constructor(url: string, tls: TlsOptions) {
     this.#url = url;
     const { host, port } = parseUrlHostAndPort(url, 0);
     const target = `dns:${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
@@ -119,9 +119,9 @@ export class GrpcChannel implements Channel {
     this.#client.close();
   }
 
-  #credentials(host: string, { ca, cert, key }: TlsFiles): ChannelCredentials {
-    const [authority, ownKey, ownCertificate] = [ca, key, cert].map((pem) => (pem === undefined ? null : Buffer.from(pem)));
-    return credentials.createSsl(authority, ownKey, ownCertificate, {
+  #credentials(host: string, { rejectUnauthorized, ...context }: TlsOptions): ChannelCredentials {
+    return credentials.createFromSecureContext(createSecureContext(context), {
+      rejectUnauthorized,
       checkServerIdentity: (_, certificate) => {
         this.certificateEndsAt = Date.parse(certificate.valid_to) || null;
         return checkServerIdentity(host, certificate);

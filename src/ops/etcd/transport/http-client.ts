@@ -6,7 +6,7 @@ import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.t
 import { onAbort } from '../../../client/deadline.ts';
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
 import { EtcdCallError, timeoutError } from './call-error.ts';
-import { MAX_RESPONSE_BYTES, type Timing, type TlsFiles } from './channel.ts';
+import { MAX_RESPONSE_BYTES, type Timing, type TlsOptions } from './channel.ts';
 
 export interface Post {
   readonly body: string;
@@ -17,7 +17,7 @@ export class HttpClient {
   readonly #http = new HttpAgent({ keepAlive: true });
   readonly #https: HttpsAgent;
 
-  constructor(tls: TlsFiles) {
+  constructor(tls: TlsOptions) {
     this.#https = new HttpsAgent({ keepAlive: true, ...tls });
   }
 

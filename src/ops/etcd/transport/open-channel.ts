@@ -1,9 +1,10 @@
-/** Finds out how an address serves etcd's API, and which member answers there. Sends neither password nor token. */
+/** Finds out how an address serves etcd's API, and which member answers there. Never sends a password. */
 
 import { onAbort } from '../../../client/deadline.ts';
 import type { ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
+import { parseRaftPage } from '../raft-page.ts';
 import { EtcdCallError, GRPC_CODES, isRefusal, nullIfRefused } from './call-error.ts';
-import type { Channel, Timing, TlsFiles } from './channel.ts';
+import type { Channel, ChannelOptions, Timing, TlsOptions } from './channel.ts';
 import { GatewayChannel } from './gateway-channel.ts';
 import { GrpcChannel } from './grpc-channel.ts';
 import type { HttpClient } from './http-client.ts';
@@ -14,8 +15,8 @@ export interface OpenChannel {
   readonly header: ResponseHeader | null;
 }
 
-/** Prefers gRPC, which every etcd serves and which accepts all kinds of certificates. Throws EtcdCallError. */
-export async function openChannel(url: string, tls: TlsFiles, http: HttpClient, timing: Timing): Promise<OpenChannel> {
+/** Prefers gRPC, which every etcd serves and which accepts all kinds of certificates. Sends no token. Throws EtcdCallError. */
+export async function openChannel(url: string, tls: TlsOptions, http: HttpClient, timing: Timing): Promise<OpenChannel> {
   const first = await tryGrpc(url, tls, timing);
   if (first !== null) return first;
   // If this fails too, its error names the cause. The gRPC library does not tell it.
@@ -31,7 +32,7 @@ export async function openChannel(url: string, tls: TlsFiles, http: HttpClient, 
   });
 }
 
-async function tryGrpc(url: string, tls: TlsFiles, timing: Timing): Promise<OpenChannel | null> {
+async function tryGrpc(url: string, tls: TlsOptions, timing: Timing): Promise<OpenChannel | null> {
   const channel = new GrpcChannel(url, tls);
   const stopListening = onAbort(timing.signal, () => channel.close());
   try {
@@ -50,12 +51,20 @@ async function tryGrpc(url: string, tls: TlsFiles, timing: Timing): Promise<Open
 }
 
 /** Some releases tell their status only after a login, and learners do not list the members. */
-async function identify(channel: Channel, timing: Timing): Promise<OpenChannel> {
+export async function identify(channel: Channel, timing: ChannelOptions): Promise<OpenChannel> {
   const response = await channel.call('Status', {}, timing).catch((error: unknown) => {
     if (!isRefusal(error) || isMissing(error) || !error.wasSent || !/etcdserver: |auth: /.test(error.message)) throw error;
     return channel.call('MemberList', {}, timing).catch(nullIfRefused);
   });
   return { channel, header: response?.header ?? null };
 }
+
+/** The member's id from its pages, which need no login. Null if the port serves neither page. */
+export async function readMemberId(url: string, http: HttpClient, timing: Timing): Promise<string | null> {
+  const read = async (path: string): Promise<string> => (await http.read(url, path, timing).catch(() => null)) ?? '';
+  return parseRaftPage(await read('/debug/vars'))?.id ?? SERVER_ID.exec(await read('/metrics'))?.[1] ?? null;
+}
+
+const SERVER_ID = /^etcd_server_id\{server_id="([\da-f]+)"\} 1$/m;
 
 const isMissing = (error: unknown): boolean => isRefusal(error) && error.grpcCode === GRPC_CODES.unimplemented;

@@ -1,14 +1,17 @@
 /**
  * Calls etcd at an address, over gRPC or the JSON gateway. The user's endpoints define the cluster, and only they get the
  * password. Any other address gets a call only after it has shown the ids of this cluster and of the expected member.
+ *
+ * Newer releases tell these ids only with a token. Such an address gets the token if its pages show the expected member's id,
+ * and must then show both ids.
  */
 import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../../../client/deadline.ts';
 import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import { EtcdCallError, isRefusal, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
-import type { Channel, Request, Timing, TlsFiles } from './channel.ts';
+import type { Channel, Request, Timing, TlsOptions } from './channel.ts';
 import { HttpClient } from './http-client.ts';
-import { openChannel } from './open-channel.ts';
+import { identify, openChannel, readMemberId } from './open-channel.ts';
 import { EtcdRequestRateMeter } from './request-meter.ts';
 
 /** `ca`, `cert` and `key` are PEM texts. */
@@ -18,6 +21,8 @@ export interface EtcdCredentials {
   readonly key: string | null;
   readonly user: string | null;
   readonly password: string | null;
+  /** Accepts any certificate of a server, as `--insecure-skip-tls-verify` asks. */
+  readonly skipsVerification?: boolean;
 }
 
 export const NO_CREDENTIALS: EtcdCredentials = { ca: null, cert: null, key: null, user: null, password: null };
@@ -41,6 +46,8 @@ export const fromHex = (hex: string): bigint => BigInt(`0x${hex}`);
 interface Connection {
   readonly channel: Channel;
   header: ResponseHeader | null;
+  /** The member's id according to its pages, which are read only without a `header`. */
+  pageId: string | null;
   answeredAt: number;
 }
 
@@ -52,21 +59,23 @@ const TRUSTED_MS = 3_000;
 export class EtcdTransport {
   readonly meter: EtcdRequestRateMeter = new EtcdRequestRateMeter();
   readonly endpoints: readonly string[];
-  readonly tls: TlsFiles;
+  readonly tls: TlsOptions;
   readonly #login: Request<'Authenticate'> | null;
   readonly #http: HttpClient;
   readonly #closed = new AbortController();
   readonly #connections = new Map<string, Connection>();
   readonly #opening = new Map<string, Promise<Connection>>();
+  readonly #pageIds = new Map<string, Promise<string | null>>();
   readonly #logins = new Map<string, Promise<string | null>>();
   /** The first endpoint that told its cluster. */
   #origin: { readonly url: string; readonly clusterId: Int64 } | null = null;
   /** Null while authentication is off; undefined before a login. */
   #token: string | null | undefined;
 
-  constructor(endpoints: readonly string[], { ca, cert, key, user, password }: EtcdCredentials) {
+  constructor(endpoints: readonly string[], { ca, cert, key, user, password, skipsVerification }: EtcdCredentials) {
     this.endpoints = endpoints;
-    this.tls = { ...(ca !== null && { ca }), ...(cert !== null && { cert }), ...(key !== null && { key }) };
+    const files = { ...(ca !== null && { ca }), ...(cert !== null && { cert }), ...(key !== null && { key }) };
+    this.tls = { ...files, allowPartialTrustChain: true, rejectUnauthorized: skipsVerification !== true };
     this.#login = user === null ? null : { name: user, password: password ?? '' };
     this.#http = new HttpClient(this.tls);
   }
@@ -159,6 +168,11 @@ export class EtcdTransport {
       }
       const token = await this.#tokenFor(address, { timeoutMs: deadline.remainingMs, signal });
       connection = await this.#connect(address, { timeoutMs: deadline.remainingMs, signal });
+      if (connection.header === null && connection.pageId !== null) {
+        const { header } = await identify(connection.channel, { timeoutMs: deadline.remainingMs, signal, token });
+        this.#noteResponse(address.url, connection, header ?? undefined);
+        this.#refuseStranger(address, connection);
+      }
       this.meter.count(address.url, performance.now());
       return { connection, token };
     } catch (error) {
@@ -167,11 +181,15 @@ export class EtcdTransport {
     }
   }
 
-  async #connect({ url, memberId }: Address, timing: Timing): Promise<Connection> {
+  async #connect(address: Address, timing: Timing): Promise<Connection> {
+    const { url } = address;
     const known = this.#connections.get(url);
     const connection = known?.channel.isOpen === true ? known : await shared(this.#opening, url, timing, () => this.#open(url));
-    const problem = this.#findStranger(url, memberId, connection.header);
-    if (problem !== null) throw new EtcdCallError(`${url}: ${problem}`, { wasSent: false });
+    if (connection.header === null && !this.endpoints.includes(url)) {
+      const read = () => readMemberId(url, this.#http, { timeoutMs: CONNECT_MS, signal: this.#closed.signal });
+      connection.pageId ??= await shared(this.#pageIds, url, timing, read);
+    }
+    this.#refuseStranger(address, connection);
     return connection;
   }
 
@@ -181,7 +199,7 @@ export class EtcdTransport {
     if (!signal.aborted) {
       this.meter.count(url, performance.now());
       const { channel, header } = await openChannel(url, this.tls, this.#http, { timeoutMs: CONNECT_MS, signal });
-      const connection = { channel, header: null, answeredAt: 0 };
+      const connection = { channel, header: null, pageId: null, answeredAt: 0 };
       this.#noteResponse(url, connection, header ?? undefined);
       this.#connections.set(url, connection);
       if (!signal.aborted) return connection;
@@ -198,11 +216,17 @@ export class EtcdTransport {
     if (this.endpoints.includes(url)) this.#origin ??= { url, clusterId: header.cluster_id };
   }
 
-  #findStranger(url: string, memberId: string | undefined, header: ResponseHeader | null): string | null {
-    const isEndpoint = this.endpoints.includes(url);
-    if (header === null) return isEndpoint ? null : 'it tells its id only after a login';
-    if (header.cluster_id !== this.#origin?.clusterId) return `${OTHER_CLUSTER} than ${this.#origin?.url}`;
-    return isEndpoint || toHex(header.member_id) === memberId ? null : 'another member answers there';
+  #refuseStranger(address: Address, connection: Connection): void {
+    const problem = this.#findStranger(address, connection);
+    if (problem !== null) throw new EtcdCallError(`${address.url}: ${problem}`, { wasSent: false });
+  }
+
+  #findStranger({ url, memberId }: Address, { header, pageId }: Connection): string | null {
+    if (header !== null && header.cluster_id !== this.#origin?.clusterId) return `${OTHER_CLUSTER} than ${this.#origin?.url}`;
+    if (this.endpoints.includes(url)) return null;
+    const id = header === null ? pageId : toHex(header.member_id);
+    if (id === null) return 'it tells its id only after a login, and serves neither /debug/vars nor /metrics';
+    return id === memberId ? null : 'another member answers there';
   }
 
   async #tokenFor({ url }: Address, timing: Timing): Promise<string | null> {

@@ -13,6 +13,7 @@ export interface HealthSummary {
 
 /** Warnings that do not change what works now. They would hold the line for minutes or weeks, so it only counts them. */
 const ADVICE: readonly FindingKind[] = [
+  'uncompared',
   'slow-disk',
   'busy-node',
   'leader-flaps',

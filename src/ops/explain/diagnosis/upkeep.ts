@@ -35,6 +35,7 @@ export function findUpkeep(context: DiagnosisContext): readonly Finding[] {
     findUnevenVersions,
     findFailedReloads,
     findRefusedClients,
+    findUnverifiedTls,
     findActiveFaults,
   ];
   return checks.flatMap((check) => check(context, nodes));
@@ -132,6 +133,20 @@ function findRefusedClients(_: DiagnosisContext, nodes: readonly ReportingNode[]
     { ...byHand('write its endpoints as host:port, without http://'), when: 'if it is etcdctl 3.4' },
   ];
   return [{ ...WARNING, kind: 'etcd-client', nodes: refusing.map(({ id }) => id), text, evidence, remedy }];
+}
+
+function findUnverifiedTls({ status }: DiagnosisContext): readonly Finding[] {
+  if (status.isUnverified !== true) return [];
+  const text = 'TLS certificates are not verified.';
+  return [
+    {
+      ...WARNING,
+      kind: 'unverified',
+      nodes: [],
+      text,
+      remedy: [byHand('give --cacert FILE instead of --insecure-skip-tls-verify')],
+    },
+  ];
 }
 
 function findActiveFaults({ status: { faults } }: DiagnosisContext): readonly Finding[] {

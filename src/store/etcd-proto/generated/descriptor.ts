@@ -72,7 +72,7 @@ export const DESCRIPTOR: Record<string, AnyNestedObject> = {
   DowngradeRequest: {"fields":{"action":{"id":1,"type":"DowngradeAction"},"version":{"id":2,"type":"string"}}},
   DowngradeResponse: {"fields":{"header":{"id":1,"type":"ResponseHeader"},"version":{"id":2,"type":"string"}}},
   StatusRequest: {"fields":{}},
-  StatusResponse: {"fields":{"header":{"id":1,"type":"ResponseHeader"},"version":{"id":2,"type":"string"},"dbSize":{"id":3,"type":"int64"},"leader":{"id":4,"type":"uint64"},"raftIndex":{"id":5,"type":"uint64"},"raftTerm":{"id":6,"type":"uint64"},"raftAppliedIndex":{"id":7,"type":"uint64"},"errors":{"id":8,"type":"string","rule":"repeated"},"dbSizeInUse":{"id":9,"type":"int64"},"isLearner":{"id":10,"type":"bool"}}},
+  StatusResponse: {"fields":{"header":{"id":1,"type":"ResponseHeader"},"version":{"id":2,"type":"string"},"dbSize":{"id":3,"type":"int64"},"leader":{"id":4,"type":"uint64"},"raftIndex":{"id":5,"type":"uint64"},"raftTerm":{"id":6,"type":"uint64"},"raftAppliedIndex":{"id":7,"type":"uint64"},"errors":{"id":8,"type":"string","rule":"repeated"},"dbSizeInUse":{"id":9,"type":"int64"},"isLearner":{"id":10,"type":"bool"},"dbSizeQuota":{"id":12,"type":"int64"}}},
   AuthEnableRequest: {"fields":{}},
   AuthDisableRequest: {"fields":{}},
   AuthStatusRequest: {"fields":{}},

@@ -62,7 +62,7 @@ export interface AlarmResponse { readonly header?: ResponseHeader; readonly alar
 export interface DowngradeRequest { readonly action: ('VALIDATE' | 'ENABLE' | 'CANCEL' | number); readonly version: string; }
 export interface DowngradeResponse { readonly header?: ResponseHeader; readonly version: string; }
 export interface StatusRequest { }
-export interface StatusResponse { readonly header?: ResponseHeader; readonly version: string; readonly dbSize: Int64; readonly leader: Int64; readonly raftIndex: Int64; readonly raftTerm: Int64; readonly raftAppliedIndex: Int64; readonly errors: readonly string[]; readonly dbSizeInUse: Int64; readonly isLearner: boolean; }
+export interface StatusResponse { readonly header?: ResponseHeader; readonly version: string; readonly dbSize: Int64; readonly leader: Int64; readonly raftIndex: Int64; readonly raftTerm: Int64; readonly raftAppliedIndex: Int64; readonly errors: readonly string[]; readonly dbSizeInUse: Int64; readonly isLearner: boolean; readonly dbSizeQuota: Int64; }
 export interface AuthEnableRequest { }
 export interface AuthDisableRequest { }
 export interface AuthStatusRequest { }

@@ -71,6 +71,41 @@ describe('an address that the user did not give', () => {
   });
 });
 
+describe('an address that tells its ids only with a token', () => {
+  const raft = { term: 2, vote: '0', commit: 1, lead: '1', raftState: 'StateFollower', applied: 1 };
+  const PAGES = {
+    '/debug/vars': (id: string) => JSON.stringify({ 'raft.status': { ...raft, id } }),
+    '/metrics': (id: string) => `# TYPE etcd_server_id gauge\netcd_server_id{server_id="${id}"} 1\n`,
+  };
+
+  /** Defragments the member 0x1a at an address that shows `pageId` on `page`. */
+  async function defragment(ids: { cluster?: number; member: number }, page: keyof typeof PAGES, pageId: string) {
+    const given = await fakeEtcd({ member: 1 }, giveToken);
+    const found = await fakeEtcd(ids, ({ path, token }) => {
+      if (path.startsWith('/')) return path === page ? PAGES[page](pageId) : undefined;
+      return token === undefined ? { code: 3, message: 'etcdserver: user name is empty' } : undefined;
+    });
+    const transport = transportTo([given], LOGIN);
+    await transport.call(given, 'Range', {}, TIMING);
+    const outcome = await transport.call({ url: found.url, memberId: '1a' }, 'Defragment', {}, TIMING).then(() => 'done', String);
+    expect(found.requests.map(({ path }) => path)).not.toContain('auth/authenticate');
+    return { outcome, withToken: found.requests.filter(({ token }) => token !== undefined).map(({ path }) => path) };
+  }
+
+  it.each(['/debug/vars', '/metrics'] as const)('is identified by %s', async (page) => {
+    const withToken = ['maintenance/status', 'maintenance/defragment'];
+    expect(await defragment({ member: 0x1a }, page, '1a')).toEqual({ outcome: 'done', withToken });
+  });
+
+  it.each([
+    [{ member: 3 }, '3', 'another member', []],
+    [{ member: 3 }, '1a', 'another member', ['maintenance/status']],
+    [{ cluster: 8, member: 0x1a }, '1a', 'another cluster', ['maintenance/status']],
+  ])('gets no call if it is %j, and its page says %s', async (ids, pageId, problem, withToken) => {
+    expect(await defragment(ids, '/metrics', pageId)).toEqual({ outcome: expect.stringContaining(problem), withToken });
+  });
+});
+
 it('understands refusals of both generations of the gateway', async () => {
   const refusals: Readonly<Record<string, object>> = {
     'kv/put': { error: 'old', code: 9 },
