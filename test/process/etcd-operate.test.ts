@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
-import { readActiveFaultLedger } from '../../src/ops/cluster/faults/ledger.ts';
+import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { type EtcdMembers, type EtcdMembersOptions, portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
@@ -119,7 +119,7 @@ describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
     const becomes = (state: string) =>
       until(async () => ((await findNodeProcess(dir, asNodeId('n1'))).state === state ? true : null));
     expect((await run('fault', 'pause', 'n1', '--for', '200ms')).exit).toBe(0);
-    await until(async () => ((await readActiveFaultLedger(dir)).faults.length === 0 ? true : null));
+    await until(async () => ((await readLedger(dir)).faults.length === 0 ? true : null));
     await becomes('up');
     await cleanUpClusterAfterConsole(dir, 'a console', true);
     await becomes('down');

@@ -184,8 +184,8 @@ function syncOf({ earlierMetrics, metrics }: EtcdMemberNewestReplies): MemberSta
 }
 
 export function getEtcdMemberDatabaseSize({ metrics, status }: EtcdMemberNewestReplies): EtcdDatabaseSize | undefined {
-  // The status has the quota from etcd 3.6 on.
-  const quotaBytes = status !== null && status.dbSizeQuota > 0 ? Number(status.dbSizeQuota) : (metrics?.quotaBytes ?? null);
+  // The status has the quota from etcd 3.6 on. A value of 0 or less means that there is none, or that it is not told.
+  const quotaBytes = [Number(status?.dbSizeQuota), Number(metrics?.quotaBytes)].find((bytes) => bytes > 0) ?? null;
   if (status !== null) return { usedBytes: Number(status.dbSizeInUse), allocatedBytes: Number(status.dbSize), quotaBytes };
   if (metrics === null) return undefined;
   return { usedBytes: metrics.databaseUsedBytes, allocatedBytes: metrics.databaseBytes, quotaBytes };

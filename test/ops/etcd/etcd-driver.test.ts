@@ -150,12 +150,14 @@ it('says in text and exit code that a result is partial', async () => {
 });
 
 it.each([
-  ['9000', 9_000],
-  ['0', 7_000],
-])('prefers the quota of the status (%s) to that of the metrics', async (dbSizeQuota, quotaBytes) => {
+  ['9000', 7_000, 9_000],
+  ['0', 7_000, 7_000],
+  ['0', 0, null],
+  ['-1', -1, null],
+])('prefers the quota of the status (%s) to that of the metrics (%d)', async (dbSizeQuota, metric, quotaBytes) => {
   const answers: Readonly<Record<string, object | string>> = {
     'maintenance/status': { ...STATUS, dbSizeQuota },
-    '/metrics': 'etcd_server_quota_backend_bytes 7000\n',
+    '/metrics': `etcd_server_quota_backend_bytes ${metric}\n`,
   };
   const { driver } = await openWith(await closedPort(), ({ path }) => answers[path]);
   expect(driver.status().nodes[0]?.database).toMatchObject({ quotaBytes });
