@@ -25,7 +25,6 @@ export interface ConnectionCheckTarget {
 
 const DAY_MS = 86_400_000;
 
-/** A named step of a connection test. Its function resolves with a finding, or rejects with the reason of the failure. */
 export type ConnectionCheckStep = readonly [ConnectionCheckStepName, () => Promise<string>];
 
 /** Tests the connection to a node step by step, from the address to the access token, up to the first failure. Never rejects. */
@@ -94,10 +93,7 @@ export async function describeTcpReachability(at: HostAndPort): Promise<string> 
   return `${at.host}:${at.port} accepts connections (${(performance.now() - startedAt).toFixed(1)} ms)`;
 }
 
-/**
- * Connects to a node and checks its TLS certificate. `tls` has the authority to trust, and a client certificate if the server
- * requires one.
- */
+/** `tls` has the authority to trust, and a client certificate if the server requires one. */
 export async function describeServerCertificate(
   at: HostAndPort,
   tls: Pick<ConnectionOptions, 'ca' | 'cert' | 'key' | 'allowPartialTrustChain' | 'rejectUnauthorized'>,

@@ -14,10 +14,7 @@ import { readLedger, writeLedger } from './ledger.ts';
 import { corruptNodeLog } from './log-corruption.ts';
 import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
 
-/**
- * Timeout in milliseconds for sending a fault plan to a node. After it, the node gets the plan with the next change, or
- * from a file when it starts.
- */
+/** A node that does not answer in time gets the plan with the next change, or from a file when it starts. */
 const PUSH_MS = 1_500;
 
 /** `admin` is null for etcd, whose members accept no fault rules. */

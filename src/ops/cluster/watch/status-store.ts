@@ -51,10 +51,7 @@ export class ClusterStatusStore {
     this.#announce();
   }
 
-  /**
-   * Updates the process of a node. A new process clears the status of the former one, unless it has already reported
-   * its own (`told`).
-   */
+  /** A new process clears the status of the former one, unless it has already `reported` its own. */
   updateProcess(id: NodeId, process: Pick<ObservedNode, 'state' | 'pid' | 'isStopped'>, reported: boolean): void {
     const { state, pid, isStopped = false } = process;
     const isNew = pid !== null && pid !== this.node(id)?.pid && !reported;
