@@ -93,7 +93,6 @@ export class EtcdClusterObserver {
     this.store.onChange(() => this.#compare());
   }
 
-  /** Polls the status of all etcd members until `stop` is called. */
   start(): void {
     this.#watches = true;
     // etcd members refer to each other by id. While their ids are unknown, the list of members is read before polling starts.
@@ -112,7 +111,6 @@ export class EtcdClusterObserver {
     this.#listeners.clear();
   }
 
-  /** Calls `listener` with the recorded events of the etcd cluster, then with each new one. */
   onEvent(listener: (event: ClusterEvent) => void): () => void {
     for (const event of this.#past) listener(event);
     this.#listeners.add(listener);

@@ -24,7 +24,6 @@ import { measureEtcdKeyTreeLevel, readEtcdKeyTreeLevel } from './keys/key-tree.t
 import { runEtcdMaintenanceAction } from './maintenance.ts';
 import { streamSnapshot } from './snapshot.ts';
 
-/** What the etcd driver can do without access to the members' processes. */
 const REMOTE: readonly DriverCapability[] = [
   'transfer-leadership',
   'member-changes',
@@ -34,16 +33,13 @@ const REMOTE: readonly DriverCapability[] = [
   'confirmed-changes',
 ];
 
-/** Interval in milliseconds at which the etcd driver reads the state of local processes and the active faults. */
 const POLL_MS = 500;
 
-/** Controls the etcd members that run as processes on this machine. */
 export interface LocalEtcdMemberController {
   readonly capabilities: readonly DriverCapability[];
   readonly ownsNodes: boolean;
   /** Carries out an action on the processes of local etcd members. Returns null if the action needs no process. */
   act(action: ClusterAction): Promise<ClusterActionResult> | null;
-  /** Reads the faults that are active on the local etcd members. */
   poll(): Promise<ClusterStatus['faults']>;
   detach(): void;
   close(): Promise<void>;
@@ -51,7 +47,6 @@ export interface LocalEtcdMemberController {
 
 export interface EtcdDriverOptions extends EtcdClusterObserverOptions {
   readonly local: LocalEtcdMemberController | null;
-  /** Whether the etcd driver keeps the cluster status up to date by itself. */
   readonly watch: boolean;
 }
 

@@ -19,10 +19,7 @@ import type { EtcdMember } from './members.ts';
 import type { Request } from './transport/channel.ts';
 import { fromHex, toHex } from './transport/transport.ts';
 
-/**
- * Timeout in milliseconds for defragmenting an etcd member. The member reads and writes its whole database and answers no
- * requests meanwhile: 15 s for 4 GB were reported.
- */
+/** The member rewrites its whole database and answers nothing meanwhile: 15 s for 4 GB were reported. */
 const DEFRAGMENT_MS = 600_000;
 const LEADER_MS = 5_000;
 const CHANGE_MS = 10_000;
@@ -33,9 +30,7 @@ export interface EtcdMaintenanceDependencies {
   readonly observer: EtcdClusterObserver;
 }
 
-/**
- * Carries out a maintenance action on an etcd cluster. Throws a ClusterError or an RpcError that gives the reason if it fails.
- */
+/** Throws a ClusterError or an RpcError that gives the reason. */
 export async function runEtcdMaintenanceAction(
   context: EtcdMaintenanceDependencies,
   action: ClusterAction,

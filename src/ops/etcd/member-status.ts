@@ -10,15 +10,11 @@ import { type EtcdMetrics, estimateHistogramQuantileMs, subtractHistogram } from
 import type { EtcdRaftStatus } from './raft-page.ts';
 import { toHex } from './transport/transport.ts';
 
-/** The newest replies of one etcd member; null for each kind of reply that has not arrived. */
 export interface EtcdMemberNewestReplies {
   readonly raft: EtcdRaftStatus | null;
   readonly status: StatusResponse | null;
   readonly metrics: EtcdMetrics | null;
-  /**
-   * The etcd member's metrics page before `metrics`. Recent disk sync times are computed from the difference between the two
-   * pages.
-   */
+  /** Recent sync times are computed from the difference between this page and `metrics`. */
   readonly earlierMetrics: EtcdMetrics | null;
   readonly certificateEndsAt: number | null;
 }
@@ -42,10 +38,7 @@ const PEER_STATES: Readonly<Record<string, PeerReplicationMode>> = {
   StateReplicate: 'replicate',
   StateSnapshot: 'snapshot',
 };
-/**
- * Minimum number of disk syncs of an etcd member between two metrics pages. With fewer syncs, the times since the start of the
- * member are used instead.
- */
+/** With fewer syncs between two metrics pages, the times since the member's start are used instead. */
 const MIN_SYNCS = 20;
 
 type RaftPart = Pick<
@@ -53,10 +46,7 @@ type RaftPart = Pick<
   'role' | 'term' | 'votedFor' | 'leader' | 'commitIndex' | 'appliedIndex' | 'lastIndex' | 'durableIndex' | 'peers' | 'transferTo'
 >;
 
-/**
- * Converts the replies of an etcd member to the status of a node; null before the first reply. `wall` is the wall-clock time of
- * the newest reply.
- */
+/** Null before the first reply. `wall` is the wall-clock time of the newest reply. */
 export function convertEtcdMemberStatus(
   member: EtcdMember,
   members: readonly EtcdMember[],
@@ -97,10 +87,7 @@ export function convertEtcdMemberStatus(
   };
 }
 
-/**
- * Determines the Raft state of an etcd member. Its page `/debug/vars` has more details; `maintenance/status` is the fallback if a
- * proxy hides that page.
- */
+/** `/debug/vars` has more details; `maintenance/status` is the fallback if a proxy hides that page. */
 function raftPartOf(
   member: EtcdMember,
   members: readonly EtcdMember[],

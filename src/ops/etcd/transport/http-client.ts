@@ -78,7 +78,6 @@ function responseTo(request: ClientRequest, body: string | undefined, url: strin
   });
 }
 
-/** Explains why a connection to an `http://` or `https://` URL of etcd failed. */
 export function describeConnectionFailure(url: string, error: unknown): string {
   const code = systemErrorCodeOf(error) ?? '';
   if (/ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/.test(code))
