@@ -96,7 +96,6 @@ export const runCommand = (name: string, ...args: readonly string[]): RemedyStep
 
 export const byHand = (text: string): RemedyStep => ({ type: 'manual', text });
 
-/** Sorts findings, the most serious first. */
 export function rankFindings(findings: readonly Finding[]): readonly Finding[] {
   const rank = ({ kind, severity }: Finding): number =>
     SEVERITIES.indexOf(severity) * FINDING_KINDS.length + FINDING_KINDS.indexOf(kind);
