@@ -41,9 +41,7 @@ export function describeUnknown({ silence, state, unknown }: ObservedNode): stri
   return unknown ?? (state === 'up' ? silence : undefined) ?? null;
 }
 
-/**
- * The values of one node for its row in `status`. A node that is not up has no role; its other values are the last reported ones.
- */
+/** A node that is not up has no role. Its other values are the last reported ones. */
 function numbers({ state, status }: ObservedNode): Record<string, unknown> {
   return {
     role: state === 'up' ? (status?.role ?? null) : null,
