@@ -17,9 +17,7 @@ export interface EtcdLoginOptions {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/**
- * Whether a URL belongs to an etcd cluster: `http://` and `https://` are URLs of etcd, `ws://` and `wss://` those of this store.
- */
+/** `http://` and `https://` are URLs of etcd, `ws://` and `wss://` those of this store. */
 export const isEtcdUrl = (url: string): boolean => /^https?:\/\//.test(url);
 
 const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\]):\d+(?:,|$)/i;
