@@ -126,7 +126,6 @@ export function needsEtcdFeature(command: KvCommand): boolean {
   return command.type === 'etcd-transaction' || (command.type === 'grant-lease' && command.alias !== undefined);
 }
 
-/** Whether the transaction has only reads, in both `success` and `failure`. */
 export function isReadOnlyTransaction({ failure, success }: TransactionCommand): boolean {
   return [...success, ...failure].every(({ type }) => type === 'range');
 }
@@ -136,10 +135,7 @@ export type TransactionLeaseOrCompactCommand = Extract<
   { type: 'transaction' | 'etcd-transaction' | 'grant-lease' | 'revoke-lease' | 'compact' }
 >;
 
-/**
- * Whether the command is of a kind that release 0.1.0 cannot read. It may be proposed only when all members support
- * transactions.
- */
+/** Whether release 0.1.0 cannot read the command. It may be proposed only when all members support transactions. */
 export function needsTransactionFeature(command: KvCommand): command is TransactionLeaseOrCompactCommand {
   const { type } = command;
   return type !== 'put' && type !== 'delete' && type !== 'cas' && type !== 'open-session';
@@ -157,14 +153,9 @@ export type KvCommandRefusalReason =
   | 'lease-exists'
   /** A put was to keep the value or the lease of a key that does not exist. */
   | 'key-not-found'
-  /** A transaction was refused because it would change a key twice. */
   | 'duplicate-key'
-  /**
-   * The command was refused because it changes more than LIMITS.changesPerRevision keys, or a lease would have more keys than
-   * that.
-   */
+  /** The command changes more than LIMITS.changesPerRevision keys, or a lease would have more keys than that. */
   | 'too-many-changes'
-  /** The transaction was refused because the results of its reads do not fit into one response. */
   | 'reads-too-large'
   | 'compacted'
   | 'future-revision';
@@ -174,16 +165,11 @@ export type KvCommandReply =
   | { readonly type: 'delete'; readonly deleted: boolean; readonly revision: Revision }
   | { readonly type: 'cas'; readonly swapped: boolean; readonly current: StoredValue | null; readonly revision: Revision }
   | { readonly type: 'session'; readonly session: number }
-  /**
-   * Reply to a client's write whose session does not exist, or whose first reply was dropped: it is unknown whether the write was
-   * applied.
-   */
+  /** The session does not exist, or the first reply was dropped: it is unknown whether the write was applied. */
   | { readonly type: 'session-expired' }
   | TransactionReply
   | { readonly type: 'lease'; readonly lease: number; readonly ttlMs: number }
-  /**
-   * Reply to the revocation of a lease. `revoked` is false if the lease did not exist; `deleted` is the number of deleted keys.
-   */
+  /** `revoked` is false if the lease did not exist; `deleted` is the number of deleted keys. */
   | { readonly type: 'revoked'; readonly revoked: boolean; readonly deleted: number; readonly revision: Revision }
   /** Reply to a compaction. `compactedBelow` is the oldest revision that can be read. */
   | { readonly type: 'compacted'; readonly compactedBelow: Revision; readonly revision: Revision }

@@ -14,10 +14,7 @@ const DISPUTED_UNIT = /[\ud800-\uffff]/;
 /** From this length on, a regular expression and `<` are faster than a loop. */
 const LONG_KEY_UNITS = 32;
 
-/**
- * Compares two keys by their UTF-8 bytes and returns a negative number, zero or a positive number. Strings with lone
- * surrogates also have a consistent order.
- */
+/** Compares by UTF-8 bytes. Strings with lone surrogates also have a consistent order. */
 export function compareKeys(a: string, b: string): number {
   if (a === b) return 0;
   const shared = Math.min(a.length, b.length);
@@ -37,10 +34,7 @@ function rank(unit: number): number {
   return unit < FIRST_AFTER_SURROGATES ? unit + 0x2000 : unit - 0x800;
 }
 
-/**
- * Whether JavaScript's `<` compares `key` with any other string in the order of their UTF-8 bytes. It is faster than
- * `compareKeys`.
- */
+/** Whether `<`, which is faster than `compareKeys`, orders `key` and any other string by their UTF-8 bytes. */
 export function canCompareAsUtf16(key: string): boolean {
   if (key.length > LONG_KEY_UNITS) return !DISPUTED_UNIT.test(key);
   for (let i = 0; i < key.length; i += 1) if (key.charCodeAt(i) >= FIRST_DISPUTED_UNIT) return false;
@@ -76,9 +70,7 @@ export function singleKeyRange(key: string): { readonly start: string; readonly 
   return { start: key, end: smallestKeyAfter(key) };
 }
 
-/**
- * Returns the smallest string that sorts after all strings with this prefix, as the end of a key range; null if there is none.
- */
+/** The smallest string that sorts after all strings with this prefix; null if there is none. */
 export function prefixRangeEnd(prefix: string): string | null {
   const points = [...prefix];
   for (let last = points.pop(); last !== undefined; last = points.pop()) {
@@ -112,24 +104,18 @@ function isPairAt(text: string, i: number): boolean {
   return (text.charCodeAt(i) & 0xfc00) === 0xd800 && (text.charCodeAt(i + 1) & 0xfc00) === 0xdc00;
 }
 
-/** Why a key or a value cannot be stored, in the form that RpcError takes. */
 export interface KeyOrValueProblem {
   readonly kind: 'INVALID_PARAMS' | 'TOO_LARGE';
   readonly detail: string;
 }
 
-/**
- * Returns why a key cannot be stored; null if it can. A valid key is well-formed Unicode of 1 to LIMITS.keyBytes bytes of UTF-8.
- */
+/** A valid key is well-formed Unicode of 1 to LIMITS.keyBytes bytes of UTF-8. */
 export function findKeyProblem(key: string): KeyOrValueProblem | null {
   if (key === '') return { kind: 'INVALID_PARAMS', detail: 'a key has at least one byte' };
   return textProblem('key', key, LIMITS.keyBytes);
 }
 
-/**
- * Returns why a value cannot be stored; null if it can. A valid value is well-formed Unicode of 0 to LIMITS.valueBytes
- * bytes of UTF-8.
- */
+/** A valid value is well-formed Unicode of 0 to LIMITS.valueBytes bytes of UTF-8. */
 export function findValueProblem(value: string): KeyOrValueProblem | null {
   return textProblem('value', value, LIMITS.valueBytes);
 }

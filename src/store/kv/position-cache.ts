@@ -6,19 +6,12 @@
  */
 import type { SkipListPosition } from './memory/skip-list-records.ts';
 
-/**
- * Number of neighbouring entries that a lookup in the cache of key positions checks: two cache lines. With eight, one key in
- * thirty would find no free entry.
- */
+/** Entries that a lookup checks: two cache lines. With eight, one key in thirty would find no free entry. */
 const PROBES = 16;
-/** Initial number of entries in the cache of key positions, each with two words: hash and position. */
 const FIRST_ENTRIES = 64;
 /** Number of UTF-16 units at the end of a key that the cache of key positions hashes; the units before them are ignored. */
 const HASHED_UNITS = 64;
-/**
- * Number of entries that each insertion moves from the old table of key positions to the larger one. The old table is empty long
- * before the larger one is full.
- */
+/** Entries that each insertion moves to the larger table. The old table is empty long before that one is full. */
 const MOVES = 4;
 /** Number of key positions that `gather` collects before it stores them in the cache's table. */
 const GATHERED = 256;
@@ -29,14 +22,10 @@ export class KeyPositionCache {
   #table = new Int32Array(2 * FIRST_ENTRIES);
   #former: Int32Array | null = null;
   #moved = 0;
-  /** Hash and position of each key that `gather` has collected and not yet stored in the cache's table. */
   #gathered: Int32Array | null = null;
   #gatheredEnd = 0;
 
-  /**
-   * Creates an empty cache of key positions. `keyAt` returns the key at a position. It must accept any position that was passed
-   * to `add`, even if the key was deleted since.
-   */
+  /** `keyAt` must accept any position that was passed to `add`, even if the key was deleted since. */
   constructor(keyAt: (place: SkipListPosition) => string) {
     this.#keyAt = keyAt;
   }
@@ -57,10 +46,7 @@ export class KeyPositionCache {
     this.#put(hashOf(key), place, size);
   }
 
-  /**
-   * Adds a key's position to the cache like `add`, but it is found only after `settle`. Storing many at once is faster, since the
-   * processor loads their memory in parallel.
-   */
+  /** Like `add`, but the key is found only after `settle`. A batch is faster: the processor loads memory in parallel. */
   gather(key: string, place: SkipListPosition, size: number): void {
     this.#gathered ??= new Int32Array(2 * GATHERED);
     this.#gathered[this.#gatheredEnd] = hashOf(key);
@@ -121,9 +107,7 @@ export class KeyPositionCache {
   }
 }
 
-/**
- * Returns the index of the cache entry with this hash, or else of a free entry; -1 if all entries that a lookup checks are taken.
- */
+/** The index of the entry with this hash, or else of a free one; -1 if all probed entries are taken. */
 function freeFor(table: Int32Array, hash: number): number {
   const mask = table.length - 1;
   for (let i = 0; i < PROBES; i += 1) {

@@ -8,10 +8,7 @@ import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import type { ReadonlySkipList } from './skip-list.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
-/**
- * Limits of one response to a range read. `rows` is the number of keys; `bytes` counts keys and values as JSON text, so that the
- * response fits one frame.
- */
+/** `rows` counts keys. `bytes` counts keys and values as JSON text, so that the response fits one frame. */
 export interface RangeLimits {
   readonly rows: number;
   readonly bytes: number;
@@ -95,10 +92,7 @@ export function responseBytes(kv: StoredKeyValue): number {
   );
 }
 
-/**
- * Upper bound of the bytes that a well-formed text takes as JSON in UTF-8: six for each control character, two for a quote or a
- * backslash.
- */
+/** An upper bound for well-formed text: six bytes for a control character, two for a quote or a backslash. */
 export function maxJsonStringBytes(text: string): number {
   if (text.length > 64 && !/[^ !#-[\]-~]/.test(text)) return text.length;
   let bytes = text.length;

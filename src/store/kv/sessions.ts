@@ -10,17 +10,12 @@ interface Session {
   readonly id: number;
   /** Log index of the client session's last request. Least recently used sessions are dropped first. */
   usedAt: number;
-  /**
-   * The session's replies up to this sequence number were dropped. A request with such a number is answered 'session-expired'.
-   */
+  /** The replies up to this sequence number were dropped. A request with such a number gets 'session-expired'. */
   forgotten: number;
   readonly replies: Map<number, KvCommandReply>;
 }
 
-/**
- * Limits of the table of client sessions (base/limits.ts). They must be equal on all replicas, which would otherwise drop
- * different sessions and differ in their state.
- */
+/** Must be equal on all replicas, which would otherwise drop different sessions and differ in their state. */
 export type ClientSessionLimits = { readonly [Name in 'sessions' | 'sessionReplies' | 'sessionReplyUnits']: number };
 
 /** A copy of one client session, for state hashes and snapshots. */
@@ -32,19 +27,13 @@ export interface ClientSessionRecord {
   readonly replies: readonly (readonly [sequence: number, reply: KvCommandReply])[];
 }
 
-/**
- * Estimated memory of each operation's result in a transaction's stored reply, in UTF-16 units. `UNITS_PER_ROW` is the same for
- * each key read, besides its texts.
- */
+/** Estimated memory of each result in a stored reply. `UNITS_PER_ROW` is that of each key read, besides its texts. */
 const UNITS_PER_RESULT = 16;
 const UNITS_PER_ROW = 64;
 
 const EXPIRED: KvCommandReply = { type: 'session-expired' };
 
-/**
- * The client sessions as they were when a snapshot of the store was begun. Requests can continue: a session is copied before its
- * first change.
- */
+/** The sessions as they were when a snapshot began. Requests can continue: a session is copied before it changes. */
 export interface ClientSessionTableSnapshot extends Disposable {
   readonly size: number;
   /** Iterates over all client sessions of the snapshot, least recently used first. */
@@ -67,10 +56,7 @@ export class ClientSessionTable {
   readonly #cuts = new Set<OpenCut>();
   #replyUnits = 0;
 
-  /**
-   * Creates an empty table of client sessions. It adds the hashes of all sessions and replies to `sum`, the hash of the store's
-   * state, and keeps it up to date.
-   */
+  /** Keeps the hashes of all sessions and replies in `sum`, the hash of the store's state. */
   constructor(limits: ClientSessionLimits = LIMITS, sum: StateHashSum = new StateHashSum()) {
     this.#limits = limits;
     this.#sum = sum;
@@ -114,10 +100,7 @@ export class ClientSessionTable {
     for (const session of this.#sessions.values()) yield recordOf(session);
   }
 
-  /**
-   * Takes a snapshot of the client sessions. It copies only the session ids at first, and later each session that changes before
-   * the snapshot is disposed of.
-   */
+  /** Copies only the session ids at first, and later each session that changes before the snapshot is disposed of. */
   cut(): ClientSessionTableSnapshot {
     const ids = [...this.#sessions.keys()];
     const cut: OpenCut = { ids, newest: ids.reduce((most, id) => Math.max(most, id), 0), touched: new Map() };

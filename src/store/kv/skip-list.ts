@@ -27,23 +27,15 @@ export class SkipList<T extends object> {
   #last: SkipListPosition = NONE;
   #edits = 0;
   #touched: SkipListPosition = NONE;
-  /**
-   * Whether any key that was ever in the skip list sorts differently by UTF-16 units than by UTF-8 bytes. If not, keys are
-   * compared with the faster `<`.
-   */
+  /** Whether any key so far sorts differently by UTF-16 units than by UTF-8 bytes. If not, the faster `<` is used. */
   #needsByteOrder = false;
-  /**
-   * Path of the last search in the skip list by `#locate` or `#locateEnd`: at each level, the last position before the key.
-   * `#ranks` has the number of keys up to that position.
-   */
+  /** The last search's last position before the key, at each level. `#ranks` has the number of keys up to it. */
   readonly #path = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   readonly #ranks = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   /** Whether `#path` leads to the end of the skip list, so that the next append needs no search. */
   #pathIsEnd = false;
 
-  /**
-   * Creates an empty skip list. `random` decides how many levels each key has: the same seed and operations build the same list.
-   */
+  /** `random` decides how many levels each key has: the same seed and operations build the same list. */
   constructor(
     random: RandomSource,
     onComparison: SkipListComparisonListener | null = null,
@@ -58,7 +50,6 @@ export class SkipList<T extends object> {
     return this.#size;
   }
 
-  /** Number of levels that the skip list uses. */
   get height(): number {
     return this.#height;
   }
@@ -83,10 +74,7 @@ export class SkipList<T extends object> {
     return this.update(key, () => payload);
   }
 
-  /**
-   * Replaces a key's payload by one that `make` creates from the former one, in a single search. `make` must not change the skip
-   * list. Returns the former payload, or null.
-   */
+  /** Replaces a payload in a single search, and returns the former one. `make` must not change the list. */
   update(key: string, make: (before: T | null) => T): T | null {
     const found = this.#locate(key);
     if (found === NONE) {
@@ -184,17 +172,14 @@ export class SkipList<T extends object> {
     return this.#payloads.get(slot, this.keyInSlot(slot));
   }
 
-  /** Returns the slot of the key at a position in the skip list: the index of its payload in the payload store. */
   slotAt(place: SkipListPosition): number {
     return this.#records.slot(place);
   }
 
-  /** Number of levels that the key at a position in the skip list reaches. */
   heightAt(place: SkipListPosition): number {
     return this.#records.height(place);
   }
 
-  /** Returns the number of keys in the skip list before `key`. */
   rank(key: string): number {
     const inUtf16 = this.#comparesAsUtf16(key);
     let at = SKIP_LIST_HEAD;
@@ -275,10 +260,7 @@ export class SkipList<T extends object> {
     this.#pathIsEnd = true;
   }
 
-  /**
-   * Inserts `key` into the skip list after the position to which `#path` leads. Returns the key's slot, whose payload is not yet
-   * set.
-   */
+  /** Inserts `key` after the position to which `#path` leads. Returns its slot, whose payload is not yet set. */
   #insert(key: string): number {
     const records = this.#records;
     const height = this.#drawHeight();
@@ -321,10 +303,7 @@ export class SkipList<T extends object> {
     while (this.#height > 1 && records.next(SKIP_LIST_HEAD, this.#height - 1) === NONE) this.#height -= 1;
   }
 
-  /**
-   * Updates the widths of the skip list's links that pass over an inserted (`by` is 1) or deleted (-1) key, from level `height`
-   * up.
-   */
+  /** Updates the links from level `height` up that pass over an inserted (`by` is 1) or deleted (-1) key. */
   #changeWidthsAbove(height: number, by: number): void {
     for (let level = height; level < this.#height; level += 1) {
       const at = this.#path[level] ?? SKIP_LIST_HEAD;
@@ -337,10 +316,7 @@ export class SkipList<T extends object> {
     else this.#records.setPrevious(place, previous);
   }
 
-  /**
-   * Draws a random number of levels for a new key of the skip list. One key in four reaches the next level, which takes fewer
-   * links than one in two, and hardly more comparisons.
-   */
+  /** One key in four reaches the next level: that takes fewer links than one in two, and hardly more comparisons. */
   #drawHeight(): number {
     // Two leading zero bits of a random number have a probability of one in four. Each pair of them adds a level.
     const height = Math.min(MAX_SKIP_LIST_HEIGHT, 1 + (Math.clz32(this.#random.integer(0, 0x1_0000_0000)) >>> 1));

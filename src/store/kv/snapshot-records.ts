@@ -39,7 +39,6 @@ export interface SnapshotKeyRecord extends PackedValueMetadata {
 
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-/** Receives each record of a snapshot chunk, in order. */
 export interface SnapshotRecordVisitor {
   state(revision: number): void;
   /** Receives a key of the snapshot. `record` has the offset of its value in `chunk`. */
@@ -70,7 +69,6 @@ export const MAX_SHORT_COUNT = 2 ** 48 - 1;
 const MAX_HEAD_BYTES = 1 + 4 * WIDE_BYTES + 6;
 const FIRST_BYTES = 64 * 1_024;
 
-/** Collects the records of a snapshot chunk in one buffer, which is reused for the next chunk. */
 export class SnapshotChunkEncoder {
   #bytes = Buffer.allocUnsafe(FIRST_BYTES);
   #end = 0;
@@ -211,10 +209,7 @@ function mapValues(reply: KvCommandReply, map: (value: StoredValue) => string): 
   return { ...reply, results };
 }
 
-/**
- * Passes each record of a snapshot chunk to `reader`. Throws a RangeError or a SyntaxError for a chunk that `SnapshotChunkEncoder`
- * did not write.
- */
+/** Throws a RangeError or a SyntaxError for a chunk that `SnapshotChunkEncoder` did not write. */
 export function decodeSnapshotChunk(chunk: Buffer, reader: SnapshotRecordVisitor): void {
   const page = createMemoryPageFromBuffer(chunk);
   const record = emptyKeyRecord();
@@ -270,10 +265,7 @@ function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: num
   }
 }
 
-/**
- * Reads a key from a snapshot chunk and returns the offset of the record's end. `lease` is null for a `KEY` record, which has no
- * lease and a UTF-8 value.
- */
+/** Returns the end of the record. `lease` is null for a `KEY` record, which has no lease and a UTF-8 value. */
 function readKey(
   page: OffHeapMemoryPage,
   at: number,

@@ -21,14 +21,10 @@ export interface SnapshotContentSummary {
   readonly leases: number;
   /** Hash of the store's whole state in the snapshot, as replicas compare it. */
   readonly stateHash: number;
-  /**
-   * Hash of all keys in the snapshot with values, versions, revisions and leases: equal in a backup and in the cluster restored
-   * from it.
-   */
+  /** Covers values, versions, revisions and leases. It is equal in a backup and in the cluster restored from it. */
   readonly keysHash: string;
 }
 
-/** Formats the sum of the hashes of all keys as 14 hexadecimal digits. */
 export const formatKeysHash = (keys: StateHashSum): string => keys.value().toString(16).padStart(14, '0');
 
 /** A backup of etcd may have keys that are not UTF-8. */

@@ -7,16 +7,10 @@ const SCRATCH_BYTES = 16_384;
 const encoder = new TextEncoder();
 const scratch = new Uint8Array(SCRATCH_BYTES);
 const scratchView = new DataView(scratch.buffer);
-/**
- * Maximum length of a text that is hashed by way of the shared scratch buffer, in UTF-16 units, each of which takes at most three
- * bytes of UTF-8. Longer texts get a buffer of their own.
- */
+/** A UTF-16 unit takes at most three bytes of the shared scratch buffer. Longer texts get a buffer of their own. */
 const MAX_UNITS = Math.floor(SCRATCH_BYTES / 3);
 
-/**
- * Computes a 53-bit hash of texts and numbers in the order in which they are added. It has two 32-bit lanes similar to
- * FNV-1a, and processes 32-bit words.
- */
+/** A 53-bit hash of texts and numbers in order. It has two 32-bit lanes like FNV-1a, and takes 32-bit words. */
 export class StateHasher {
   #low = 0x811c9dc5;
   #high = 0x9747b28c;
@@ -36,10 +30,7 @@ export class StateHasher {
     }
   }
 
-  /**
-   * Adds UTF-8 text to the hash as bytes. The length is hashed too: moving characters between neighbouring texts changes the
-   * hash.
-   */
+  /** The length is hashed too, so moving characters between neighbouring texts changes the hash. */
   bytes(view: DataView, from: number, count: number): void {
     this.number(count);
     const whole = from + (count & ~3);
@@ -68,10 +59,7 @@ export class StateHasher {
     return (this.#high & 0x1f_ffff) * 0x1_0000_0000 + (this.#low >>> 0);
   }
 
-  /**
-   * The first of the hash's two lanes, after mixing; `high` returns the second. In a sum of unmixed lanes, small
-   * differences could cancel out.
-   */
+  /** The first lane, mixed; `high` returns the second. In a sum of unmixed lanes, small differences could cancel out. */
   low(): number {
     return mix(this.#low ^ (this.#high >>> 7));
   }
@@ -86,9 +74,7 @@ export class StateHasher {
   }
 }
 
-/**
- * Mixes a word with the finalizer of MurmurHash3 (Appleby): each bit of the input affects about half of the bits of the result.
- */
+/** The finalizer of MurmurHash3 (Appleby): each bit of the input affects about half of the bits of the result. */
 function mix(word: number): number {
   let mixed = word ^ (word >>> 16);
   mixed = Math.imul(mixed, 0x85ebca6b);
@@ -97,9 +83,7 @@ function mix(word: number): number {
   return mixed ^ (mixed >>> 16);
 }
 
-/**
- * The sum of the hashes of all parts of a store's state. Parts are added and removed in any order, without reading the others.
- */
+/** The sum of the hashes of all parts of a state. Parts are added and removed in any order, without the others. */
 export class StateHashSum {
   #low = 0;
   #high = 0;
@@ -108,7 +92,6 @@ export class StateHashSum {
     this.plus(part.low(), part.high());
   }
 
-  /** Subtracts the hash of a part of the state that was added before. */
   remove(part: StateHasher): void {
     this.minus(part.low(), part.high());
   }

@@ -57,7 +57,6 @@ function addValue(value: StoredValue): void {
   hash.bytes(new DataView(buffer, byteOffset, byteLength), 0, byteLength);
 }
 
-/** Metadata that a key's hash includes besides key and value. */
 export interface HashedKeyMetadata {
   readonly createRevision: number;
   readonly modRevision: number;
@@ -112,10 +111,7 @@ export function hashLease(id: number, ttlMs: number): StateHasher {
   return hash;
 }
 
-/**
- * Hashes the fact that a store has applied an extended command, such as a transaction (commands.ts), together with its compacted
- * revision.
- */
+/** Hashes the fact that an extended command was applied (commands.ts), together with the compacted revision. */
 export function hashTransactionsAppliedMarker(compactedBelow: number): StateHasher {
   begin(KIND.transactions);
   hash.number(compactedBelow);
@@ -193,10 +189,7 @@ function addResult(result: TransactionOperationResult): void {
   for (const kv of result.kvs) addKeyValue(kv);
 }
 
-/**
- * Computes the hash of the store's whole state from the sum of the hashes of all parts, and the revision, which also changes with
- * each deletion.
- */
+/** The hash of the whole state. It includes the revision, which also changes with each deletion. */
 export function combineKvHashSumWithRevision(parts: StateHashSum, revision: number): number {
   begin(KIND.revision);
   hash.number(revision);

@@ -51,7 +51,6 @@ const BUDGETS: Readonly<Record<(TransactionCommand | EtcdTransactionCommand)['ty
   },
 };
 
-/** The store's state before the transaction, on which it is evaluated. */
 export interface StoreStateBeforeTransaction {
   readonly versions: VersionedKeyStore;
   readonly leases: ReadonlyLeaseTable;
@@ -67,9 +66,7 @@ export interface EvaluatedTransaction {
   readonly changed: ReadonlyMap<string, StoredKeyValue | null>;
 }
 
-/**
- * Computes the results and changes of a transaction without changing the store. Returns the reason if the transaction is refused.
- */
+/** Computes the results and changes without changing the store. Returns the reason if the transaction is refused. */
 export function evaluateTransaction(
   state: StoreStateBeforeTransaction,
   command: TransactionCommand | EtcdTransactionCommand,
@@ -90,10 +87,7 @@ export function evaluateTransaction(
   return { succeeded, nested, results, changed: evaluation.changed };
 }
 
-/**
- * Whether the operations of a transaction would change a key twice: two puts have the same key, or a delete includes the key of a
- * put. Two deletes may include the same key.
- */
+/** True if two puts have the same key, or a delete includes the key of a put. Two deletes may overlap. */
 export function changesKeyTwice(operations: readonly EtcdOperation[]): boolean {
   const puts = operations.filter((operation) => operation.type === 'put');
   const deletes = operations.filter((operation) => operation.type === 'delete');
@@ -116,10 +110,7 @@ function holds(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: Re
   }
 }
 
-/**
- * Compares what a transaction's condition names, such as the key's value or version, with its operand: negative, zero or
- * positive. Null for the value of a key that does not exist.
- */
+/** Compares the key's value or number with the operand. Null for the value of a key that does not exist. */
 function orderOf(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: ReadonlyLeaseTable): number | null {
   switch (comparison.target) {
     case 'value':
@@ -137,7 +128,6 @@ function orderOf(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: 
   }
 }
 
-/** Compares two values by their bytes. */
 function compareValues(a: StoredValue, b: StoredValue): number {
   return a === b ? 0 : Buffer.compare(bytesOf(a), bytesOf(b));
 }
@@ -238,10 +228,7 @@ class TransactionEvaluation {
     return { type: 'delete', deleted: this.changed.size - before };
   }
 
-  /**
-   * Reads the complete range for a transaction, or refuses the transaction. With a partial result, a later delete could remove
-   * keys that the client has not read.
-   */
+  /** Reads the whole range or refuses: after a partial result, a delete could remove keys that the client has not read. */
   #range(query: RangeQuery, selection?: RowSelection): TransactionOperationResult | KvCommandRefusalReason {
     const list = this.#state.versions.newest;
     for (const { key } of this.#written.slice(this.#excluded)) this.#exclude(ranksOf(list, singleKeyRange(key)));

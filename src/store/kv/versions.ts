@@ -23,9 +23,7 @@ import { StateHashSum } from './state-hash.ts';
 /** The store's sorted keys, accessible by their rank. Each call takes O(log n) steps. */
 export interface KeyRankIndex {
   readonly size: number;
-  /** Returns the number of keys in the store before `key`. */
   rank(key: string): number;
-  /** Returns the key that has `rank` keys before it, with the size of its value in bytes. */
   at(rank: number): { readonly key: string; readonly valueBytes: number };
 }
 
@@ -35,10 +33,7 @@ interface PastVersion {
   readonly until: Revision;
 }
 
-/**
- * Makes the store keep the key versions that are visible at one revision, for a reader. `lapsed` is true if the store has
- * cancelled the pin, because too much was written since.
- */
+/** Keeps the versions of one revision for a reader. `lapsed`: the pin was cancelled, because too much was written. */
 export interface RevisionPin {
   readonly revision: Revision;
   readonly lapsed: boolean;
@@ -51,16 +46,10 @@ interface HeldPin {
   from: string;
 }
 
-/**
- * Maximum number of keys that a scan at an older revision skips in one call, which takes one or two milliseconds. At the limit it
- * pauses.
- */
+/** A scan at an older revision pauses after skipping this many keys, which takes one or two milliseconds. */
 const MAX_PASSED = 1_024;
 
-/**
- * Returned by a scan at an older revision that has skipped the maximum number of keys for one call. The next call continues at
- * `from`.
- */
+/** Returned by a scan that has skipped MAX_PASSED keys. The next call continues at `from`. */
 export class PausedKeyScan {
   readonly from: string;
 
@@ -71,16 +60,11 @@ export class PausedKeyScan {
 
 /** Estimated memory that the store needs for each key, besides the key's text and value. */
 const KEY_OVERHEAD_BYTES = 128;
-/**
- * Number of keys that each write checks for old versions that no reader needs, while the removal of such versions is in progress.
- */
+/** During a sweep, each write checks this many keys for old versions that no reader needs. */
 const SWEEP_STEP = 8;
 const SEED = 0x5eed;
 
-/**
- * Creates the new version of a key after a put; `before` is null if the key did not exist. Reuses the key's string to save
- * memory.
- */
+/** `before` is null if the key did not exist. Reuses the key's string to save memory. */
 export function createKeyValueAfterPut(
   before: StoredKeyValue | null,
   key: string,
@@ -123,7 +107,6 @@ export class VersionedKeyStore {
     this.#maxPastVersions = maxPastVersions;
   }
 
-  /** The newest version of each key, for reading only. */
   get newest(): ReadonlySkipList<StoredKeyValue> {
     return this.#newest;
   }
@@ -147,7 +130,6 @@ export class VersionedKeyStore {
     return this.#pins.length;
   }
 
-  /** Number of old key versions that the store keeps for readers at older revisions. */
   get pastVersions(): number {
     return this.#pastVersions;
   }
@@ -252,10 +234,7 @@ export class VersionedKeyStore {
     return before;
   }
 
-  /**
-   * Makes the store keep its state at `now`, which is the newest revision, for a reader until `unpin` is called. A `lasting` pin
-   * is never cancelled, however much is written.
-   */
+  /** Keeps the state at `now`, the newest revision, until `unpin`. A `lasting` pin is never cancelled. */
   pin(now: Revision, lasting = false): RevisionPin {
     const newest = this.#pins.at(-1);
     assert(newest === undefined || newest.revision <= now, 'revisions only grow', () => ({ pinned: newest, now }));
@@ -365,10 +344,7 @@ export class VersionedKeyStore {
     this.unpin(oldest);
   }
 
-  /**
-   * Whether a reader still needs this key version, which a write is replacing: it is visible at a pinned revision, and the reader
-   * has not yet passed the key.
-   */
+  /** Whether the version is visible at a pinned revision whose reader has not yet passed the key. */
   #isWanted({ key, modRevision }: StoredKeyValue): boolean {
     for (let at = this.#pins.length - 1; at >= 0; at -= 1) {
       const pin = this.#pins[at];
@@ -412,9 +388,7 @@ function lesser(a: string | null, b: string | null): string | null {
   return compareKeys(a, b) <= 0 ? a : b;
 }
 
-/**
- * Finds keys of a skip list in ascending order without searching anew for each, as long as the list does not change meanwhile.
- */
+/** Finds keys in ascending order without a new search for each, as long as the list does not change. */
 class Walker<T extends object> {
   readonly #list: SkipList<T>;
   #place = 0;
@@ -424,7 +398,6 @@ class Walker<T extends object> {
     this.#list = list;
   }
 
-  /** Moves forward to the first key of the skip list at or after `from`. */
   move(from: string): void {
     if (this.#edits !== this.#list.edits) {
       this.#place = this.#list.seek(from);

@@ -6,19 +6,13 @@
  */
 import { assert } from '../../../base/assert.ts';
 
-/**
- * Maximum size in bytes of a page of off-heap memory with several blocks, whose number is a power of two. A larger block has a
- * page to itself.
- */
+/** A page holds a number of blocks that is a power of two. A larger block has a page to itself. */
 const PAGE_BYTES = 128 * 1_024;
 const SHARED_BYTES = PAGE_BYTES / 2;
 /** Size in bytes of the owner number at the start of each block of off-heap memory. It tells whose block has moved. */
 export const MEMORY_BLOCK_OWNER_ID_BYTES = 4;
 const STEP_BYTES = 8;
-/**
- * Sizes of off-heap memory blocks up to this many bytes are multiples of STEP_BYTES. Above, there are 32 sizes between each power
- * of two and the next.
- */
+/** Block sizes up to this are multiples of STEP_BYTES. Above, there are 32 sizes from one power of two to the next. */
 const FINE_BYTES = 256;
 const FINE_SIZES = FINE_BYTES / STEP_BYTES;
 
@@ -35,17 +29,13 @@ interface Row {
   count: number;
 }
 
-/**
- * Returns the size class for `bytes` bytes of off-heap memory: the index of the row with the smallest blocks that are large
- * enough.
- */
+/** The index of the row with the smallest blocks that hold `bytes`. */
 export function offHeapBlockSizeClass(bytes: number): number {
   if (bytes <= FINE_BYTES) return Math.max(1, Math.ceil(bytes / STEP_BYTES));
   const exponent = 31 - Math.clz32(bytes - 1);
   return 32 * (exponent - 8) + ((bytes - 1) >>> (exponent - 5)) + 1;
 }
 
-/** Returns the size in bytes of the off-heap memory blocks in the row with index `row`. */
 export function blockBytesOf(row: number): number {
   if (row <= FINE_SIZES) return row * STEP_BYTES;
   const doubling = Math.floor((row - 1) / 32) - 1;
@@ -56,23 +46,16 @@ export class OffHeapBlockAllocator {
   readonly #rows: (Row | undefined)[] = [];
   readonly #onMove: (owner: number, place: number) => void;
 
-  /**
-   * Creates an allocator for off-heap memory. `onMove` is called when the block of `owner` moves to the index `place` in the same
-   * row.
-   */
+  /** `onMove` is called when the block of `owner` moves to the index `place` in the same row. */
   constructor(onMove: (owner: number, place: number) => void) {
     this.#onMove = onMove;
   }
 
-  /** Total size of all pages of off-heap memory in bytes. */
   get pageBytes(): number {
     return this.#rows.reduce((sum, row) => sum + (row?.pages.reduce((bytes, page) => bytes + page.bytes.length, 0) ?? 0), 0);
   }
 
-  /**
-   * Allocates a block of off-heap memory at the end of a row and returns its index in the row. Only the owner number is written
-   * to the block.
-   */
+  /** Allocates a block at the end of a row and returns its index. Only the owner number is written to it. */
   add(row: number, owner: number): number {
     const found = this.#rows[row] ?? emptyRow(row);
     this.#rows[row] = found;
@@ -106,7 +89,6 @@ export class OffHeapBlockAllocator {
     return page;
   }
 
-  /** Returns the byte offset of a block of off-heap memory in its page. */
   offset(row: number, place: number): number {
     const { blockBytes, shift } = this.#row(row);
     return (place & ((1 << shift) - 1)) * blockBytes;
@@ -125,10 +107,7 @@ function emptyRow(row: number): Row {
   return { blockBytes, shift, pages: [], count: 0 };
 }
 
-/**
- * Ensures that a row of off-heap memory blocks has space for the block at index `place`. The first page starts small and doubles,
- * because most stores have many block sizes with few blocks each.
- */
+/** The first page starts small and doubles, because most stores have many block sizes with few blocks each. */
 function makeRoom({ pages, blockBytes, shift }: Row, place: number): void {
   const whole = blockBytes * (1 << shift);
   const at = place >>> shift;
@@ -148,7 +127,6 @@ function newPage(bytes: number): OffHeapMemoryPage {
   );
 }
 
-/** Combines a buffer with a DataView of the same bytes, to read and write numbers in it. */
 export function createMemoryPageFromBuffer(bytes: Buffer): OffHeapMemoryPage {
   return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength) };
 }

@@ -3,16 +3,10 @@
  * unused parts take no physical memory. V8 does not start a garbage collection because of them.
  */
 
-/**
- * Arrays of the store below this size in bytes are copied when they grow, which takes less than a millisecond. Larger ones grow
- * in place.
- */
+/** Smaller arrays are copied when they grow, which takes less than a millisecond. Larger ones grow in place. */
 const IN_PLACE_BYTES = 1_024 * 1_024;
 
-/**
- * Returns a buffer of at least `bytes` bytes that begins with the content of `before`; do not use `before` afterwards. `most` is
- * the size in bytes to which a large buffer can later grow in place.
- */
+/** Keeps the content of `before`, which must not be used afterwards. A large buffer can grow in place up to `most`. */
 export function growArrayBuffer(before: ArrayBufferLike, bytes: number, most: number): ArrayBufferLike {
   if (before instanceof SharedArrayBuffer && before.growable && before.maxByteLength >= bytes) {
     before.grow(bytes);

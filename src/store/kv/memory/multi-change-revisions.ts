@@ -3,10 +3,7 @@
  * ordered by revision. Revisions with one change take no memory.
  */
 
-/**
- * Number of removed revisions at the front of the index's arrays from which their memory is released, if they are also at least
- * half of all entries.
- */
+/** Removed entries are freed once there are this many, and they are at least half of all entries. */
 const RELEASED_ENTRIES = 1_024;
 
 export class MultiChangeRevisionIndex {

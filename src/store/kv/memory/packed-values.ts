@@ -41,24 +41,17 @@ export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
   readonly #blocks = new OffHeapBlockAllocator((slot, place) => {
     this.#where[2 * slot + 1] = place;
   });
-  /**
-   * Location of each key's value, by slot: the row of its off-heap memory block and the index in that row. They are adjacent, so
-   * that one cache line has both.
-   */
+  /** For each slot, the row of its block and the index in that row: adjacent, so that one cache line has both. */
   #where: Int32Array = new Int32Array(2 * FIRST_SLOTS);
   readonly #sum: StateHashSum;
   readonly #shared = new Map<number, ValueBytes>();
   #valueBytes = 0;
 
-  /**
-   * Creates an empty store for the keys' values. It adds the hashes of all keys to `sum`, the hash of the store's state, and
-   * keeps it up to date.
-   */
+  /** Keeps the hashes of all keys in `sum`, the hash of the store's state. */
   constructor(sum: StateHashSum) {
     this.#sum = sum;
   }
 
-  /** Total size in bytes of the newest value of all keys. */
   get valueBytes(): number {
     return this.#valueBytes;
   }
@@ -152,10 +145,7 @@ export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
     return (size & SIZE_BITS) > MAX_COPIED_BYTES ? this.#shared.get(slot) : undefined;
   }
 
-  /**
-   * Returns the memory page with a block for the key in `slot` that has space for a value of `valueBytes`. The key's previous
-   * value is discarded.
-   */
+  /** Returns the page of a block for `slot` with space for `valueBytes`. The key's previous value is discarded. */
   #renew(slot: number, valueBytes: number, lease: number): OffHeapMemoryPage {
     if (2 * slot >= this.#where.length) this.#grow(slot);
     const row = offHeapBlockSizeClass(
@@ -222,10 +212,7 @@ export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
   }
 }
 
-/**
- * Returns the offset of the value in a key's memory block at offset `at`. `size` is the block's size field, whose flag tells
- * whether a lease id precedes the value.
- */
+/** The offset of the value in the block at `at`. A flag in `size` says whether a lease id precedes the value. */
 function valueAfter(at: number, size: number): number {
   return at + VALUE_AT + ((size & HAS_LEASE) === 0 ? 0 : LEASE_BYTES);
 }

@@ -9,7 +9,6 @@ export interface SkipListPayloadStore<T extends object> {
   clear(slot: number): void;
 }
 
-/** Stores the payloads of a skip list as ordinary objects on V8's heap. */
 export class JsHeapSkipListPayloadStore<T extends object> implements SkipListPayloadStore<T> {
   readonly #objects: (T | null)[] = [];
 

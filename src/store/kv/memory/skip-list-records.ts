@@ -9,10 +9,7 @@
 import { assert } from '../../../base/assert.ts';
 import { growArrayBuffer } from './growing.ts';
 
-/**
- * Position of a key in a skip list: the offset of its record in memory. 0 is the head, to which no link points, so 0 also means
- * "none".
- */
+/** The offset of a key's record. 0 is the head, to which no link points, so 0 also means "none". */
 export type SkipListPosition = number;
 
 export const SKIP_LIST_HEAD: SkipListPosition = 0;
@@ -41,10 +38,7 @@ export class SkipListRecords {
     return this.#words[at + 1] ?? 0;
   }
 
-  /**
-   * Returns the slot of a skip list's record: the number under which its key and payload are stored. A freed record keeps its
-   * slot.
-   */
+  /** The number under which a record's key and payload are stored. A freed record keeps its slot. */
   slot(at: SkipListPosition): number {
     return (this.#words[at] ?? 0) >>> 5;
   }
