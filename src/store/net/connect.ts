@@ -25,10 +25,7 @@ export interface WebSocketDialOptions {
   /** Timeout in milliseconds for opening the connection, from the DNS lookup to the WebSocket upgrade. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
-  /**
-   * Called if the node refuses the connection with HTTP 403, with the reason that the node has sent. It is called
-   * before the promise rejects.
-   */
+  /** Called with the node's reason if it refuses with HTTP 403, before the promise rejects. */
   readonly onRefused?: (reason: string, headers: IncomingHttpHeaders) => void;
 }
 

@@ -17,7 +17,6 @@ export interface AccessToken {
   readonly name: string;
 }
 
-/** The authenticated caller of a node: a client or an admin, with the name of its access token, or a peer. */
 export type AuthenticatedCaller =
   | { readonly role: 'client' | 'admin'; readonly name: string }
   | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
@@ -47,7 +46,6 @@ export const PEER_HANDSHAKE_HEADERS = {
 /** A follower sends its peer token in this header of the connection on which it forwards calls. That connection is never refused. */
 export const FORWARDER_HEADER = 'x-raftkv-forwarder';
 
-/** The voter list that a peer has sent in its handshake; null if it sent none. */
 export interface PeerReportedMembers {
   readonly peer: NodeId;
   readonly list: VoterList | null;
@@ -55,29 +53,20 @@ export interface PeerReportedMembers {
 
 export type HandshakeAuthResult =
   | { readonly ok: true; readonly identity: AuthenticatedCaller; readonly told?: PeerReportedMembers }
-  /**
-   * The node refuses the connection with an HTTP status. `hint` explains the reason to a person, but never tells an
-   * unauthenticated caller which value would be accepted.
-   */
+  /** `hint` explains the refusal, but never tells an unauthenticated caller which value would be accepted. */
   | { readonly ok: false; readonly status: number; readonly hint: string; readonly told?: PeerReportedMembers };
 
 export interface HandshakeAuthConfig {
   readonly self: NodeId;
   readonly clusterId: string;
-  /** Ids of all members of the cluster, including this node. */
   readonly members: readonly NodeId[];
   /** Returns this node's voter list, to compare with the one that a peer sends in its handshake. Absent: no comparison. */
   readonly memberList?: () => VoterList;
   readonly decidesAlone?: () => boolean;
   readonly tokens: readonly AccessToken[];
-  /**
-   * Host names, besides the loopback ones, that a request to this node may have in its Host header; in lower case, without port.
-   */
+  /** Names that the Host header may have besides the loopback ones, in lower case and without a port. */
   readonly hostNames: readonly string[];
-  /**
-   * Whether voters withhold their votes while a leader's read lease may be valid. All members must do the same:
-   * otherwise a lease would prove nothing.
-   */
+  /** Whether voters withhold their votes during a leader's lease. All members must agree, or a lease proves nothing. */
   readonly leases?: boolean;
   /** Whether peers must prove their node id by a certificate, besides the token. */
   readonly peerCertificates: boolean;
@@ -104,7 +93,6 @@ export class HandshakeAuthenticator {
     this.replaceTokens(rules.tokens);
   }
 
-  /** Replaces the access tokens that this node accepts. */
   replaceTokens(tokens: readonly AccessToken[]): void {
     this.#digests = tokens.map((token) => ({ token, digest: digestOf(token.token) }));
   }
@@ -129,10 +117,7 @@ export class HandshakeAuthenticator {
     return role === 'peer' ? this.#judgePeer(request) : { ok: true, identity: { role, name } };
   }
 
-  /**
-   * Decides whether this node answers a plain HTTP request for a page. `role` is that of the request's token; null without a
-   * valid one.
-   */
+  /** Decides whether to answer a plain HTTP request. `role` is null without a valid token. */
   judgePage(
     request: IncomingMessage,
   ):
@@ -150,9 +135,7 @@ export class HandshakeAuthenticator {
     return { ok: true, role: this.roleOf(headers.authorization) };
   }
 
-  /**
-   * Rejects WebSocket handshakes that no client of this store sends, such as those of web pages or of programs with a wrong port.
-   */
+  /** Rejects handshakes that no client of this store sends, such as those of web pages or of programs with a wrong port. */
   #misuse({ headers, method, url, rawHeaders }: IncomingMessage): HandshakeAuthResult | null {
     if (rawHeaders.length > 2 * MAX_HEADERS) return refuse(431, 'too many headers');
     // Rejects requests that call this node by an unknown host name: an attacker can make a domain point to this machine (DNS
@@ -168,10 +151,7 @@ export class HandshakeAuthenticator {
     return null;
   }
 
-  /**
-   * Finds the access token that a request presents. It is compared with every accepted token, so that the duration reveals
-   * nothing.
-   */
+  /** Compares the presented token with every accepted one, so that the duration reveals nothing. */
   #tokenOf(authorization: string | undefined): AccessToken | null {
     const text = BEARER.exec(authorization ?? '')?.[1];
     if (text === undefined) return null;
@@ -219,10 +199,7 @@ function digestOf(token: string): Buffer {
   return createHash('sha256').update(token).digest();
 }
 
-/**
- * Whether a WebSocket handshake is from a program, which sends no browser headers, or from a page that this host and port has
- * served.
- */
+/** True for a program, which sends no browser headers, and for a page that this host and port has served. */
 function isOwnPage(headers: IncomingHttpHeaders): boolean {
   const { host = '', origin } = headers;
   if (origin === undefined) return !Object.keys(headers).some((name) => name.startsWith('sec-fetch-'));
@@ -231,10 +208,7 @@ function isOwnPage(headers: IncomingHttpHeaders): boolean {
   );
 }
 
-/**
- * Whether a browser sends this request for a page of another site. Requests of programs and from the address bar have no such
- * page.
- */
+/** Whether a browser asks for a page of another site. Requests of programs and from the address bar have no page. */
 function isAskedByOtherPage(headers: IncomingHttpHeaders): boolean {
   const site = headers['sec-fetch-site'];
   return (
@@ -242,25 +216,17 @@ function isAskedByOtherPage(headers: IncomingHttpHeaders): boolean {
   );
 }
 
-/**
- * Normalizes a request's Host header like `URL.host`, without the protocol's default port, to compare it with the page's origin.
- */
+/** Normalizes a Host header like `URL.host`, without the default port, to compare it with the page's origin. */
 function hostOf(protocol: string, host: string): string {
   return new URL(`${protocol}//${host}`).host;
 }
 
-/**
- * Returns a request's Host header without the port and in lower case, to check it against this node's names. An IPv6 address
- * keeps its brackets.
- */
+/** The Host header in lower case and without the port. An IPv6 address keeps its brackets. */
 function hostName(host: string): string {
   return host.toLowerCase().replace(/:\d*$/, '');
 }
 
-/**
- * Whether the cluster's certificate authority signed the peer's certificate, and the certificate has the peer's node id as a DNS
- * subject alternative name.
- */
+/** Whether the cluster's authority signed the certificate, and it has `name` as a DNS subject alternative name. */
 function hasCertificateFor(name: string, socket: TLSSocket): boolean {
   if (socket.authorized !== true) return false;
   const names = socket.getPeerCertificate().subjectaltname ?? '';

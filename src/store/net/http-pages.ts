@@ -22,10 +22,7 @@ export const createJsonHttpPage = (status: number, value: unknown): HttpPage => 
   body: `${JSON.stringify(value)}\n`,
 });
 
-/**
- * Sends a plain HTTP page and closes the connection: monitors return only seconds later, and idle sockets count toward the limit
- * of unauthenticated sockets.
- */
+/** Closes the connection too: monitors return only seconds later, and idle sockets count as unauthenticated. */
 export function sendHttpPage(response: ServerResponse, { status, contentType, body }: HttpPage, headers: object = {}): void {
   response.writeHead(status, {
     Connection: 'close',

@@ -64,17 +64,11 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
   readonly pages?: HttpPageHandler;
-  /**
-   * Called with each accepted connection. It must add its listeners to the socket before it returns, because frames may
-   * arrive at once.
-   */
+  /** Must add its listeners to the socket before it returns, because frames may arrive at once. */
   readonly onConnection: (socket: WebSocket, identity: AuthenticatedCaller) => void;
 }
 
-/**
- * Thrown if a node without TLS is to listen on an address that other machines can reach. Without TLS, only addresses of this
- * machine are allowed.
- */
+/** Thrown if a node without TLS is to listen on an address that other machines can reach. */
 export class InsecureListenError extends Error {
   override readonly name = 'InsecureListenError';
 }
@@ -84,10 +78,7 @@ const GOING_AWAY = 1001;
 const CLOSE_MS = 1_000;
 const BACKLOG = 511;
 
-/**
- * Starts a node's WebSocket server, and resolves once it listens. Rejects with InsecureListenError or with the system's error,
- * such as EADDRINUSE.
- */
+/** Resolves once the server listens. Rejects with InsecureListenError or a system error, such as EADDRINUSE. */
 export async function startWebSocketServer(options: NodeWebSocketServerOptions): Promise<NodeWebSocketServer> {
   if (options.tls === null && !isLoopbackHost(options.host)) {
     throw new InsecureListenError(`refusing to listen on ${options.host} without TLS: give certFile, keyFile and caFile`);
@@ -163,7 +154,6 @@ export class NodeWebSocketServer {
     });
   }
 
-  /** Replaces the peers and host names that this node accepts in later handshakes. */
   replaceMembers(members: readonly NodeId[], hostNames: readonly string[]): void {
     this.#handshake.replaceMembers(members, [...hostNames, this.#listenName]);
   }
@@ -181,10 +171,7 @@ export class NodeWebSocketServer {
       (this.#http as HttpsServer).setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
   }
 
-  /**
-   * Stops the node's WebSocket server: closes all connections and the port. Connections that do not complete the closing
-   * handshake in time are terminated.
-   */
+  /** Closes all connections and the port. Terminates those that do not complete the closing handshake in time. */
   async close(): Promise<void> {
     this.#closing = true;
     const closed = new Promise<void>((resolve) => this.#http.close(() => resolve()));
@@ -331,7 +318,6 @@ function addressOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }
 
-/** Refuses a WebSocket handshake: sends a plain HTTP response with the reason and closes the socket. */
 function refuseHttp(socket: Duplex, status: number, hint: string, headers: Readonly<Record<string, string>> = {}): void {
   const body = `${hint}\n`;
   const lines = [

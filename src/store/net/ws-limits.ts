@@ -5,10 +5,7 @@ const LOOPBACK_HOSTS: readonly string[] = ['127.0.0.1', '::1', '[::1]', 'localho
 /** Timeout in milliseconds for the WebSocket's closing handshake. Afterwards the socket is terminated. */
 const CLOSE_MS = 2_000;
 
-/**
- * WebSocket limits for both ends of every connection. Compression is off: it costs time and memory, and a small frame could
- * expand to a large one.
- */
+/** Compression is off: it costs time and memory, and a small frame could expand to a large one. */
 export function webSocketLimitOptions(maxPayload: number) {
   return {
     perMessageDeflate: false,

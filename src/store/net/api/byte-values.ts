@@ -9,7 +9,6 @@ export interface EncodedResponseKeyValue extends KeyValue {
   readonly base64?: string;
 }
 
-/** Decodes the value in a validated request, which is text, or base64 for bytes that are not UTF-8. */
 export function decodeRequestValue({
   value = '',
   base64,

@@ -55,7 +55,6 @@ type Methods = {
   ) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>;
 };
 
-/** Creates the RPC handlers shared by all client and admin connections. */
 export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): ReadonlyMap<string, RpcHandler> {
   const router: Pick<LeaderCallRouter, 'run'> =
     options.forwarder === null
@@ -88,10 +87,7 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
   );
 }
 
-/**
- * Wraps the handler of an RPC method. The caller's role is checked before the parameters, so that unauthorized callers learn
- * nothing about the method.
- */
+/** Checks the role before the parameters, so that unauthorized callers learn nothing about the method. */
 function guarded(name: keyof Methods, run: (...args: never[]) => unknown): RpcHandler {
   const forAdmins = RPC_METHODS[name].role === 'admin';
   return (params: unknown, { role, connection }: RpcCallContext) => {
@@ -212,10 +208,7 @@ function watchMethods(watches: KeyWatchRegistry): Pick<Methods, WatchMethodName>
   };
 }
 
-/**
- * Characters that separate the levels of a key hierarchy, as in `users/anna`. They apply if a call of `kv.usage` names no
- * separators.
- */
+/** Separate the levels of a key hierarchy, as in `users/anna`, if a call of `kv.usage` names no separators. */
 const DEFAULT_SEPARATORS = '/:.';
 
 type NodeMethodName = 'kv.usage' | 'node.status' | 'node.log' | 'node.subscribe' | 'cluster.members' | 'rpc.discover';

@@ -12,10 +12,7 @@ export type ForwardedCallFaultDecision = 'drop' | { readonly delaysMs: readonly 
 
 export interface LeaderForwarderOptions {
   readonly self: NodeId;
-  /**
-   * Access token with the role `client`, with which a follower forwards calls. A forwarded call thus may do no more than the
-   * client could.
-   */
+  /** It has the role `client`, so a forwarded call may do no more than the client could. */
   readonly token: string;
   /** Proves that the caller is a member, which a leader at its limit of connections still admits. */
   readonly peerToken: string;

@@ -12,7 +12,6 @@ interface Forwardable {
 }
 
 export type CallAccessKind = 'read' | 'write';
-/** Answers a client's call on this node, without forwarding it to the leader. */
 export type LocalNodeCallHandler = (deadlineMs: number) => Promise<unknown>;
 
 interface LeadersCall {
@@ -27,10 +26,7 @@ export class LeaderCallRouter {
   readonly #service: Pick<NodeKvService, 'leader'>;
   readonly #forwarder: Pick<LeaderForwarder, 'call'>;
   readonly #leaderWait: LeaderWaitQueue;
-  /**
-   * Whether this node refused the last call that it tried to answer itself, because another node leads. Calls are then forwarded
-   * at once. Initially true.
-   */
+  /** Whether the last local attempt was refused because another node leads. Calls are then forwarded at once. */
   #refusedHere = true;
 
   constructor(self: NodeId, service: Pick<NodeKvService, 'leader'>, forwarder: Pick<LeaderForwarder, 'call'>) {

@@ -15,10 +15,7 @@ export class LeaderWaitQueue {
     this.#isKnown = isKnown;
   }
 
-  /**
-   * Waits until this node knows a leader. Resolves with true then, or with false at the time `until`. It never resolves at once,
-   * so that a retry loop around it does not block the event loop.
-   */
+  /** Resolves with true once a leader is known, or false at `until`. Never at once, so a retry loop cannot block. */
   wait(until: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#waiters.push({ until, done: resolve });

@@ -39,10 +39,7 @@ export class ReplicatedCallRunner {
     this.#router = router;
   }
 
-  /**
-   * Proposes a client's write to the Raft log. `answer` converts the store's reply to the result of the call. If the call was
-   * forwarded, the leader's result is returned unchanged.
-   */
+  /** `answer` converts the store's reply. If the call was forwarded, the leader's result is returned unchanged. */
   write<M extends ForwardedMethodName>(
     method: M,
     params: RpcMethodParams<M>,
@@ -81,10 +78,7 @@ export class ReplicatedCallRunner {
     }
   }
 
-  /**
-   * Runs a client's read that a leader of release 0.1.0 does not support. `local` rejects with NOT_LEADER on a node that does
-   * not lead.
-   */
+  /** For reads that a leader of release 0.1.0 does not support. `local` rejects with NOT_LEADER on a follower. */
   read<M extends ForwardedMethodName>(
     method: M,
     params: RpcMethodParams<M>,
@@ -109,10 +103,7 @@ export class ReplicatedCallRunner {
   }
 }
 
-/**
- * Returns the store's reply to a replicated command, which must be of this type. A refusal or an expired session is thrown as an
- * RpcError.
- */
+/** Throws a refusal or an expired session as an RpcError. */
 export function expectStoreReplyType<Type extends KvCommandReply['type']>(
   reply: KvCommandReply,
   type: Type,

@@ -12,7 +12,6 @@ import type { LeaseRenewalResult } from '../../replica/lease-keeper.ts';
 import type { KvReplica } from '../../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../replica/status.ts';
 
-/** Reply of the store to a command that was replicated and applied, with the index and term of its log entry. */
 export interface AppliedCommandReply {
   readonly reply: KvCommandReply;
   readonly at: LogEntryId;
@@ -69,10 +68,7 @@ export interface NodeKvService {
    * also a follower, which first asks the leader for an index. Rejects with NOT_LEADER or NO_QUORUM, both definite.
    */
   read(deadlineMs: number, path: LinearizableReadMode): Promise<void>;
-  /**
-   * Renews leases: their full time to live starts again at the call. Rejects with NOT_LEADER or NO_QUORUM, both
-   * definite, as do `lease` and `leases`.
-   */
+  /** Restarts the full TTL of leases. Rejects with a definite NOT_LEADER or NO_QUORUM, as do `lease` and `leases`. */
   keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]>;
   lease(lease: number, deadlineMs: number): Promise<GrantedLeaseStatus | null>;
   /** Lists up to `limit` leases with ids above `after`, in ascending order. Only the leader can answer. */
@@ -81,33 +77,20 @@ export interface NodeKvService {
   store(): ReadableStore;
   /** Returns the storage usage of the prefixes one level below `prefix` in the key hierarchy, from this node's own state. */
   usage(prefix: string, separators: string): PrefixUsageAnswer;
-  /**
-   * Records the name of the access token with which a client session was opened, so that the usage report can name the clients
-   * that write.
-   */
+  /** Records the name of the token that opened a session, so that the usage report can name the writers. */
   nameSession(session: number, name: string): void;
   /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
   unfitness(): RpcError | null;
   status(): MemberStatus;
   logRows(from: LogIndex, limit: number): readonly LogRow[];
-  /**
-   * Subscribes to events of this node. `send` may be called with past events before this returns. Returns a function that ends
-   * the subscription.
-   */
+  /** `send` may be called with past events before this returns. Returns a function that unsubscribes. */
   subscribe(topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void;
-  /**
-   * Returns the recent changes of keys that this node has applied. Do not keep the returned object: installing a snapshot
-   * replaces it.
-   */
+  /** Do not keep the returned object: installing a snapshot replaces it. */
   changes(): ReadonlyRevisionHistory;
-  /**
-   * Calls `listener` after the store has changed, at most once per turn of the event loop. Returns a function that
-   * removes the listener.
-   */
+  /** Calls `listener` after changes, at most once per turn of the event loop. Returns a function that removes it. */
   onChange(listener: () => void): () => void;
   /** Returns the leader that this node knows, possibly itself; null if it knows none. */
   leader(): MemberAddress | null;
-  /** Returns all members of the cluster, including this node. */
   members(): readonly ClusterMember[];
 }
 
@@ -126,8 +109,6 @@ export interface NodeAdminService {
   stall(ms: number): void;
   transfer(to: NodeId): void;
   campaign(): void;
-  /**
-   * Resolves once the membership change is complete. Rejects with NOT_LEADER, MEMBERSHIP_REFUSED, NO_QUORUM or UNKNOWN_OUTCOME.
-   */
+  /** Resolves once the change is complete. Rejects with NOT_LEADER, MEMBERSHIP_REFUSED, NO_QUORUM or UNKNOWN_OUTCOME. */
   changeMembers(change: MembershipChange, isForced: boolean, deadlineMs: number): Promise<MembershipChangeReply>;
 }

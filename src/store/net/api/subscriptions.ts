@@ -2,13 +2,9 @@ import type { NodeEventTopic } from '../../replica/status.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import type { NodeKvService } from './service.ts';
 
-/**
- * Limit for unsent bytes to a subscriber of node events. Above it, the subscriber misses events; the numbers of the events show
- * the gap.
- */
+/** Above this many unsent bytes a subscriber misses events. Their numbers show the gap. */
 const LAGGING_BYTES = 1_048_576;
 
-/** Subscriptions of clients to the events of this node. A connection has at most one, which ends when the connection closes. */
 export class NodeEventSubscriptionRegistry {
   readonly #service: Pick<NodeKvService, 'subscribe'>;
   readonly #cancels = new Map<RpcSocket, () => void>();

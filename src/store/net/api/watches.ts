@@ -365,10 +365,7 @@ export class KeyWatchRegistry {
     this.#end(watch, { kind: 'COMPACTED', detail, compactedBelow });
   }
 
-  /**
-   * Ends the watch of a client of an older release, which would lose events of revision `at`. Events of earlier revisions are
-   * sent first.
-   */
+  /** Ends the watch of an older client, which would lose events of revision `at`. Earlier events are sent first. */
   #endBefore(watch: Watch, at: number, events: readonly WatchEvent[]): boolean {
     const before = events.filter(({ revision }) => revision < at);
     if (before.length > 0 && !this.#tell(watch, before, at - 1)) return false;
@@ -392,18 +389,12 @@ export class KeyWatchRegistry {
   }
 }
 
-/**
- * Whether the watching client is of release 0.1.0. Such a client always sends `watch` and `fromRevision`, and reports no
- * features in the handshake.
- */
+/** A client of release 0.1.0 always sends `watch` and `fromRevision`, and reports no features in the handshake. */
 function isOlderClient({ toldFeatures }: Watcher, { watch, fromRevision }: RpcMethodParams<'kv.watch'>): boolean {
   return !toldFeatures && watch !== undefined && fromRevision !== undefined;
 }
 
-/**
- * Returns the first revision that has several events for a watch; null if there is none. Clients of an older release would lose
- * all but one.
- */
+/** The first revision with several events, of which an older client would lose all but one; null if there is none. */
 function firstSharedRevision(events: readonly WatchEvent[]): number | null {
   return events.find(({ revision }, i) => i > 0 && events[i - 1]?.revision === revision)?.revision ?? null;
 }

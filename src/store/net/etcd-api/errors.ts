@@ -3,7 +3,6 @@ import { type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KvCommandRefusalReason } from '../../kv/commands.ts';
 
-/** The status codes of gRPC. */
 export const CODES = {
   invalid: 3,
   notFound: 5,

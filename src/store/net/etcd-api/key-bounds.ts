@@ -7,7 +7,6 @@ const NO_KEYS: KeyRangeBounds = { start: '\0', end: '\0' };
 const SURROGATES = 0x800;
 const CHARACTERS = 0x110000 - SURROGATES;
 
-/** The keys that `key` and `range_end` of a request select. */
 export function boundsOf(key: Buffer, rangeEnd: Buffer): KeyRangeBounds {
   if (rangeEnd.length === 0) return isUtf8(key) ? singleKeyRange(key.toString()) : NO_KEYS;
   const start = leastTextFrom(key);

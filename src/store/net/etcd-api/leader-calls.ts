@@ -87,7 +87,6 @@ export function prepareLeaderCall<M extends LeaderMethod>(method: M, request: Re
   return LEADER_CALLS[method](request);
 }
 
-/** Answers a call that a follower has forwarded. */
 export async function answerForwardedCall(
   service: Service,
   { method, request, deadlineMs = LIMITS.requestDeadlineMs }: RpcMethodParams<'etcd.call'>,

@@ -112,7 +112,6 @@ function countItems({ compare, success, failure }: TxnRequest, most: number): nu
   return sizes.reduce((sum, size) => sum + size, compare.length);
 }
 
-/** The operations of all branches. */
 export function allRequests({ success, failure }: TxnRequest): readonly RequestOp[] {
   return [...success, ...failure].flatMap((op) => (op.request_txn === undefined ? op : allRequests(op.request_txn)));
 }

@@ -32,7 +32,6 @@ export interface Applicant {
   readonly ip: string;
 }
 
-/** What the judging node knows besides the member's disk. */
 export interface JudgeView {
   /** The member's address in the log, or else in node.json. */
   readonly memberUrl: string;

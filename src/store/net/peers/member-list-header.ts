@@ -5,10 +5,7 @@ import type { VoterList } from '../../raft/member-list.ts';
 
 export const MEMBER_LIST_HTTP_HEADER = 'x-raftkv-members';
 
-/**
- * Format of the header with a node's voter list: the log index of the list and the voters' names, for example `0 n1,n2,n3`. Names
- * are percent-encoded, so they may have any characters.
- */
+/** The log index and the percent-encoded names of the voters, for example `0 n1,n2,n3`. */
 const TEXT = /^(\d{1,15}) ([!-+\--~]+(?:,[!-+\--~]+)*)$/;
 
 export function encodeMemberListHttpHeader({ since, voters }: VoterList): string {

@@ -125,7 +125,6 @@ export class PeerDisks {
     this.#options.onMilestone();
   }
 
-  /** Called for a node that has left the cluster. */
   forget(peer: NodeId): void {
     this.#known.delete(peer);
     this.#refused.delete(peer);

@@ -18,7 +18,6 @@ export interface PeerAddress {
   readonly url: string;
 }
 
-/** The part of the handshake that concerns the disks of both nodes. */
 export interface DiskHandshake {
   readonly isHalted: boolean;
   headers(peer: NodeId, url: string): Readonly<Record<string, string>>;
@@ -37,7 +36,6 @@ export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'isCut'
   readonly random: RandomSource;
   readonly log: NetworkLogger;
   readonly onOpen: () => void;
-  /** Called when the open connection to the peer is lost. */
   readonly onLost: () => void;
   readonly onDialFailed?: () => void;
   readonly pingMs: number;
@@ -63,10 +61,7 @@ export class OutboundPeerLink {
   #dialling = false;
   #retry: NodeJS.Timeout | null = null;
   #retryMs = FIRST_RETRY_MS;
-  /**
-   * The last failure to connect to the peer that was logged as a warning, so that it is not repeated; null after a successful
-   * connection.
-   */
+  /** The last failure that was logged as a warning, so that it is not repeated; null after a success. */
   #lastProblem: string | null = null;
   #refusal: string | null = null;
   #failure: string | null = null;
@@ -76,7 +71,6 @@ export class OutboundPeerLink {
   #newUrl: string | null = null;
   #announced: readonly string[] = [];
   #dialled: string | null = null;
-  /** Number of failed attempts in a row to connect to the peer. */
   #failures = 0;
 
   constructor(options: OutboundPeerLinkOptions) {
@@ -91,7 +85,6 @@ export class OutboundPeerLink {
     this.dialNow();
   }
 
-  /** Sets the URLs that the peer has announced. */
   set announced(urls: readonly string[]) {
     this.#announced = urls;
   }
@@ -132,10 +125,7 @@ export class OutboundPeerLink {
     return this.#socket?.send(message) ?? false;
   }
 
-  /**
-   * Connects to the peer without waiting for the next retry, unless a connection is open. Called at the start, and when the peer
-   * has just connected to this node.
-   */
+  /** Skips the wait for the next retry. Called at the start, and when the peer has just connected to this node. */
   dialNow(): void {
     this.#retryMs = FIRST_RETRY_MS;
     if (this.#dialling || this.isOpen || this.#stop.signal.aborted) return;
@@ -222,10 +212,7 @@ export class OutboundPeerLink {
     return urls[this.#failures % urls.length] ?? first;
   }
 
-  /**
-   * Logs a failed attempt to connect to the peer. A new reason is logged as a warning only after several retries, because the
-   * peer may still be starting.
-   */
+  /** A new reason becomes a warning only after several retries, because the peer may still be starting. */
   #reportFailure(problem: string): void {
     const isNews = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= LAST_RETRY_MS;
     if (isNews) this.#lastProblem = problem;
@@ -248,10 +235,7 @@ export class OutboundPeerLink {
     this.#retryLater();
   }
 
-  /**
-   * Schedules the next attempt to connect to the peer. Delays grow by half each time, with jitter, so that two nodes that restart
-   * together do not retry at the same times.
-   */
+  /** Delays grow by half each time, with jitter, so that two nodes that restart together do not retry together. */
   #retryLater(): void {
     if (this.#stop.signal.aborted || this.#retry !== null || this.isOpen) return;
     const wait = this.#retryMs * (0.5 + this.#options.random.next());

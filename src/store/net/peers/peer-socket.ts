@@ -112,7 +112,6 @@ export class PeerSocket {
     this.#socket.close(code, reason);
   }
 
-  /** Closes the connection to the peer at once, without a closing handshake. */
   terminate(): void {
     this.#socket.terminate();
   }
@@ -146,10 +145,7 @@ export class PeerSocket {
   }
 }
 
-/**
- * Whether the append reply `next` makes the unsent reply `last` unnecessary. A follower that has synced several appends at once
- * acknowledges only the newest.
- */
+/** A follower that has synced several appends at once acknowledges only the newest. */
 function supersedes(next: AppendReply, last: AppendReply): boolean {
   if (next.matched === null || last.matched === null || next.term !== last.term) return false;
   return next.matched >= last.matched && next.readRound >= last.readRound;

@@ -32,7 +32,6 @@ export interface PeerTransportOptions {
   /** Whether this node withholds its vote while a leader's read lease may be valid. All members must do the same. */
   readonly leases?: boolean;
   readonly token: string;
-  /** Ids and addresses of the other nodes of the cluster. */
   readonly peers: readonly PeerAddress[];
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
   readonly random: RandomSource;
@@ -57,10 +56,7 @@ export interface PeerTransportOptions {
   readonly onLocated?: (node: NodeId, url: string) => void;
   /** Interval in milliseconds at which the latency of the connection to each peer is measured. Default 1,000. */
   readonly pingMs?: number;
-  /**
-   * Milliseconds for which this node stays connected with a removed member, so that the member learns of its removal. Default
-   * 5,000.
-   */
+  /** How long this node stays connected to a removed member, so that it learns of its removal. Default 5,000. */
   readonly farewellMs?: number;
   /** Whether an injected fault drops everything that this node sends to the peer. */
   readonly isCut?: (peer: NodeId) => boolean;
@@ -112,10 +108,7 @@ export class PeerTransport implements RaftTransport {
     for (const { link } of this.#peers.values()) link.dialNow();
   }
 
-  /**
-   * Updates this node's connections to the members of the current configuration, given with their URLs. This node may be among
-   * them.
-   */
+  /** Takes the members of the current configuration with their URLs. This node may be among them. */
   replaceMembers(members: ReadonlyMap<NodeId, string>): void {
     if (this.#closed) return;
     for (const [id, url] of members) {
@@ -139,10 +132,7 @@ export class PeerTransport implements RaftTransport {
     return this.#peers.get(id)?.link.openUrl ?? null;
   }
 
-  /**
-   * Sends a Raft message to a peer. It is dropped if the connection is down or its buffer is full; the Raft protocol tolerates
-   * lost messages.
-   */
+  /** Drops the message if the connection is down or its buffer is full. Raft tolerates lost messages. */
   send(message: RaftMessage): void {
     const { self, log } = this.#options;
     assert(message.to !== self, 'no message to this node itself', () => message);
@@ -159,10 +149,7 @@ export class PeerTransport implements RaftTransport {
     flushQueuedWebSocketFrames();
   }
 
-  /**
-   * Accepts a connection that a peer has opened, after the handshake has verified its id. It replaces an older
-   * connection from this peer.
-   */
+  /** Called after the handshake has verified the peer's id. Replaces an older connection from this peer. */
   accept(id: NodeId, socket: WebSocket, route: PeerRoute | null = null): void {
     const peer = this.#peers.get(id) ?? this.#addGuest(id, route?.urls[0]);
     if (peer === undefined || this.#closed) {

@@ -17,20 +17,12 @@ export interface CallAdmissionLimits {
    */
   readonly calls: readonly [least: number, most: number];
   readonly targetMs: number;
-  /**
-   * Number of calls in flight that are guaranteed to each client connection under overload, so that a console can inspect a busy
-   * node.
-   */
+  /** Calls in flight guaranteed to each connection under overload, so that a console can inspect a busy node. */
   readonly reservedCalls: number;
-  /**
-   * Number of client calls that a node may start in one turn of the event loop; a last batch may exceed it. It is reduced while
-   * turns take longer than `turnMs`.
-   */
+  /** Calls started in one turn of the event loop; a last batch may exceed it. Reduced while turns exceed `turnMs`. */
   readonly turnFrames: number;
   readonly turnMs: number;
-  /**
-   * Maximum time in milliseconds for which a client's frame waits for admission; afterwards its calls are refused as OVERLOADED.
-   */
+  /** The calls of a frame that has waited this long for admission are refused as OVERLOADED. */
   readonly maxWaitMs: number;
   /** Maximum share of an overloaded node's time that is spent on refusing calls. */
   readonly refusalShare: number;
@@ -60,10 +52,7 @@ export class CallAdmissionController {
   /** Number of client calls that have ended since `#endedSince`, from which the limit for calls in flight is computed. */
   #ended = 0;
   #endedSince: number;
-  /**
-   * Number of client calls that each turn of the event loop may start, adapted to how long turns take. `#framesLeft` is what is
-   * left of it in the current turn.
-   */
+  /** Calls that each turn may start, adapted to how long turns take. `#framesLeft` is what is left in this turn. */
   #turnFrames: number;
   #framesLeft: number;
   #turnBytes = 0;
@@ -85,12 +74,10 @@ export class CallAdmissionController {
     this.#endedSince = clock.now();
   }
 
-  /** Number of client calls in flight over all connections of this node. */
   get calls(): number {
     return this.#calls;
   }
 
-  /** Number of received client frames that wait for admission. */
   get waitingFrames(): number {
     return this.#waiting.reduce((sum, queue) => sum + queue.waitingFrames, 0);
   }
@@ -116,14 +103,12 @@ export class CallAdmissionController {
     return true;
   }
 
-  /** Registers the queue of a connection whose first frame waits for admission. */
   enqueue(queue: ConnectionQueue): void {
     this.#waiting.push(queue);
     this.#scheduleTurn();
     this.#armRefusals();
   }
 
-  /** Adds calls that have started to the number of client calls in flight. */
   began(calls: number, bytes: number): void {
     this.#calls += calls;
     // A frame's first call was counted when the frame was admitted; the further calls of a batch are counted now.
@@ -134,7 +119,6 @@ export class CallAdmissionController {
     this.#scheduleTurn();
   }
 
-  /** Subtracts calls that have ended from the number of client calls in flight. */
   ended(calls: number): void {
     this.#calls -= calls;
     this.#ended += calls;
@@ -145,10 +129,7 @@ export class CallAdmissionController {
     return queue.hasRoom() && (this.#calls < this.#maxCalls || queue.calls < this.#bounds.reservedCalls);
   }
 
-  /**
-   * Schedules the next turn of serving client calls. The duration of a turn is measured from its first frame to the start of the
-   * next turn, so it includes the responses.
-   */
+  /** A turn is measured from its first frame to the start of the next turn, so it includes the responses. */
   #scheduleTurn(since?: number): void {
     if (this.#turnScheduled) return;
     this.#turnScheduled = true;
@@ -177,10 +158,7 @@ export class CallAdmissionController {
     this.#endedSince = now;
   }
 
-  /**
-   * Adjusts the number of client calls per turn to the measured duration of the last turn: the cost of a call is known only
-   * afterwards.
-   */
+  /** Adjusts the calls per turn to the duration of the last one: the cost of a call is known only afterwards. */
   #adapt(tookMs: number): void {
     const { turnFrames, turnMs } = this.#bounds;
     if (tookMs > 2 * turnMs) this.#turnFrames = Math.max(MIN_TURN_FRAMES, this.#turnFrames >> 1);

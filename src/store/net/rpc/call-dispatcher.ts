@@ -17,10 +17,7 @@ export type RpcCallFrame = Extract<ParsedRpcFrame, { readonly type: 'calls' }>;
 
 export interface CallDispatcherOptions extends Pick<RpcSocketOptions, 'handlers' | 'log' | 'onBug'> {
   readonly context: RpcCallContext;
-  /**
-   * Whether the caller accepts the responses to a batch of calls one by one. Otherwise a batch is answered by one array (JSON-RPC
-   * 2.0 §6).
-   */
+  /** Whether the caller accepts the responses to a batch one by one, instead of as one array (JSON-RPC 2.0 §6). */
   readonly answersSingly: boolean;
   /** Sends a response to the caller. With `joins` it may be combined with others in one frame. */
   readonly reply: (text: string, joins: boolean) => void;
@@ -42,10 +39,7 @@ export class CallDispatcher {
       Promise.resolve(id === undefined ? null : errorResponse(id, 'METHOD_NOT_FOUND'));
   }
 
-  /**
-   * Runs the calls of a received frame. `onEnd` is called with the number of calls that have just ended, repeatedly until all
-   * have.
-   */
+  /** `onEnd` is called with the number of calls that have just ended, repeatedly until all have. */
   dispatch({ calls, batch, refused = [] }: RpcCallFrame, onEnd: (calls: number) => void): void {
     for (const { method } of calls) this.#register(method);
     if (batch && !this.#options.answersSingly) {
@@ -61,7 +55,6 @@ export class CallDispatcher {
     for (const problem of refused) this.#reply(refusalOf(problem), true);
   }
 
-  /** Answers each call of a received frame with the same error, for example OVERLOADED. */
   refuse({ calls, batch, refused = [] }: RpcCallFrame, kind: ErrorKind, data: ErrorData): void {
     const answers = [
       ...calls.flatMap(({ id }) => (id === undefined ? [] : [errorResponse(id, kind, data)])),
@@ -99,10 +92,7 @@ export class CallDispatcher {
     reply(text, joins);
   }
 
-  /**
-   * Converts an error that an RPC handler has thrown to a response. An RpcError is sent as it is. Any other error is a bug: the
-   * caller gets only an incident id, which is also in the log.
-   */
+  /** An RpcError is sent as it is. Any other error is a bug: the caller gets only an incident id, which is logged. */
   #failure(id: JsonRpcId | null, error: unknown): JSONRPCErrorResponse {
     if (error instanceof RpcError) return errorResponse(id, error.kind, error.data);
     const incident = randomUUID();

@@ -14,10 +14,7 @@ const SHARED_NOTICES = 'x-raftkv-shared-notices';
 /** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
 export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}`, [SHARED_NOTICES]: '1' } as const;
 
-/**
- * Headers of a server's WebSocket upgrade response that tell the client the maximum frame size, and how many calls fit in one
- * frame.
- */
+/** Tell the client the maximum frame size, and how many calls fit in one frame. */
 export const SERVER_FEATURE_HEADER_LINES: readonly string[] = [
   `${FRAME_BYTES}: ${LIMITS.frameBytes}`,
   `${BATCH_CALLS}: ${LIMITS.batchCalls}`,
@@ -38,10 +35,7 @@ export interface ConnectionFeatures {
   readonly batchCalls: number;
   /** Whether one notification may serve several watches. */
   readonly sharesNotices: boolean;
-  /**
-   * The TCP or TLS stream that carries the WebSocket, so that several frames can be sent in one system call; null if it is
-   * unknown.
-   */
+  /** The stream under the WebSocket, so that several frames can be sent in one system call; null if unknown. */
   readonly stream: Duplex | null;
 }
 
@@ -55,7 +49,6 @@ const NO_FEATURES: ConnectionFeatures = {
 };
 const features = new WeakMap<WebSocket, ConnectionFeatures>();
 
-/** Stores which features the other end of `socket` has reported in its handshake `headers`. */
 export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, headers: IncomingHttpHeaders): void {
   const frameBytes = countIn(headers[FRAME_BYTES]);
   features.set(socket, {

@@ -1,8 +1,6 @@
 /** Queue of one connection's frames that wait for admission. */
 
-/** What admission control needs from a connection: to serve or refuse its frames, and to pause and resume reading. */
 export interface ConnectionQueueCallbacks {
-  /** Whether this connection's own limits allow another call. */
   readonly hasRoom: () => boolean;
   readonly serve: (frame: Buffer) => void;
   readonly refuse: (frame: Buffer) => void;
@@ -11,26 +9,19 @@ export interface ConnectionQueueCallbacks {
   readonly resume: () => void;
 }
 
-/** The part of the node-wide admission control for client calls that the queue of one connection uses. */
 interface AdmissionController {
   readonly now: () => number;
   /** Calls `run` after `delayMs`, once this node has read everything that its sockets held by then. */
   readonly afterReading: (delayMs: number, run: () => void) => void;
-  /** Whether the connection of this queue may start a call now. */
   readonly admits: (queue: ConnectionQueue) => boolean;
-  /** Registers the queue of a connection whose first frame waits for admission. */
   readonly enqueue: (queue: ConnectionQueue) => void;
   readonly began: (calls: number, bytes: number) => void;
   readonly ended: (calls: number) => void;
 }
 
-/**
- * Milliseconds that a sender needs to send new data after its full TCP window has opened again. Until then, received data may be
- * old.
- */
+/** A sender needs this long to send new data after its TCP window has opened. Until then, data may be old. */
 const REFILL_MS = 10;
 
-/** Frames of one connection that wait for admission, served in the order of their arrival. */
 export class ConnectionQueue {
   readonly #controller: AdmissionController;
   readonly #handlers: ConnectionQueueCallbacks;
@@ -38,10 +29,7 @@ export class ConnectionQueue {
   #next = 0;
   #calls = 0;
   #closed = false;
-  /**
-   * Time since when unread data of this connection may lie in system buffers, which counts as waiting time; null if they are
-   * known to be empty.
-   */
+  /** Since when unread data may lie in system buffers, which counts as waiting; null if they are known to be empty. */
   #unreadSince: number | null = null;
   #pauses = 0;
 
@@ -50,7 +38,6 @@ export class ConnectionQueue {
     this.#handlers = handlers;
   }
 
-  /** Number of calls in flight on this connection. */
   get calls(): number {
     return this.#calls;
   }
@@ -99,10 +86,7 @@ export class ConnectionQueue {
     this.#unreadSince ??= this.#controller.now();
   }
 
-  /**
-   * Called when reading from the connection resumes. After a while without another pause, all older data has been read, and new
-   * frames count as just arrived.
-   */
+  /** After a while without another pause, all older data has been read, and new frames count as just arrived. */
   resumed(): void {
     const pauses = this.#pauses;
     this.#controller.afterReading(REFILL_MS, () => {

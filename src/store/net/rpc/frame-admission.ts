@@ -4,10 +4,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { CallAdmissionController } from './call-admission.ts';
 import type { ConnectionQueue } from './connection-queue.ts';
 
-/**
- * Maximum calls and bytes in flight for one connection. Above it, the connection is not read, so that the sender's TCP window
- * fills.
- */
+/** Above these limits the connection is not read, so that the sender's TCP window fills. */
 export interface ConnectionInflightLimits {
   readonly calls: number;
   readonly bytes: number;
@@ -49,10 +46,7 @@ export class ConnectionFrameAdmission {
     else this.#queue.hold(frame);
   }
 
-  /**
-   * Adds calls that start to those in flight on this connection. Returns false above twice the limit, which a correct client
-   * never reaches, because reading pauses at the limit.
-   */
+  /** Returns false above twice the limit, which a correct client never reaches, because reading pauses at the limit. */
   begin(calls: number, bytes: number): boolean {
     const { calls: maxCalls, bytes: maxBytes } = this.#limits;
     if (this.#calls + calls > 2 * maxCalls || this.#bytes > 2 * maxBytes) return false;
@@ -66,10 +60,7 @@ export class ConnectionFrameAdmission {
     return true;
   }
 
-  /**
-   * Subtracts ended calls from those in flight on this connection. Reading resumes when no more than half of the limit is in
-   * flight.
-   */
+  /** Reading resumes when no more than half of the limit is in flight. */
   end(calls: number, bytes: number): void {
     this.#calls -= calls;
     this.#bytes -= bytes;
@@ -77,7 +68,6 @@ export class ConnectionFrameAdmission {
     this.#resume(this.#calls <= this.#limits.calls / 2 && this.#bytes <= this.#limits.bytes / 2);
   }
 
-  /** Discards the frames that wait for admission when their connection has closed. */
   close(): void {
     this.#queue?.close();
   }

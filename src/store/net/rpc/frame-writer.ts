@@ -5,13 +5,9 @@
 import type { WebSocket } from 'ws';
 import { type ConnectionFeatures, connectionFeatures } from './connection-features.ts';
 
-/**
- * Maximum size of several calls or responses in one frame, in UTF-16 units. A text has no more JSON tokens than units, so such a
- * frame never exceeds the token limit of any release.
- */
+/** A text has no more JSON tokens than UTF-16 units, so a batch of this size is within any release's token limit. */
 const BATCH_UNITS = 10_000;
 
-/** Calls or responses that are sent together in one frame. */
 interface Batch {
   readonly texts: string[];
   readonly takesMore: boolean;

@@ -11,15 +11,9 @@ const CUT_POLL_MS = 50;
 
 export interface ConnectionLivenessOptions {
   readonly everyMs: number;
-  /**
-   * Whether to send a ping in each interval, which measures the round trip. Otherwise a ping is sent only after an interval in
-   * which nothing was received.
-   */
+  /** Whether to ping in each interval, to measure the round trip. Otherwise only after an interval of silence. */
   readonly measures: boolean;
-  /**
-   * Whether reading from the connection is paused. Pongs cannot arrive then, so silence does not prove that the connection is
-   * dead.
-   */
+  /** While reading is paused, pongs cannot arrive, so silence does not prove that the connection is dead. */
   readonly paused: () => boolean;
   readonly onDead: (why: string) => void;
   /** Whether the link drops everything that this end sends, as under an injected fault. Pings then wait until it is healed. */
@@ -29,7 +23,6 @@ export interface ConnectionLivenessOptions {
   readonly onRoundTrip?: ((ms: number) => void) | undefined;
 }
 
-/** Sends pings to the other end, measures the round trip, and detects a dead connection. */
 export class ConnectionLivenessMonitor {
   readonly #socket: WebSocket;
   readonly #options: ConnectionLivenessOptions;

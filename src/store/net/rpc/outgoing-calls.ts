@@ -12,7 +12,6 @@ import { setLongTimeout } from '../../../base/wait.ts';
 import type { JsonRpcResponse } from '../../wire/guard.ts';
 import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, rpcErrorFromResponse } from './wire-errors.ts';
 
-/** Why a call could not be sent to the other end. */
 export interface UnsentCallReason {
   readonly kind: ErrorKind;
   readonly data: ErrorData;
@@ -47,10 +46,7 @@ export class OutgoingRpcCalls {
     return this.#deadlines.size;
   }
 
-  /**
-   * Calls a method of the other end and resolves with the unvalidated result. Rejects with an RpcError: UNKNOWN_OUTCOME if the
-   * call was sent and no response arrives within `deadlineMs`.
-   */
+  /** The result is not validated. Rejects with UNKNOWN_OUTCOME if a sent call has no response within `deadlineMs`. */
   request(method: string, params: object, deadlineMs: number): Promise<unknown> {
     const id = this.#nextId;
     this.#nextId += 1;
@@ -70,7 +66,6 @@ export class OutgoingRpcCalls {
     if (this.#sent.delete(reply.id as number) && this.#queued.size > 0) this.#sendQueued();
   }
 
-  /** Rejects all calls that have no response yet, because the connection has closed. */
   close(): void {
     this.#cancelTimer();
     for (const id of this.#deadlines.keys()) this.#fail(id, this.#queued.delete(id) ? CLOSED : CUT_OFF);

@@ -12,7 +12,6 @@ export interface NotificationChannel {
   terminate(): void;
 }
 
-/** What an RPC handler knows about a call besides its parameters: the caller's role and connection. */
 export interface RpcCallContext {
   readonly role: RemoteEndpointRole;
   /** Id of the calling node; null if the caller is a client or an admin. */
@@ -36,7 +35,6 @@ export type NetworkLogger = (
 export interface RpcSocketOptions {
   readonly role: RemoteEndpointRole;
   readonly peer?: NodeId;
-  /** Name of the access token that the other end has presented. */
   readonly callerName?: string;
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly limits?: Partial<RpcConnectionLimits>;
@@ -44,8 +42,6 @@ export interface RpcSocketOptions {
   readonly admission?: CallAdmissionController;
   readonly log: NetworkLogger;
   readonly onClose?: (code: number, reason: string) => void;
-  /**
-   * Called if a handler threw anything but an RpcError, which is a bug. The caller has received only INTERNAL and an incident id.
-   */
+  /** Called if a handler threw anything but an RpcError. The caller has received only INTERNAL and an incident id. */
   readonly onBug?: (error: unknown) => void;
 }

@@ -79,10 +79,7 @@ export class RpcSocket {
     return this.#writer.bufferedBytes;
   }
 
-  /**
-   * Whether the other end has reported features in the handshake, such as its maximum frame size. Clients of release 0.1.0 and
-   * other programs do not.
-   */
+  /** Whether the other end reported features in the handshake. Clients of release 0.1.0 and other programs do not. */
   get toldFeatures(): boolean {
     return connectionFeatures(this.#socket).isTold;
   }
@@ -92,7 +89,6 @@ export class RpcSocket {
     return connectionFeatures(this.#socket).sharesNotices;
   }
 
-  /** Number of calls that this end has made and that have no response yet. */
   get pendingRequests(): number {
     return this.#calls.size;
   }
@@ -115,10 +111,7 @@ export class RpcSocket {
     return this.#calls.request(method, params, deadlineMs);
   }
 
-  /**
-   * Sends a notification to the other end, which gets no response. Returns false if it was not sent, because the connection is
-   * closed or its buffer is full.
-   */
+  /** Returns false if it was not sent, because the connection is closed or its buffer is full. */
   notify(method: string, params: object): boolean {
     return this.#send(JSON.stringify({ jsonrpc: '2.0', method, params }), false);
   }
@@ -135,7 +128,6 @@ export class RpcSocket {
     this.#socket.close(code, reason);
   }
 
-  /** Closes the connection at once, without a closing handshake. */
   terminate(): void {
     this.#socket.terminate();
   }
@@ -187,10 +179,7 @@ export class RpcSocket {
     this.#countBadFrame(fatal);
   }
 
-  /**
-   * Counts an invalid frame, and closes the connection after too many. For a peer or a server one is enough: it runs this program
-   * too, and would repeat the error.
-   */
+  /** Closes the connection after too many. For a peer or a server one is enough: it would repeat the error. */
   #countBadFrame(fatal: boolean): void {
     this.#badFrames += 1;
     const mustClose = fatal || this.role === 'peer' || this.role === 'server' || this.#badFrames > LIMITS.badFrames;

@@ -2,7 +2,6 @@
 import { type ErrorData, type ErrorKind, errorKindFromRpcCode, RPC_ERRORS, RpcError } from '../../../base/errors.ts';
 import type { JsonRpcId, JsonRpcResponse } from '../../wire/guard.ts';
 
-/** Milliseconds after which an overloaded node suggests to retry a call, in its OVERLOADED errors. */
 export const OVERLOADED_RETRY_AFTER_MS = 50;
 const TEXT_LENGTH = 512;
 
@@ -12,10 +11,7 @@ export interface RpcErrorResponse {
   readonly error: { readonly code: number; readonly message: string; readonly data: object };
 }
 
-/**
- * Builds an error response. `data` also has the kind and the outcome as words, so that a person who uses wscat need not
- * look up a code.
- */
+/** `data` also has the kind and the outcome as words, so that a person who uses wscat need not look up a code. */
 export function buildRpcErrorResponse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData = {}): RpcErrorResponse {
   const { code, message, outcome } = RPC_ERRORS[kind];
   return { jsonrpc: '2.0', id, error: { code, message, data: { kind, outcome, ...data } } };
@@ -36,9 +32,7 @@ export function refuseUnparsedCall(frame: Buffer): string | null {
   return head === null ? null : `${head[1]},"error":${OVERLOADED_ERROR}}`;
 }
 
-/**
- * Converts the other end's error response to an RpcError. An unknown code, which may come from another release, becomes INTERNAL.
- */
+/** An unknown code, which may come from another release, becomes INTERNAL. */
 export function rpcErrorFromResponse(error: NonNullable<JsonRpcResponse['error']>): RpcError {
   const kind = errorKindFromRpcCode(error.code);
   if (kind === null) return new RpcError('INTERNAL', { detail: `unknown error code ${error.code}` });
