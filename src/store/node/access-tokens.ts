@@ -9,7 +9,6 @@ const TOKEN = /^[A-Za-z0-9._~+/=-]{32,256}$/;
 const NAME = /^[\p{L}\p{N}][\p{L}\p{N} ._@-]{0,63}$/u;
 /** Maximum number of access tokens in one file. Each of them is compared at every handshake. */
 const MAX_TOKENS = 64;
-/** Maximum size of a file with access tokens, in bytes. */
 export const MAX_TOKEN_FILE_BYTES = 32_768;
 
 /** Returns the first access token of a file without checking its syntax; empty if there is none. */

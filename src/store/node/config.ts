@@ -147,7 +147,6 @@ export const NodeConfig = z.strictObject({
 });
 export type NodeConfig = z.infer<typeof NodeConfig>;
 
-/** The part of a node's configuration that all members should share. */
 export const clusterSettingsOf = (config: NodeConfig): ClusterSettings =>
   clusterSettingsSchema().parse(config, { jitless: true });
 

@@ -104,7 +104,6 @@ export class DiskGuard implements DiskGate {
     if (halt !== null) this.#replica.halt(halt);
   }
 
-  /** Called when the replica has halted. */
   halted(halt: Halt): void {
     const { opened, transport } = this.#parts;
     this.#logHalt(halt);

@@ -19,10 +19,7 @@ export class EventLoopDelayMonitor {
     this.#timer = setInterval(() => this.#sample(windowMs), RESOLUTION_MS).unref();
   }
 
-  /**
-   * Returns the event loop's delay in milliseconds beyond the sampling interval: the larger values of the current and the last
-   * complete window.
-   */
+  /** The delay beyond the sampling interval: the larger values of the current and the last complete window. */
   delay(): { readonly p99Ms: number; readonly maxMs: number } {
     const running = this.#read();
     return { p99Ms: Math.max(running.p99Ms, this.#last.p99Ms), maxMs: Math.max(running.maxMs, this.#last.maxMs) };

@@ -11,7 +11,6 @@ import { describeNodeConfigMistakes } from './config-mistakes.ts';
 import { chooseInitialMembers, describeManualEdit, readMembersFile } from './members-file.ts';
 import { readSecretFile } from './secret-file.ts';
 
-/** An error for an invalid configuration of a node. The message says how to correct it. */
 export class NodeConfigError extends Error {
   override readonly name = 'ConfigError';
 }
@@ -23,20 +22,13 @@ export interface LoadedNodeConfig {
   readonly operationLog: string | null;
   /** The access tokens that this node itself sends to others: the first token of each token file. */
   readonly tokens: { readonly client: string; readonly admin: string; readonly peer: string };
-  /** All access tokens that this node accepts. */
   readonly accessTokens: readonly AccessToken[];
   readonly tls: { readonly cert: string; readonly key: string; readonly ca: string } | null;
   /** The files of `etcdApi.tls`; absent if it names none. */
   readonly etcdTls?: LoadedNodeConfig['tls'];
-  /**
-   * The folder of the configuration file, where the node writes members.json. Absent for a local cluster, which needs
-   * no such file.
-   */
+  /** Where the node writes members.json. Absent for a local cluster, which needs no such file. */
   readonly folder?: string;
-  /**
-   * `members` as written in the node's configuration file. `config.members` has those with which the node starts, which may be
-   * newer.
-   */
+  /** `members` as written in the file. `config.members` has those with which the node starts, which may be newer. */
   readonly configuredMembers?: NodeConfig['members'];
   /** Warnings about a valid but unsafe configuration, such as a secret file that a group can read. */
   readonly warnings?: readonly string[];
@@ -83,16 +75,12 @@ export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
   };
 }
 
-/** Reads the files that a node's configuration names, and collects the errors in them. */
 class ConfigFileReader {
   readonly warnings: string[] = [];
   readonly #mistakes: string[] = [];
   readonly #openToOthers: string[] = [];
 
-  /**
-   * Lists all errors in the files that the configuration names. Files that other users may read come first, in one message with
-   * the command that corrects them.
-   */
+  /** Files that other users may read come first, in one message with the command that corrects them. */
   mistakes(): readonly string[] {
     const open = this.#openToOthers;
     if (open.length === 0) return this.#mistakes;
@@ -157,7 +145,6 @@ function readTls(value: unknown, at: ResolvePath, files: ConfigFileReader): Load
   return { cert, key, ca: files.text(at(caFile)) };
 }
 
-/** Whether a TLS certificate and a private key, both PEM, belong together. */
 export function belongTogether(cert: string, key: string): boolean {
   try {
     return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));

@@ -18,10 +18,7 @@ export const MEMBERS_FILE_NAME = 'members.json';
 type Members = NodeConfig['members'];
 
 const members = z.array(z.strictObject({ id: z.string(), url: z.string() })).max(LIMITS.maxNodes);
-/**
- * Content of a node's members.json. `members`: the current cluster members. `configured`: `members` of node.json at the time of
- * writing.
- */
+/** members.json: the current `members`, and as `configured` those of node.json at the time of writing. */
 const MembersFile = z.strictObject({ members, configured: members });
 export type MembersFileContents = z.infer<typeof MembersFile>;
 
@@ -34,10 +31,7 @@ export function readMembersFile(folder: string): MembersFileContents | null {
   }
 }
 
-/**
- * Returns the members with which a node starts if its log has no configuration. Editing node.json can correct their addresses,
- * but not their names.
- */
+/** For a log without a configuration. Editing node.json can correct the members' addresses, but not their names. */
 export function chooseInitialMembers(configured: Members, known: MembersFileContents | null): Members {
   if (known === null || !hasSameNames(configured, known.configured)) return configured;
   const before = new Map(known.configured.map(({ id, url }) => [id, url]));
@@ -59,7 +53,6 @@ export function describeManualEdit(configured: Members, known: MembersFileConten
   return `members: was edited. Members change while the cluster runs, with: ${commands.join('; ')}. Put ${before} back here`;
 }
 
-/** Writes members.json after each change of the cluster members. */
 export class MembersFileWriter {
   readonly #file: LatestFile;
   readonly #configured: Members;

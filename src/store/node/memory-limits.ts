@@ -20,10 +20,7 @@ const PROCESS_LIMITS = [
   { name: 'Max data size', counter: 'VmData', limit: 'the data size of the process (ulimit -d)' },
 ] as const;
 
-/**
- * Measures how close the process is to its memory limits. Create it before the node loads its data, since it measures what an
- * empty node uses.
- */
+/** Create it before the node loads its data, since it measures what an empty node uses. */
 export class MemoryLimitMonitor {
   /** Number of nodes of this cluster that run on this machine and share its memory. */
   readonly #nodesHere: number;
@@ -42,10 +39,7 @@ export class MemoryLimitMonitor {
     this.fileBytes = limitIn(limits, 'Max file size');
   }
 
-  /**
-   * Returns the used memory and the expected file size, each with its limit. `dataBytes`: size of the stored data, which a
-   * snapshot stores in one file.
-   */
+  /** The used memory and the expected file size, each with its limit. A snapshot stores `dataBytes` in one file. */
   uses(dataBytes: number): readonly MemoryLimitUsage[] {
     const machineBytes = totalmem();
     const groupBytes = process.constrainedMemory();
@@ -71,16 +65,12 @@ export class MemoryLimitMonitor {
   }
 }
 
-/** Returns the limit with this name from the text of /proc/self/limits; null if there is none. */
 function limitIn(limits: string, name: string): number | null {
   const digits = new RegExp(`^${name} +(\\d+)`, 'm').exec(limits)?.[1];
   return digits === undefined ? null : Number(digits);
 }
 
-/**
- * Memory of this process in bytes, without the pages of the program file: all nodes on a machine share those, and the
- * system can reload them.
- */
+/** Leaves out the pages of the program file: all nodes on a machine share those, and the system can reload them. */
 function privateBytes(status: string): number {
   return counterIn(status, 'RssAnon') + counterIn(status, 'RssShmem') || process.memoryUsage.rss();
 }

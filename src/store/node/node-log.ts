@@ -1,6 +1,5 @@
 /** Writes one JSON line per event to stderr, which the launcher redirects to `node.log`. JSON escapes control characters. */
 
-/** The part of an output stream that a node's logger uses. */
 interface Output {
   listenerCount(event: 'error'): number;
   on(event: 'error', listener: () => void): unknown;
@@ -12,10 +11,7 @@ export type NodeLogger = (level: 'info' | 'warn' | 'error', message: string, det
 /** Prefix of log messages about reading the store at startup. The launcher shows these messages to the user. */
 export const STARTUP_LOG_PREFIX = 'starting';
 
-/**
- * Creates the logger of a node. A line that cannot be written is lost and counted: neither a full disk nor a pipe
- * without a reader ends the node.
- */
+/** A line that cannot be written is lost and counted: neither a full disk nor a closed pipe ends the node. */
 export function createNodeLogger(node: string, stream: Output = process.stderr): NodeLogger {
   ignoreStreamErrors(stream);
   let lost = 0;

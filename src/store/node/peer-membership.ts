@@ -9,7 +9,6 @@ import type { LoadedNodeConfig } from './load-config.ts';
 import { MembersFileWriter } from './members-file.ts';
 import type { NodeLogger } from './node-log.ts';
 
-/** The URL of each cluster member, including this node, by member id. */
 type Members = ReadonlyMap<NodeId, string>;
 
 export class PeerMembership {

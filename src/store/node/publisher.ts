@@ -3,9 +3,7 @@ import type { RaftEvent } from '../raft/messages.ts';
 import { type MemberStatus, type NodeEvent, type NodeEventTopic, problemSignature } from '../replica/status.ts';
 
 const STATUS_EVERY_MS = 100;
-/**
- * Minimum interval in milliseconds at which a node sends its status to watchers if only log indexes have changed, as under load.
- */
+/** The minimum interval between statuses if only log indexes have changed, as under load. */
 const RUNNING_EVERY_MS = 200;
 /**
  * The same under heavy load. The status is then sent when the wall clock passes a multiple of this interval, so that the statuses
@@ -17,30 +15,17 @@ const BUSY_EVERY_MS = 500;
  * newest hashes of the state, and watchers compare all of them.
  */
 const BUSY_ENTRIES = { least: 100, most: 768 };
-/**
- * Milliseconds after an event for which a node sends its status at the shortest interval, so that consoles show effects
- * immediately.
- */
+/** For this long after an event, the status is sent at the shortest interval, so that consoles show its effects. */
 const ACTIVE_MS = 5_000;
-/**
- * Interval in milliseconds at which a node sends an unchanged status again, so that a watcher can tell an idle node from a lost
- * one.
- */
+/** An unchanged status is sent again, so that a watcher can tell an idle node from a lost one. */
 const REPEAT_EVERY_MS = 1_000;
-/** Number of past events that a node sends to a new watcher. */
 const REPLAYED_EVENTS = 128;
-/**
- * Milliseconds without a heartbeat after which a follower is close to an election. From then on its status also
- * includes the election timer.
- */
+/** After this long without a heartbeat, a follower's status also includes the election timer. */
 const ELECTION_IS_NEAR_MS = 160;
 
 type Listener = (event: NodeEvent) => void;
 
-/**
- * Sends a node's events to its watchers, such as consoles, at once. Sends the node's status at every change of role and, if it
- * has changed, up to ten times a second.
- */
+/** Sends events to watchers at once, and the status at every change of role and up to ten times a second. */
 export class NodeEventPublisher {
   readonly #node: NodeId;
   readonly #status: () => MemberStatus;
@@ -86,7 +71,6 @@ export class NodeEventPublisher {
     this.#publish({ topic: 'fault', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), text });
   }
 
-  /** Registers a listener that is called after changes of the key-value store; watches of keys use it. */
   onChange(listener: () => void): () => void {
     this.#changeListeners.add(listener);
     return () => this.#changeListeners.delete(listener);
@@ -139,9 +123,7 @@ export class NodeEventPublisher {
   }
 }
 
-/**
- * The parts of a node's status whose change makes the node send it: all except clocks, memory and the timers of an idle cluster.
- */
+/** The parts of a status whose change makes the node send it: all except clocks, memory and idle timers. */
 interface Print {
   /** Status fields that do not change while the cluster is healthy, as JSON. */
   readonly standing: string;

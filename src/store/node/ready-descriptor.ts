@@ -6,10 +6,7 @@ import { closeSync, writeSync } from 'node:fs';
 
 export const NODE_READY_FD_ENV_VARIABLE = 'RAFTKV_READY_FD';
 
-/**
- * Creates the function that tells the supervisor that the node is ready; only its first call writes. Null if `descriptor` is not
- * the number of an inherited file descriptor.
- */
+/** Only the first call of the result writes. Null if `descriptor` is not an inherited file descriptor. */
 export function createReadyNotifier(descriptor: string | undefined): ((term: number) => void) | null {
   if (descriptor === undefined || !/^[1-9]\d{0,2}$/.test(descriptor) || Number(descriptor) < 3) return null;
   let isNotified = false;

@@ -38,7 +38,6 @@ const MIN_REPORTED_WAIT_MS = 1_000;
 /** Injects faults into this node. Both methods throw FORBIDDEN if fault injection is disabled. */
 export interface NodeFaultController {
   set(plan: ActiveFaultRules): void;
-  /** Blocks the node's event loop for this many milliseconds, like a long computation. */
   stall(ms: number): void;
 }
 
@@ -48,9 +47,7 @@ export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'outdatedDisk' | 
 export interface ReplicaServiceOptions {
   readonly id: NodeId;
   readonly cluster: string;
-  /** Version of raftkv-tui that this node runs, for its status. */
   readonly version: string;
-  /** Path of the node's data directory, for messages to people. */
   readonly dataDir: string;
   readonly replica: KvReplica;
   readonly logStore: RaftLogStore;
@@ -67,7 +64,6 @@ export interface ReplicaServiceOptions {
   readonly failures: () => NodeFailures;
 }
 
-/** Collects the status of this node, with which it answers the request `node.status`. */
 export function collectMemberStatus(parts: ReplicaServiceOptions): MemberStatus {
   const { replica } = parts;
   const certificateEndsAt = parts.certificateEndsAt();
@@ -137,7 +133,6 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   readonly #parts: ServiceParts;
   readonly #publisher: NodeEventPublisher;
   readonly #faults: NodeFaultController;
-  /** Name of the access token with which each client session was opened on this node, by session id. */
   readonly #sessionNames = new Map<number, string>();
 
   constructor(parts: ServiceParts, publisher: NodeEventPublisher, faults: NodeFaultController) {
@@ -315,10 +310,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     });
   }
 
-  /**
-   * Returns the node's key-value state machine for a read. A node with a new, empty disk refuses even stale reads, so that the
-   * client asks another node.
-   */
+  /** A node with a new, empty disk refuses even stale reads, so that the client asks another node. */
   store(): KvReplica['machine'] {
     const { machine, waitsFor } = this.#parts.replica;
     if (waitsFor !== null) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });

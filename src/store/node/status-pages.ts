@@ -11,7 +11,6 @@ export interface NodeStatusPageDependencies {
   readonly version: string;
   readonly status: () => MemberStatus;
   readonly metrics: () => Promise<NodePrometheusMetrics>;
-  /** Whether the node serves its metrics (`/metrics`) without an access token. */
   readonly openMetrics: boolean;
 }
 

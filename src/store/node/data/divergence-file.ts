@@ -12,10 +12,7 @@ import type { Disk } from '../../storage/disk.ts';
 
 const NAME = 'diverged.json';
 
-/**
- * Reads the record that this node's state differs from the majority's; null if there is no such file. An unreadable
- * file counts as a difference, since it exists for no other reason.
- */
+/** Null if there is no such file. An unreadable one counts as a divergence, since it exists for no other reason. */
 export function readDivergenceFile(dataDir: string): StateDivergence | null {
   let text: string;
   try {

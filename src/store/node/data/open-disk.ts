@@ -29,14 +29,10 @@ import { LatestFile } from './latest-file.ts';
 
 /** Milliseconds after which the node retries a write that failed because its disk is full. */
 const ROOM_PAUSE_MS = 200;
-/** Interval in milliseconds at which a node checks whether its disk is full. */
 const WATCH_PAUSE_MS = 1_000;
 /** Bytes of disk space reserved for votes and for the first entries of new leaders; see store/storage/reserve.ts. */
 const RESERVE_BYTES = 256 * 1_024;
-/**
- * Milliseconds from a sync of the log until the node updates its durable mark, a small file with the number of the last synced
- * batch.
- */
+/** Time from a sync of the log until the node updates the durable mark, the number of the last synced batch. */
 const MARK_PAUSE_MS = 50;
 const PROGRESS_EVERY_MS = 1_000;
 
@@ -57,10 +53,7 @@ export interface NodeStorageHandles {
   observeSyncs(listener: (milliseconds: number) => void): void;
 }
 
-/**
- * The opened storage of a node and the state read from it. Do not keep a reference to `recovered`: it contains the whole log and
- * state.
- */
+/** Do not keep a reference to `recovered`: it contains the whole log and state. */
 export interface RecoveredNodeStorage {
   readonly opened: NodeStorageHandles;
   readonly recovered: RecoveredNodeState;
@@ -126,10 +119,7 @@ export async function openNodeStorage(
   });
 }
 
-/**
- * Returns the sizes of log segments for a limit on file sizes. A segment may exceed its size by preallocated zeros and by the
- * last batch of entries.
- */
+/** A segment may exceed its size by preallocated zeros and by the last batch of entries. */
 function segmentSizesWithin(maxFileBytes: number): LogSegmentSizeLimits {
   const segmentBytes = Math.min(LIMITS.segmentBytes, Math.floor(maxFileBytes / 2));
   return { segmentBytes, aheadBytes: Math.min(LOG_PREALLOCATION_BYTES, Math.floor(segmentBytes / 4)) };

@@ -4,10 +4,7 @@ import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../load-config.ts';
 import type { NodeLogger } from '../node-log.ts';
 
-/**
- * Refuses the flag --new-cluster if the node has data. If the flag stayed in a service file, a node whose disk was later replaced
- * by an empty one would vote.
- */
+/** If --new-cluster stayed in a service file, a node whose disk was later replaced by an empty one would vote. */
 export function refuseNewClusterWithData({ config, dataDir }: LoadedNodeConfig, recovered: RecoveredNodeState): void {
   if (isNodeStateEmpty(recovered)) return;
   throw new NodeConfigError(
@@ -21,7 +18,6 @@ export function isNodeStateEmpty({ entries, hardState, snapshot }: RecoveredNode
   return hardState.term === origin.term && entries.length === 0 && (snapshot?.snapshot.last.index ?? 0) === origin.index;
 }
 
-/** Logs the damage that a node has found in its data directory at startup, and what follows from it. */
 export function logDamageFoundInStorage(log: NodeLogger, { damage, hardState }: RecoveredNodeState): void {
   const { term, repairFrom } = hardState;
   if (damage !== null) log('warn', 'damaged log: the entries after the damage are kept in quarantine', { ...damage });

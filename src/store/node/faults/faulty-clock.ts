@@ -15,10 +15,7 @@ export class FaultyClock implements ReplicaClock {
   readonly #timers = new Set<Timer>();
   #rate = 1;
   #offsetMs = 0;
-  /**
-   * What the faulty clock showed when the machine's clock showed `#since`. The faulty clock never runs backwards, even if its
-   * rate changes.
-   */
+  /** What this clock showed when the machine's showed `#since`. It never runs backwards, even if its rate changes. */
   #base: number;
   #since: number;
 

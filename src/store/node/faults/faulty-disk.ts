@@ -151,7 +151,6 @@ export class FaultyDisk implements Disk {
     return this.#effects.some(({ fail }) => fail === operation);
   }
 
-  /** Runs a disk operation now, after the injected delay, or when the disk no longer hangs. */
   #enter(run: () => void): void {
     const wait = this.#effects.reduce((sum, { slowMs: [least, most] }) => sum + this.#draw(least, most), 0);
     const go = (): void => {

@@ -68,7 +68,6 @@ export class NodeFaultInjector {
   }
 }
 
-/** Blocks the node's event loop for `ms` milliseconds, like a long computation or a garbage collection. */
 export function blockEventLoop(clock: ReplicaClock, ms: number): void {
   const end = clock.now() + ms;
   while (clock.now() < end);

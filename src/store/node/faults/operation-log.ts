@@ -6,10 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { type DiskOperation, decodeDiskOperations, encodeDiskOperation } from './operation-records.ts';
 
-/**
- * Maximum size in bytes of an operation log that a starting node continues. It replaces a larger one by a copy of the
- * data directory.
- */
+/** A starting node replaces a larger operation log by a copy of the data directory. */
 const RESTART_BYTES = 32 * 1_024 * 1_024;
 /** Maximum size of an operation log in bytes. Beyond, a running node stops recording. */
 const MAX_BYTES = 512 * 1_024 * 1_024;
@@ -54,10 +51,7 @@ export class DiskOperationLog {
     return log;
   }
 
-  /**
-   * Returns a number for a newly opened file, by which later records of the disk operation log refer to it. It is unique within
-   * one process.
-   */
+  /** Later records refer to a newly opened file by this number, which is unique within one process. */
   nextFile(): number {
     this.#files += 1;
     return this.#files;
@@ -98,10 +92,7 @@ export class DiskOperationLog {
 
 const draftOf = (path: string): string => `${path}.tmp`;
 
-/**
- * Starts a log of disk operations with copies of all files in `dataDir`. If one copy fails, no log is kept: a partial copy would
- * simulate a power loss wrongly.
- */
+/** Starts with copies of all files. If one fails, no log is kept: a partial copy would simulate a power loss wrongly. */
 function begin(path: string, dataDir: string): number {
   const draft = draftOf(path);
   const descriptor = fs.openSync(draft, 'w', FILE_MODE);

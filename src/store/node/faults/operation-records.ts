@@ -13,10 +13,7 @@ const id = z.int().min(0);
 
 const Operation = lazyValue(() =>
   z.discriminatedUnion('op', [
-    /**
-     * Record of a node's start in its disk operation log. The files of the previous process are closed, and its unfinished
-     * operations never completed.
-     */
+    /** A node's start. The previous process's files are closed, and its unfinished operations never completed. */
     z.strictObject({ op: z.literal('start') }),
     /** Record of a file that existed when the disk operation log began; its content counts as synced. */
     z.strictObject({ op: z.literal('found'), path, size }),
@@ -27,10 +24,7 @@ const Operation = lazyValue(() =>
     z.strictObject({ op: z.literal('truncate'), file, size }),
     z.strictObject({ op: z.literal('rename'), from: path, to: path }),
     z.strictObject({ op: z.literal('unlink'), path }),
-    /**
-     * Record of the start of a sync. Once a `synced` record with the same id follows, all writes from before this start are
-     * durable.
-     */
+    /** The start of a sync. Once a `synced` record with the same id follows, all earlier writes are durable. */
     z.strictObject({ op: z.literal('sync'), file, id }),
     z.strictObject({ op: z.literal('syncDir'), path, id }),
     z.strictObject({ op: z.literal('synced'), id }),
@@ -56,10 +50,7 @@ export function encodeDiskOperation(operation: DiskOperation, bytes: Buffer = NO
   return [head, json, kept];
 }
 
-/**
- * Decodes all complete records of a disk operation log and returns where they end. If the node's process was killed, a partial
- * record may follow.
- */
+/** Returns the complete records and where they end. If the process was killed, a partial record may follow. */
 export function decodeDiskOperations(log: Buffer): {
   readonly records: readonly DiskOperationRecord[];
   readonly endBytes: number;
@@ -77,7 +68,6 @@ export function decodeDiskOperations(log: Buffer): {
   return { records, endBytes: at };
 }
 
-/** Adds the trailing zeros that the disk operation log omits to save space. */
 export function restoreTrailingZeros(bytes: Buffer, sizeBytes: number): Buffer {
   return bytes.length === sizeBytes ? bytes : Buffer.concat([bytes], sizeBytes);
 }

@@ -7,7 +7,6 @@ import type { Disk, DiskFile, ErrorFirstResultCallback } from '../../storage/dis
 import type { DiskOperationLog } from './operation-log.ts';
 import type { DiskOperation } from './operation-records.ts';
 
-/** The part of a disk operation log that a recorded disk uses. */
 export type DiskOperationSink = Pick<DiskOperationLog, 'note' | 'nextFile' | 'nextSync'>;
 
 export class OperationRecordingDisk implements Disk {
