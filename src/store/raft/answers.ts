@@ -10,7 +10,6 @@ import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
 
 export const lastEntryOf = ({ lastIndex, lastTerm }: MemberHello): LogEntryId => ({ index: lastIndex, term: lastTerm });
 
-/** The answers, from the oldest log to the most up-to-date one. */
 export function sortByLog(answers: readonly MemberHello[]): readonly MemberHello[] {
   return answers.toSorted((a, b) => a.lastTerm - b.lastTerm || a.lastIndex - b.lastIndex);
 }

@@ -212,10 +212,7 @@ export class RaftCore {
     this.#state.requiredFeatures.add(feature);
   }
 
-  /**
-   * On a leader: returns a member that is not known to support `feature`, so log entries must not use it yet. Null if there is
-   * none.
-   */
+  /** On a leader: a member that is not known to support `feature`, so entries must not use it yet; null if none. */
   memberWithout(feature: string): MemberWithoutFeature | null {
     return this.#role instanceof RaftLeaderRoleHandler ? this.#role.memberWithout(feature) : null;
   }
@@ -276,7 +273,6 @@ export class RaftCore {
     return createRaftStatus(this.#state, this.#role, now);
   }
 
-  /** Reads up to `limit` entries of this node's log, starting at index `from`. */
   entries(from: LogIndex, limit: number): readonly LogEntry[] {
     return this.#state.log.slice(from, limit);
   }

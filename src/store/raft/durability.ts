@@ -12,10 +12,7 @@ interface Outstanding {
   readonly handedAt: Millis;
   readonly persist: boolean;
   readonly hardState: HardState | null;
-  /**
-   * Index up to which the log on disk equals the log in memory once this batch is written. Decreases if the log is truncated
-   * meanwhile.
-   */
+  /** The log on disk equals that in memory up to here once this batch is written. Decreases with a truncation. */
   through: LogIndex;
 }
 
@@ -33,10 +30,7 @@ export class RaftDiskDurabilityTracker {
   /** Whether log entries are held back from writing, since the disk is full. */
   #holdsBack = false;
 
-  /**
-   * Begins with the state recovered from disk. `stallMs`: the disk counts as stuck if a write takes longer than this many
-   * milliseconds.
-   */
+  /** Begins with the state recovered from disk. The disk counts as stuck if a write takes longer than `stallMs`. */
   constructor(hardState: HardState, lastIndex: LogIndex, stallMs: number) {
     this.#hardState = hardState;
     this.#handedState = hardState;
@@ -70,9 +64,7 @@ export class RaftDiskDurabilityTracker {
     return oldest === undefined ? NEVER : asMillis(oldest.handedAt + this.#stallMs);
   }
 
-  /**
-   * Time from which log entries have waited too long for free disk space. A leader then steps down. Infinity if no entries wait.
-   */
+  /** From this time, entries have waited too long for disk space, and a leader steps down. Infinity if none wait. */
   get hopelessFrom(): Millis {
     return this.#lacksRoomSince === null ? NEVER : asMillis(this.#lacksRoomSince + this.#stallMs);
   }
@@ -90,9 +82,7 @@ export class RaftDiskDurabilityTracker {
     return this.#outstanding.length > 0;
   }
 
-  /**
-   * Registers a batch of Raft state that was handed out for writing to disk. An empty batch is confirmed with the one before it.
-   */
+  /** Registers a batch that was handed out for writing. An empty batch is confirmed with the one before it. */
   handOut(seq: number, now: Millis, batch: RaftPersistBatch | null, lastIndex: LogIndex): void {
     if (batch?.hardState) this.#handedState = batch.hardState;
     this.#handedIndex = lastIndex;

@@ -13,7 +13,6 @@ import type { MemberHello } from './messages.ts';
 import { containsVoterMajority, isVoter, listMemberIds } from './quorum.ts';
 import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
 
-/** The part of a member's state on which these rules depend. */
 export interface EmptyDiskMemberState {
   readonly id: NodeId;
   readonly now: Millis;

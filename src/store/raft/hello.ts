@@ -16,7 +16,6 @@ import type { RaftOutputBuffer } from './outbox.ts';
 const BACKOFF = 2;
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
-/** State of a member that its hellos contain, or that determines when they are sent. */
 export interface RaftHelloSenderState {
   readonly id: NodeId;
   readonly now: Millis;

@@ -5,10 +5,7 @@ import type { Millis, NodeId } from '../../base/brand.ts';
 export class LeaderContact {
   #leader: NodeId | null = null;
   #heardAt: Millis;
-  /**
-   * Whether the leader may be dead, because its connection closed or the election timeout passed. It then no longer prevents
-   * votes for others.
-   */
+  /** The leader's connection closed or the election timeout passed. It then no longer prevents votes for others. */
   #isSuspected = false;
 
   constructor(now: Millis) {

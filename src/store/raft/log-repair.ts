@@ -3,7 +3,6 @@ import { asLogIndex, type LogIndex, type Term } from '../../base/brand.ts';
 import type { RaftDiskDurabilityTracker } from './durability.ts';
 import type { RaftLog } from './log/log.ts';
 
-/** State of a member that shows whether it has recovered its lost log entries. */
 export interface DamagedLogRepairState {
   readonly commitIndex: LogIndex;
   readonly durability: RaftDiskDurabilityTracker;

@@ -10,10 +10,7 @@ export interface VoterList {
   readonly voters: readonly NodeId[];
 }
 
-/**
- * Whether two members have different voters although their lists come from the same log entry. At least one of the two nodes is
- * then configured wrongly.
- */
+/** Whether two lists from the same log entry have different voters. At least one node is then configured wrongly. */
 export function hasVoterListConflict(a: VoterList, b: VoterList): boolean {
   if (a.since !== b.since) return false;
   return a.voters.length !== b.voters.length || a.voters.some((voter) => !b.voters.includes(voter));

@@ -36,10 +36,7 @@ interface Routed {
   readonly to: NodeId;
   readonly term: Term;
 }
-/**
- * Asks a member for its vote. A pre-vote asks about `term` = the sender's term + 1, which no member adopts for it (dissertation
- * §9.6).
- */
+/** A pre-vote asks about `term` = the sender's term + 1, which no member adopts for it (dissertation §9.6). */
 export interface VoteRequest extends Routed {
   readonly type: 'vote-request';
   readonly last: LogEntryId;
@@ -56,9 +53,7 @@ export interface VoteReply extends Routed {
   readonly granted: boolean;
   readonly refusal: VoteRefusalReason | null;
 }
-/**
- * Sends log entries; with no `entries` it is a heartbeat. `readRound` numbers the leader's ReadIndex rounds (dissertation §6.4).
- */
+/** With no `entries` it is a heartbeat. `readRound` numbers the leader's ReadIndex rounds (dissertation §6.4). */
 export interface AppendRequest extends Routed {
   readonly type: 'append-request';
   readonly previous: LogEntryId;
@@ -114,10 +109,7 @@ export interface StateHashMessage extends Routed {
   readonly hash: number;
   readonly asks: boolean;
 }
-/**
- * Tells the receiver to campaign at once, without pre-vote, because the leader transfers its leadership to it (dissertation
- * §3.10).
- */
+/** The leader transfers its leadership: the receiver campaigns at once, without a pre-vote (dissertation §3.10). */
 export interface TimeoutNow extends Routed {
   readonly type: 'timeout-now';
 }
@@ -131,10 +123,7 @@ export interface InstallSnapshot extends Routed {
   readonly offset: number;
   readonly data: string;
 }
-/**
- * A follower's request for the next piece of a snapshot, from byte `next` on. An append reply confirms that the snapshot is
- * installed.
- */
+/** Asks for the next piece of a snapshot, from byte `next` on. An append reply confirms the installation. */
 export interface InstallSnapshotReply extends Routed {
   readonly type: 'install-snapshot-reply';
   readonly last: LogEntryId;
@@ -153,18 +142,13 @@ export interface RaftHelloRoundId {
  */
 export interface MemberHello extends Routed, RaftHelloRoundId {
   readonly type: 'hello';
-  /**
-   * The receiver's latest hello round that the sender has received; null if none. It proves that this hello is newer than that
-   * round.
-   */
+  /** The receiver's latest round that the sender has received, if any. It proves that this hello is newer. */
   readonly answers: RaftHelloRoundId | null;
-  /** Whether the sender wants a hello as an answer. */
   readonly asks: boolean;
   readonly electionMs: Millis;
   readonly disk: RaftDiskDataState;
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** Whether the sender is the leader of `term`. */
   readonly leads: boolean;
   /** Features that the sender supports beyond release 0.1.0 (store/raft/members/features.ts). */
   readonly features: readonly string[];
@@ -192,7 +176,6 @@ export type RaftMessage =
   | InstallSnapshot
   | InstallSnapshotReply;
 
-/** Inputs of the Raft core: messages, completed writes and events. */
 export type RaftCoreInput =
   | { readonly type: 'tick' }
   | { readonly type: 'message'; readonly message: RaftMessage }
@@ -205,10 +188,7 @@ export type RaftCoreInput =
    * (store/raft/member-list.ts).
    */
   | { readonly type: 'members-told'; readonly peer: NodeId; readonly list: VoterList | null }
-  /**
-   * The hard state of Ready number `seq` is durable, but the disk is full and lacks its log entries. Reported in order with
-   * 'persisted'.
-   */
+  /** The hard state of Ready `seq` is durable, but the full disk lacks its entries. In order with 'persisted'. */
   | { readonly type: 'no-room'; readonly seq: number }
   /** The full disk may have free space again, so the log entries that were held back can be written. */
   | { readonly type: 'room' }
@@ -230,7 +210,6 @@ export type RaftCoreInput =
   /** A user asked this node to start an election. It begins with a pre-vote, like every campaign. */
   | { readonly type: 'campaign' };
 
-/** A piece of a snapshot that this leader must read from disk and send to a follower. */
 export interface SnapshotPieceToSend {
   readonly to: NodeId;
   readonly term: Term;
@@ -239,18 +218,13 @@ export interface SnapshotPieceToSend {
   readonly count: number;
 }
 
-/**
- * Raft state to write to disk. `entries[0].index` may be at or below the last index on disk: the entries then replace the end of
- * the log from there on.
- */
+/** If `entries[0].index` is at or below the last index on disk, the entries replace the log from there on. */
 export interface RaftPersistBatch {
   readonly hardState: HardState | null;
   /** Set when a snapshot replaces the whole log: all earlier entries on disk are void, and `entries` follow the snapshot. */
   readonly reset?: StoredSnapshot;
   readonly entries: readonly LogEntry[];
-  /**
-   * Commit index that is stored with the log on disk. After a restart, at least the entries up to it are known to be committed.
-   */
+  /** Stored with the log. After a restart, at least the entries up to this index are known to be committed. */
   readonly commit: LogIndex;
 }
 
@@ -279,10 +253,7 @@ export interface RaftReady {
   readonly piecesToSend: readonly SnapshotPieceToSend[];
   /** Received pieces of the leader's snapshot, to be stored after `persist` is durable. The snapshot writer answers them. */
   readonly piecesReceived: readonly InstallSnapshot[];
-  /**
-   * A completely received snapshot whose state replaces that of the state machine, before any entry is applied; null if there is
-   * none.
-   */
+  /** A received snapshot whose state replaces that of the state machine, before any entry is applied. */
   readonly restore: StoredSnapshot | null;
   /**
    * Log entries that a quorum has committed, to be applied in this order. They may not be on this node's disk yet, since the

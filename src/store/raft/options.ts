@@ -54,10 +54,7 @@ export interface RaftCoreOptions {
    */
   readonly leaseMs?: number;
   readonly limits?: Partial<RaftCoreLimits>;
-  /**
-   * A number that no other process of this member has had. Absent: the member exchanges no hellos (store/raft/hello.ts), like release
-   * 0.1.0.
-   */
+  /** A number that no other process of this member has had. Absent: no hellos (hello.ts), as in release 0.1.0. */
   readonly incarnation?: number;
   /** Release of this program, which hellos tell the other members. */
   readonly version?: string;

@@ -18,7 +18,6 @@ export class ReplacedProposalTracker {
     this.#onProposalDropped = onProposalDropped;
   }
 
-  /** Notes that this node became the leader of `term`. */
   lead(term: Term, commitIndex: LogIndex): void {
     const decided = this.#log.termAt(commitIndex) ?? asTerm(0);
     for (const led of this.#termsLed) if (led < decided) this.#termsLed.delete(led);

@@ -262,7 +262,6 @@ export class RaftState {
     return this.log.lastIndex > this.origin.index;
   }
 
-  /** Whether no node has ever written to this disk. */
   get isEmpty(): boolean {
     return this.#term === this.origin.term && !this.hasEntries;
   }
@@ -272,7 +271,6 @@ export class RaftState {
     return this.repairing ? 'repairing' : 'whole';
   }
 
-  /** Whether this node is the only voter, and so decides alone. */
   get isAlone(): boolean {
     const { outgoing, voters } = this.membership.current;
     return voters.length === 1 && outgoing.length === 0 && voters[0] === this.id;

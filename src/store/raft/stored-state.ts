@@ -53,7 +53,6 @@ export interface SnapshotContentId {
   readonly hash: string;
 }
 
-/** A complete snapshot on this node's disk. */
 export interface StoredSnapshot extends SnapshotMetadata, SnapshotContentId {}
 
 /** Term and vote, which must be on disk before a message based on them is sent (Raft figure 2, "persistent state"). */

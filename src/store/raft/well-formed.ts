@@ -3,10 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { AppendRequest, RaftMessage } from './messages.ts';
 import type { LogEntryId } from './stored-state.ts';
 
-/**
- * Limit for terms and indexes in messages from peers; messages with higher ones are dropped. Counting on from them could exceed
- * the safe integers.
- */
+/** Messages with higher terms or indexes are dropped. Counting on from them could exceed the safe integers. */
 const HIGHEST = 2 ** 52;
 
 /** Whether a correct peer could have sent this message to `self`. A message that fails the check is dropped without an answer. */
@@ -41,10 +38,7 @@ export function isWellFormedRaftMessage(message: RaftMessage, self: NodeId): boo
   }
 }
 
-/**
- * Whether the entries of an append request follow `previous` without a gap, and their terms never decrease nor exceed the
- * leader's own (Raft §5.3).
- */
+/** Whether the entries follow `previous` without a gap, with terms that never fall or exceed the leader's (Raft §5.3). */
 function isContiguous({ previous, entries, term }: AppendRequest): boolean {
   if (!isPosition(previous) || !isPlausible(previous.index + entries.length)) return false;
   let last = previous;

@@ -52,18 +52,13 @@ export class ClusterInvariantChecker {
   readonly #committed = new Map<number, Committed>();
   readonly #acknowledged = new Map<number, Term>();
   readonly #states = new Map<number, { readonly hash: number; readonly by: string }>();
-  /**
-   * Terms of leaders, by `leader/follower`, for followers whose disk was lost in that term. Their match index may decrease once.
-   */
+  /** By `leader/follower`, the term in which the follower's disk was lost. Its match index may decrease once. */
   readonly #lostSince = new Map<string, Term>();
   #highest: LogIndex = asLogIndex(0);
   #forgotten = 0;
   #forgets = 0;
 
-  /**
-   * Creates an invariant checker. `onBroken` is called with each violation, and the checks continue. Without it, the first
-   * violation is thrown.
-   */
+  /** `onBroken` is called with each violation, and the checks continue. Without it, the first violation is thrown. */
   constructor(
     onBroken: (broken: ClusterInvariantViolation) => void = (broken) => {
       throw broken;
@@ -77,7 +72,6 @@ export class ClusterInvariantChecker {
     return this.#highest;
   }
 
-  /** Number of comparisons that were made for an invariant. */
   checked(promise: ClusterInvariantId): number {
     return this.#checked.get(promise) ?? 0;
   }
@@ -129,10 +123,7 @@ export class ClusterInvariantChecker {
     if (message.type === 'vote-reply' && !message.preVote && message.granted) this.voted(message.from, message.term, message.to);
   }
 
-  /**
-   * Checks that `voter` has not voted for another candidate in this term. Only votes that other members know of count, not
-   * pre-votes.
-   */
+  /** Checks that `voter` has not voted for another candidate. Only votes that others know of count, not pre-votes. */
   voted(voter: NodeId, term: Term, candidate: NodeId): void {
     const earlier = this.#votes.add(voter, term, candidate);
     this.#check('one-vote', earlier === candidate, 'one vote per term', () => ({ voter, term, earlier, candidate }));
@@ -183,10 +174,7 @@ export class ClusterInvariantChecker {
     this.#check(promise, holds, what, detail);
   }
 
-  /**
-   * Drops what the invariant checker knows of log entries up to `index`, and of terms before `term`, to limit its memory on
-   * clusters that run for days.
-   */
+  /** Drops what is known of entries up to `index` and terms before `term`, to limit memory in runs of days. */
   forget(index: number, term: number): void {
     const from = this.#forgets % WALK_EVERY === 0 ? 0 : this.#forgotten;
     this.#forgets += 1;
@@ -364,10 +352,7 @@ export class ClusterInvariantChecker {
   }
 }
 
-/**
- * Removes the log indexes after `from` and up to `upTo` from a map. It visits either the indexes or the map's entries, whichever
- * are fewer.
- */
+/** Removes the indexes in (from, upTo]. Visits either the indexes or the map's entries, whichever are fewer. */
 function dropBetween(map: Map<number, unknown>, from: number, upTo: number): void {
   if (upTo - from < map.size) for (let index = from + 1; index <= upTo; index += 1) map.delete(index);
   else for (const known of map.keys()) if (known <= upTo) map.delete(known);

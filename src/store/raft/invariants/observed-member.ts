@@ -3,16 +3,12 @@ import type { LogIndex } from '../../../base/brand.ts';
 import type { RaftStatus } from '../messages.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
 
-/**
- * A log entry as the invariant checker sees it. Null fields are unknown. `data` may be shortened, if it is shortened in the same
- * way for all members.
- */
+/** Null fields are unknown. `data` may be shortened, if it is shortened in the same way for all members. */
 export interface LogEntryForInvariantCheck extends LogEntryId {
   readonly kind: LogEntry['kind'] | null;
   readonly data: string | null;
 }
 
-/** State of a member for the invariant checker: taken from a RaftCore, or reported by a real node. */
 export interface MemberStateForInvariantCheck {
   readonly status: RaftStatus;
   entries(from: LogIndex, limit: number): readonly LogEntryForInvariantCheck[];

@@ -24,10 +24,7 @@ export class ObservedVotesForInvariantCheck {
     return vote.candidate;
   }
 
-  /**
-   * Notes that a node lost its disk. A vote that neither the voter nor its candidate can remember elects no leader, so it is
-   * dropped.
-   */
+  /** A vote that neither the voter nor its candidate can remember elects no leader, so it is dropped. */
   diskLost(id: NodeId): void {
     for (const [key, { voter, candidate, lost }] of this.#votes) {
       if (voter === id || candidate === id) lost.add(id);

@@ -118,10 +118,7 @@ export class RaftLog {
     return entries;
   }
 
-  /**
-   * Returns log entries from index `from` on for one message: at most `count`, with at most `bytes` UTF-16 units of data, but
-   * always at least one.
-   */
+  /** Entries for one message: at most `count`, with at most `bytes` UTF-16 units of data, but always at least one. */
   batch(from: LogIndex, count: number, bytes: number): { readonly entries: readonly LogEntry[]; readonly bytes: number } {
     const limit = Math.min(this.lastIndex + 1, from + count);
     let end: number = from;

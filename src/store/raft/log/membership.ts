@@ -12,19 +12,13 @@ import { type LogEntrySequence, PackedLogEntrySequence } from './packed-row.ts';
 
 interface InForce {
   readonly from: LogIndex;
-  /**
-   * Index of the 'config' log entry from which this configuration comes; 0 if none is known, as for the configuration with which
-   * the cluster was created.
-   */
+  /** Index of the 'config' entry of this configuration; 0 if none is known, as for the cluster's first one. */
   readonly since: LogIndex;
   readonly configuration: MembershipConfiguration;
 }
 
 export class MembershipHistory {
-  /**
-   * Member configurations in the order of their log indexes. The first one is that of the cluster's creation or of a snapshot,
-   * and is never truncated.
-   */
+  /** In log order. The first one is that of the cluster's creation or of a snapshot, and is never truncated. */
   #history: InForce[];
   #members: readonly NodeId[];
 
@@ -126,9 +120,7 @@ export class MembershipHistory {
     this.#follow(this.current);
   }
 
-  /**
-   * Updates the list of members. It keeps the list object if the members are equal, so that changes can be detected by identity.
-   */
+  /** Keeps the list object if the members are equal, so that changes can be detected by identity. */
   #follow(configuration: MembershipConfiguration): void {
     const members = listMemberIds(configuration);
     if (members.join() !== this.#members.join()) this.#members = members;
@@ -175,9 +167,7 @@ export function validateMembershipConfiguration(value: unknown): MembershipConfi
   };
 }
 
-/**
- * Formats a member configuration as the data of a log entry. Release 0.1.0 reads the first three fields and ignores the others.
- */
+/** Release 0.1.0 reads the first three fields and ignores the others. */
 export function serializeMembershipConfiguration({
   voters,
   outgoing,

@@ -33,7 +33,6 @@ export class PackedLogEntries {
     return this.#rows.length;
   }
 
-  /** Memory in bytes that the packed log entries take outside of V8's heap. */
   get bytes(): number {
     return this.#rows.pageBytes;
   }
@@ -45,10 +44,7 @@ export class PackedLogEntries {
     writeTextToPackedRecord(spot, spot.at + TEXT_AT, data, size);
   }
 
-  /**
-   * Appends a log entry whose text is UTF-8 in `bytes`, from offset `from` to `to`. Most texts are ASCII and are copied
-   * unchanged.
-   */
+  /** The text is the UTF-8 in `bytes` from `from` to `to`. Most texts are ASCII and are copied unchanged. */
   pushBytes(head: Omit<LogEntry, 'index' | 'data'>, { bytes, view }: BufferWithView, from: number, to: number): void {
     if (!isAscii(view, from, to)) {
       this.push({ ...head, data: bytes.toString('utf8', from, to) });
@@ -87,12 +83,10 @@ export class PackedLogEntries {
     return view.getUint32(at + UNITS_AT, true);
   }
 
-  /** Removes the first `count` packed log entries. */
   drop(count: number): void {
     this.#rows.drop(count);
   }
 
-  /** Removes all packed log entries after the first `count`. */
   cut(count: number): void {
     this.#rows.cut(count);
   }

@@ -34,9 +34,7 @@ export class PackedLogEntrySequence implements LogEntrySequence {
     }
   }
 
-  /**
-   * Removes the first `count` log entries. Returns the remaining ones, and the id of the last removed entry, which they follow.
-   */
+  /** Returns the entries after the first `count`, and the id of the last removed entry. */
   without(count: number): { readonly entries: PackedLogEntrySequence; readonly offset: LogEntryId } {
     const index = asLogIndex(this.before + count);
     const offset = { index, term: this.packed.termAt(count - 1) };

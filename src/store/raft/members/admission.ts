@@ -3,7 +3,6 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { MembershipHistory } from '../log/membership.ts';
 import { hasVoterListConflict, type VoterList } from '../member-list.ts';
 
-/** What the accepting node knows. */
 export interface PeerView {
   readonly self: NodeId;
   readonly members: readonly NodeId[];
@@ -12,7 +11,6 @@ export interface PeerView {
   readonly decidesAlone: boolean;
 }
 
-/** What the connecting node says in its handshake. */
 export interface PeerClaim {
   readonly peer: NodeId;
   /** Null from release 0.1.0. */

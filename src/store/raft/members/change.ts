@@ -44,10 +44,7 @@ export type MembershipChangeStartResult =
 /** Maximum number of former members whose names are remembered, so that no new member gets them. The oldest are dropped first. */
 const MAX_REMOVED = 1_000;
 
-/**
- * Returns the configuration after a change of the members, or the reason why the change is refused. If the voters change, it is a
- * joint configuration (Raft §6).
- */
+/** The next configuration, or why the change is refused. If the voters change, it is a joint one (Raft §6). */
 export function computeNextMembership(
   current: MembershipConfiguration,
   change: MembershipChange,
@@ -122,7 +119,6 @@ function unknown(current: MembershipConfiguration, id: NodeId): MembershipRefusa
 
 const refuse = (reason: MembershipRefusalReason, detail: string): MembershipRefusal => ({ reason, detail });
 
-/** Returns the URL of each of these nodes whose URL is known. */
 export function listAddresses(ids: readonly NodeId[], known: Readonly<Record<string, string>>): ReadonlyMap<NodeId, string> {
   return new Map(ids.flatMap((id) => (known[id] === undefined ? [] : [[id, known[id]]])));
 }

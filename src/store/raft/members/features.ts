@@ -32,7 +32,6 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   [ETCD_RAFT_FEATURE]: "the commands of etcd's API",
 };
 
-/** A member that is not known to support a feature, which therefore cannot be used yet. */
 export interface MemberWithoutFeature {
   readonly id: NodeId;
   /** Whether the member runs an older release. False: it has not reported its features yet, and may be starting. */
@@ -58,7 +57,6 @@ export function findMemberWithout(
   return id === undefined ? null : { id, isOlder: reports.featuresOf(id) !== null || reports.isSilent(id) };
 }
 
-/** Explains which member prevents the use of a feature, and what to do. */
 export function explainMemberBlockingFeatures(
   { id, isOlder }: { readonly id: string; readonly isOlder: boolean },
   feature: string = TRANSACTIONS_RAFT_FEATURE,

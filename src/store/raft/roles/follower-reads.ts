@@ -73,7 +73,6 @@ export class FollowerReadIndexRequests {
     }
   }
 
-  /** Fails all pending reads of this follower. */
   leave(): void {
     this.#failAsked();
     this.#state.outbox.fail(this.#waiting);

@@ -30,9 +30,7 @@ export class LeaderFollowerTable {
     return this.#progress.get(id);
   }
 
-  /**
-   * Updates the leader's list of peers: every other member of the newest configuration, and those that have just been removed.
-   */
+  /** The peers are all other members of the newest configuration, and those that have just been removed. */
   followMembership(): void {
     const { electionMs, id, log, membership, now } = this.#state;
     const { current, members } = membership;

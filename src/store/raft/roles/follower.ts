@@ -103,10 +103,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
     this.#confirm(request, covered);
   }
 
-  /**
-   * Returns the append request without entries that this node has compacted: they are committed and must not be appended again
-   * (willemt/raft#118).
-   */
+  /** Drops entries that this node has compacted: they are committed, and must not be appended again (willemt/raft#118). */
   #beyondOffset(request: AppendRequest): AppendRequest {
     const { offset } = this.#state.log;
     const skipped = offset.index - request.previous.index;

@@ -11,7 +11,6 @@ import { type ReadIndexRequester, ReadIndexRounds } from './reads.ts';
 export class LeaderReadConfirmer {
   readonly #state: RaftState;
   readonly #lease: LeaderLease;
-  /** Returns the replication progress of the other members. */
   readonly #peers: () => ReadonlyMap<NodeId, PeerReplicationTracker>;
   readonly #reads = new ReadIndexRounds();
   readonly #poll: ReadQuorumSelector;
@@ -60,7 +59,6 @@ export class LeaderReadConfirmer {
     this.#answer(this.#reads.expire(now - 2 * electionMs), null);
   }
 
-  /** Fails all waiting reads, since this node no longer leads. */
   abandon(): void {
     this.#answer(this.#reads.abandon(), null);
   }
@@ -105,10 +103,7 @@ export class LeaderReadConfirmer {
     );
   }
 
-  /**
-   * Notes that the messages of this turn were handed out. If the few members asked first were too slow, these messages have asked
-   * all members.
-   */
+  /** Called after the messages of a turn. If the few members asked first were too slow, these have asked all. */
   sent(): void {
     if (this.#state.now >= this.#poll.deadline) this.#poll.settled();
   }
@@ -122,9 +117,7 @@ export class LeaderReadConfirmer {
     if (confirmed >= own) this.#poll.settled();
   }
 
-  /**
-   * Answers readers with the index at which they may read, or with null if the read failed. Followers among them get a message.
-   */
+  /** Answers readers with their read index, or with null if the read failed. Followers among them get a message. */
   #answer(readers: readonly ReadIndexRequester[], index: LogIndex | null): void {
     const { hellos, id, membership, outbox, term } = this.#state;
     const tickets: ReadIndexTicket[] = [];

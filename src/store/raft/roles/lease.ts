@@ -15,9 +15,7 @@ interface AskedRound {
 
 export class LeaderLease {
   readonly #leaseMs: number;
-  /**
-   * Fraction of a promised time for which the lease lasts. The rest allows for voters whose clocks run faster than the leader's.
-   */
+  /** The share of a promised time that the lease lasts. The rest allows for voters whose clocks run faster. */
   readonly #share: number;
   /** Read rounds that may still begin a lease, oldest first. */
   #asked: AskedRound[] = [];
@@ -42,10 +40,7 @@ export class LeaderLease {
     this.#asked.push({ round, askedAt });
   }
 
-  /**
-   * Notes the promise of a voter that has heard this leader in a read round and withholds its vote. With a majority of promises,
-   * the lease is extended.
-   */
+  /** Notes that a voter withholds its vote since a read round. A majority of such promises extends the lease. */
   promised(promise: LeaderLeaseAck, self: NodeId, configuration: MembershipConfiguration): void {
     if (promise.readRound <= (this.#promises.get(promise.from)?.readRound ?? 0)) return;
     this.#promises.set(promise.from, promise);
@@ -59,10 +54,7 @@ export class LeaderLease {
     if (until > this.#until) this.#until = until;
   }
 
-  /**
-   * Ends the lease and drops the promise of `voter` to withhold its vote: its disk is empty, so its process knows nothing of the
-   * promise.
-   */
+  /** Ends the lease and drops the promise of `voter`: its disk is empty, so its process knows nothing of it. */
   forget(voter: NodeId): void {
     if (this.#promises.delete(voter)) this.#until = asMillis(0);
   }
@@ -109,10 +101,7 @@ export class LeaderLeaseVoteRestriction {
     return this.#longestMs;
   }
 
-  /**
-   * Shortens the stored duration of promises if those of earlier processes have expired. Called when the disk is written in any
-   * case.
-   */
+  /** Shortens the stored duration once earlier processes' promises have expired. Called when the disk is written anyway. */
   settle(now: Millis): void {
     this.#longestMs = now < this.#earlierUntil ? Math.max(this.#longestMs, this.#electionMs) : this.#electionMs;
   }

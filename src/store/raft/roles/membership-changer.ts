@@ -18,10 +18,8 @@ import type { RaftState } from '../state.ts';
 import type { LogEntryId, MembershipConfiguration } from '../stored-state.ts';
 import type { PeerReplicationTracker } from './progress.ts';
 
-/** Functions of the leader that a change of the cluster's members uses. */
 export interface MembershipChangerDependencies {
   progressOf(peer: NodeId): PeerReplicationTracker | undefined;
-  /** Appends a 'config' entry with this member configuration to the leader's log. */
   append(data: string): LogEntryId;
   handOver(to: NodeId): void;
   /**

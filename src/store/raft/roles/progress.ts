@@ -38,10 +38,7 @@ export class PeerReplicationTracker {
   #state: PeerReplicationMode = 'probe';
   #matchIndex = asLogIndex(0);
   #nextIndex: LogIndex;
-  /**
-   * Whether a probe with log entries is unanswered, so that no other is sent. If it was lost, the answer to a heartbeat ends the
-   * wait.
-   */
+  /** While a probe with entries is unanswered, no other is sent. If it was lost, a heartbeat's answer ends the wait. */
   #probing = false;
   #inflight: Inflight[] = [];
   #inflightBytes = 0;
@@ -172,9 +169,7 @@ export class PeerReplicationTracker {
     return false;
   }
 
-  /**
-   * Notes that the connection to the peer closed. Log entries would be lost, so none are sent until the peer answers a heartbeat.
-   */
+  /** Entries would be lost, so none are sent until the peer answers a heartbeat. */
   disconnected(): void {
     if (this.#sending !== null) {
       this.#sending.sent = this.#sending.acknowledged;
@@ -184,9 +179,7 @@ export class PeerReplicationTracker {
     this.#probing = true;
   }
 
-  /**
-   * Returns to probing for the last log entry that the peer has in common with the leader, since messages in flight may be lost.
-   */
+  /** Searches again for the last entry that the peer shares with the leader, since messages in flight may be lost. */
   becomeProbe(nextIndex: LogIndex = logIndexAfter(this.#matchIndex)): void {
     this.#state = 'probe';
     this.#probing = false;
@@ -209,10 +202,7 @@ export class PeerReplicationTracker {
     this.#sending = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now };
   }
 
-  /**
-   * Returns the next piece of the snapshot to send to the peer. Null if enough pieces are unanswered; the leader calls it until
-   * then.
-   */
+  /** Null if enough pieces are unanswered; the leader calls it until then. */
   nextPiece(
     now: Millis,
     pieceBytes: number,
@@ -234,10 +224,7 @@ export class PeerReplicationTracker {
     return { offset: sent, count };
   }
 
-  /**
-   * Processes the peer's request for its next piece of the snapshot, which begins at byte `next`: further on, or at 0 if the peer
-   * lost what it had.
-   */
+  /** The peer wants the piece at byte `next`: further on, or at 0 if it lost what it had. */
   pieceAnswered(last: LogEntryId, next: number, now: Millis, patienceMs: number): void {
     const sending = this.#sending;
     if (sending === null || sending.snapshot.last.index !== last.index || next > sending.snapshot.sizeBytes) return;

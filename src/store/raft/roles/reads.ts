@@ -50,9 +50,7 @@ export class ReadIndexRounds {
     this.#waitingSince ??= now;
   }
 
-  /**
-   * Starts one read round for all waiting reads; with `always` also if none wait. Returns whether there is a round to confirm.
-   */
+  /** Starts one round for all waiting reads; with `always` also if none wait. Returns whether there is a round. */
   startRound(commitIndex: LogIndex, now: Millis, always = false): boolean {
     if (this.#waiting.length === 0 && !always) return false;
     this.#round += 1;

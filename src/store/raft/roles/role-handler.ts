@@ -15,10 +15,7 @@ import type {
 } from '../messages.ts';
 import type { LogEntryId } from '../stored-state.ts';
 
-/**
- * Base class of the Raft roles (follower, candidate, leader): one method per input, with `state.now` as the time. By default they
- * do nothing.
- */
+/** One method per input, with `state.now` as the time. By default they do nothing. */
 export abstract class RaftRoleHandler {
   abstract readonly role: Exclude<RaftRole, 'learner'>;
   abstract readonly deadline: Millis;
@@ -47,7 +44,6 @@ export abstract class RaftRoleHandler {
   onPeerClosed(_peer: NodeId): void {}
   /** Called once before every Ready, so that the role sends what it has collected. */
   beforeReady(): void {}
-  /** Called when the node changes to another role. */
   leave(): void {}
   get votes(): { readonly granted: ReadonlySet<NodeId>; readonly refused: ReadonlySet<NodeId> } | null {
     return null;

@@ -16,10 +16,7 @@ export function canSendEntries(state: RaftState, progress: PeerReplicationTracke
   return isInLog && progress.maySendEntries(limits.inflightAppends, windowBytes(state, progress));
 }
 
-/**
- * Returns the log entries for the next append request to this follower. Their size is limited, since leader and follower each
- * process a message in one turn.
- */
+/** The size is limited, since leader and follower each process a message in one turn. */
 export function nextAppendBatch(
   state: RaftState,
   progress: PeerReplicationTracker,
@@ -40,10 +37,7 @@ function windowBytes(state: RaftState, progress: PeerReplicationTracker): number
   return Math.min(inflightCatchUpBytes, Math.max(firstCatchUpBytes, progress.acknowledgedBytes));
 }
 
-/**
- * Sends the next pieces of a snapshot to a peer whose missing entries are compacted, if the peer was heard within the last
- * election timeout.
- */
+/** Sends only to a peer that was heard within the last election timeout. */
 export function sendSnapshotPieces(state: RaftState, progress: PeerReplicationTracker): void {
   const { electionMs, limits, log, now, outbox, snapshot: newest, term } = state;
   if (now - progress.heardAt > electionMs) return;

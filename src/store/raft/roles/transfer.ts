@@ -16,10 +16,7 @@ export class LeadershipTransfer {
     this.#onSent = onSent;
   }
 
-  /**
-   * The member to which this leader transfers its leadership; null if there is no transfer. During a transfer, proposals are
-   * refused, so that the target can catch up.
-   */
+  /** Null if there is no transfer. During one, proposals are refused, so that the target can catch up. */
   get target(): NodeId | null {
     return this.#target;
   }
@@ -60,10 +57,7 @@ export class LeadershipTransfer {
     if (this.#state.now >= this.#giveUpAt) this.abort();
   }
 
-  /**
-   * Called when this node stops leading. If the transfer target was told to campaign, this is most likely the reason, and the
-   * transfer has succeeded.
-   */
+  /** If the target was told to campaign, that is most likely why this node stops leading: the transfer has succeeded. */
   leave(): void {
     if (!this.#sent) this.abort();
   }
