@@ -64,10 +64,7 @@ export class ProposalAndReadQueue {
     }
   }
 
-  /**
-   * Whether all members support the command of a client call. If not, the call is refused, or queued again while a member may
-   * still be starting.
-   */
+  /** If not all members support the command, the call is refused, or queued again while one may still be starting. */
   #isUnderstood(call: QueuedProposal, now: Millis): boolean {
     const { done, needs } = call;
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);

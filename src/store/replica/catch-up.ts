@@ -2,10 +2,7 @@
 import type { LogIndex } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 
-/**
- * A member with fewer committed entries left to apply than this counts as caught up, as for its leader
- * (store/raft/roles/send-window.ts).
- */
+/** With fewer entries left to apply, a member counts as caught up, as for its leader (store/raft/roles/send-window.ts). */
 const CAUGHT_UP_ENTRIES = LIMITS.uncommittedEntries;
 
 export class ReplicaCatchUpProgress {
@@ -14,10 +11,7 @@ export class ReplicaCatchUpProgress {
   #applied: LogIndex;
   #hasFinishedStart = false;
 
-  /**
-   * `committed`: lower bound of the commit index, as recovered from the disk. `applied`: index of the recovered snapshot's last
-   * entry.
-   */
+  /** `committed` is the recovered lower bound of the commit index, `applied` the end of the recovered snapshot. */
   constructor(committed: LogIndex, applied: LogIndex) {
     this.#committedAtStart = committed;
     this.#committed = committed;

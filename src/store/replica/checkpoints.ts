@@ -8,10 +8,7 @@ export interface StateHashCheckpoint {
   readonly hash: number;
 }
 
-/**
- * Interval in log entries at which each member keeps a hash of its state, so that members with different applied indexes can be
- * compared.
- */
+/** Each member keeps a hash at this interval, so that members with different applied indexes can be compared. */
 export const STATE_HASH_INTERVAL_ENTRIES = 256;
 const KEPT = 8;
 

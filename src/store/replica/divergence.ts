@@ -7,10 +7,7 @@ import type { LogIndex, NodeId, WallClockTime } from '../../base/brand.ts';
 import { tallyVotes } from '../raft/quorum.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 
-/**
- * A member's report for comparing states: the hash of its state after one entry, and the entry's term, so that different entries
- * at one index are noticed too.
- */
+/** The hash of a member's state after one entry. The term shows different entries at one index too. */
 export interface StateHashReport extends LogEntryId {
   readonly hash: number;
 }
@@ -26,7 +23,6 @@ export interface StateDivergence {
 /** Whether the node has led alone from an outdated folder, so that its log is not the cluster's. */
 export const isFork = ({ index, from }: StateDivergence): boolean => index === 0 && from.length > 0;
 
-/** Describes a difference between the states of nodes, and the command that fixes it. */
 export function describeStateDivergence(id: string, { index, from, stopped }: StateDivergence): string {
   const others = from.length === 0 ? 'the others' : from.join(', ');
   if (isFork({ index, from, stopped })) {
@@ -51,19 +47,13 @@ const NO_VOTERS: ReadonlySet<NodeId> = new Set();
 export class ReplicaStateComparison {
   readonly #own = new Map<LogIndex, StateHashReport>();
   readonly #reported = new Map<NodeId, Map<LogIndex, StateHashReport>>();
-  /**
-   * Log indexes for which other nodes have reported a state hash and which this replica has not applied yet. It compares its own
-   * state there later.
-   */
+  /** Indexes that other nodes have reported and this replica has not applied yet. It compares its state there later. */
   readonly #awaited = new Set<LogIndex>();
   #nextSecondAt = 0;
   #due: StateHashReport | null = null;
   #difference: StateHashReport | null = null;
 
-  /**
-   * Called when a snapshot has replaced this replica's state. `time` is that of the state's last entry, from which the time of
-   * the next comparison follows.
-   */
+  /** Called after a snapshot was installed. The next comparison follows from `time`, that of its last entry. */
   restored(time: WallClockTime): void {
     this.#nextSecondAt = nextSecond(time);
   }
@@ -91,10 +81,7 @@ export class ReplicaStateComparison {
     }
   }
 
-  /**
-   * Returns the newest hash of this replica's state that must still be sent to the others; null if there is none. Returns each
-   * only once.
-   */
+  /** The newest hash that must still be sent to the others, if any. Returns each only once. */
   takeDue(): StateHashReport | null {
     const due = this.#due;
     this.#due = null;
@@ -108,9 +95,7 @@ export class ReplicaStateComparison {
     return difference;
   }
 
-  /**
-   * Compares a state hash that another node has reported. Returns this replica's own hash after the same entry; null if unknown.
-   */
+  /** Compares another node's hash. Returns this replica's own after the same entry; null if unknown. */
   heard(from: NodeId, report: StateHashReport, applied: LogIndex): StateHashReport | null {
     const reports = this.#reported.get(from) ?? new Map<LogIndex, StateHashReport>();
     this.#reported.set(from, reports);
@@ -143,7 +128,6 @@ export class ReplicaStateComparison {
     return undecided;
   }
 
-  /** Groups the other nodes by the state hash that they have reported for the same index. */
   #groupsAt(own: StateHashReport): { readonly equal: readonly NodeId[]; readonly different: readonly (readonly NodeId[])[] } {
     const equal: NodeId[] = [];
     const different = new Map<string, NodeId[]>();

@@ -98,10 +98,7 @@ export class FullDiskHandler {
     this.#cancelPoll?.();
   }
 
-  /**
-   * Delay in milliseconds before a leader with a full disk transfers the leadership. It is long enough for a new leader to notice
-   * that its own disk is full.
-   */
+  /** The wait before a transfer of leadership: long enough for a new leader to notice that its own disk is full. */
   get #pauseMs(): Millis {
     return asMillis(2 * this.#parts.electionMs);
   }

@@ -20,7 +20,6 @@ export interface HaltStatus extends Halt {
   readonly detail: string;
 }
 
-/** Describes why the node `id` does not serve, and what to do. */
 export function describeHalt(id: string, { cause, file, peer, address, index }: Halt): string {
   const backup = `raftkv-tui backup FILE --from ${id}`;
   const elsewhere = address === undefined ? '' : ` at ${address}`;

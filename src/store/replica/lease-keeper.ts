@@ -8,10 +8,7 @@ import { TimeOrderedHeap } from '../../base/time-heap.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
 import type { LinearizableReadOutcome } from './waiting.ts';
 
-/**
- * Result of renewing a lease. `ttlMs`: the lease's time to live, counted from the call; null if the lease has ended or is about
- * to.
- */
+/** `ttlMs` counts from the call. It is null if the lease is gone or about to expire. */
 export interface LeaseRenewalResult {
   readonly lease: number;
   readonly ttlMs: Millis | null;
@@ -22,11 +19,8 @@ export type LeaseKeepAliveOutcome =
 
 export interface LeaseKeeperOptions {
   readonly now: () => Millis;
-  /** Returns the leases in this node's applied state, by id. */
   readonly leases: () => ReadonlyMap<number, { readonly ttlMs: number }>;
-  /**
-   * Calls `done` once a majority has confirmed that this node is the leader, and everything committed before the call is applied.
-   */
+  /** Calls `done` once a majority has confirmed this leader, and all that was committed before is applied. */
   readonly confirmLeadership: (deadline: Millis, done: (outcome: LinearizableReadOutcome) => void) => void;
   /** Proposes to end an expired lease. Calls `done` with true once the lease has ended, or with false if it may still exist. */
   readonly revoke: (lease: number, done: (hasEnded: boolean) => void) => void;
@@ -89,10 +83,7 @@ export class LeaseExpiryScheduler {
     this.#forgetTimes();
   }
 
-  /**
-   * Called after a log entry of `term` was applied, which may have granted a lease. `reply` is null for entries that Raft itself
-   * appended.
-   */
+  /** The entry may have granted a lease. `reply` is null for entries that Raft itself appended. */
   applied(term: Term, reply: KvCommandReply | null): void {
     if (this.#isCounting) {
       if (reply?.type !== 'lease' || this.#endsAt.has(reply.lease)) return;

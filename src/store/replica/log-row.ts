@@ -6,7 +6,6 @@ import type { LogRow } from './status.ts';
 
 const ROW_TEXT = 120;
 
-/** Formats a log entry as a row for the log view. */
 export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): LogRow {
   if (kind !== 'command') {
     // The text stays `config`: consoles compare it between nodes of different releases.

@@ -22,13 +22,10 @@ export interface QueuedChange {
 
 interface ProposedChange extends QueuedChange {
   readonly at: LogEntryId;
-  /**
-   * The joint configuration of this membership change once it is committed; any leader then completes the change. Null before.
-   */
+  /** The joint configuration once it is committed, else null. Any leader then completes the change. */
   committed: MembershipConfiguration | null;
 }
 
-/** What membership changes need from the replica. */
 export interface MembershipOptions {
   /** Why membership changes are refused at present; null if they are accepted. */
   readonly refusal: () => ErrorKind | null;
@@ -52,7 +49,6 @@ export class ReplicaMembershipChanger {
     this.#addresses = core.addresses;
   }
 
-  /** The URL of each member in the newest configuration of the cluster. */
   get addresses(): ReadonlyMap<NodeId, string> {
     return this.#addresses;
   }
@@ -72,9 +68,7 @@ export class ReplicaMembershipChanger {
     this.#ports.schedule();
   }
 
-  /**
-   * Reports a new cluster configuration to `onMembers`. This comes before messages are sent, since some may be for new members.
-   */
+  /** Reports a new configuration to `onMembers` before messages are sent, since some may be for new members. */
   tell(): void {
     const { areMembersCommitted: isCommitted, configuration, contacts } = this.#core;
     const last = this.#reported;
@@ -111,10 +105,7 @@ export class ReplicaMembershipChanger {
     this.#settle((call) => (call.at.index === at.index && call.at.term === at.term ? refusal('NOT_LEADER') : null));
   }
 
-  /**
-   * Called when this node lost its leadership. Membership changes whose joint configuration is committed succeed, since any
-   * leader completes them.
-   */
+  /** Changes whose joint configuration is committed succeed, since any leader completes them. */
   leadershipLost(): void {
     this.#settle(({ at, committed }) => committed && { ok: true, configuration: { ...committed, outgoing: [] }, at });
   }

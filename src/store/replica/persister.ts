@@ -13,9 +13,7 @@ export interface PersisterOptions {
   readonly transport: RaftTransport;
   readonly fullDisk: Pick<FullDiskHandler, 'foundNoRoom' | 'stored'>;
   readonly snapshotter: Pick<SnapshotManager, 'receivePiece'>;
-  /**
-   * Called when the data of the Raft core's output (Ready) number `seq` are durable. The Raft core learns it in its next turn.
-   */
+  /** Called when Ready number `seq` is durable. The Raft core learns it in its next turn. */
   readonly onPersisted: (seq: number) => void;
   readonly onFatal: (error: Error) => void;
 }
@@ -24,10 +22,7 @@ export interface PersisterOptions {
 interface WrittenBatch {
   readonly turns: RaftReady[];
   readonly startedAt: Millis;
-  /**
-   * True if the messages that wait for this batch must not be sent, because log entries of it or of an earlier one did not fit on
-   * the disk.
-   */
+  /** The waiting messages must not be sent, because entries of this batch or an earlier one did not fit on the disk. */
   isVoid: boolean;
 }
 
@@ -40,7 +35,6 @@ export class RaftReadyPersister {
     this.#options = options;
   }
 
-  /** Number of batches of log entries that are being written to the disk. */
   get batches(): number {
     return this.#batches.length;
   }

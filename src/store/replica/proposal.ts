@@ -8,7 +8,6 @@ import { MAX_SHORT_COUNT } from '../kv/snapshot-records.ts';
 import type { ProposalAdmissionTraits } from './options.ts';
 
 export interface Proposal extends Required<ProposalAdmissionTraits> {
-  /** The text of the log entry. */
   readonly data: string;
 }
 

@@ -16,17 +16,13 @@ import { ReplicaStateComparison, type StateDivergence, type StateHashReport } fr
 import type { ReplicaOptions } from './options.ts';
 import type { CancelFunction } from './ports.ts';
 
-/**
- * Milliseconds without a new applied entry after which this member reports its state hash once, so that all compare the same
- * state.
- */
+/** After this long without a new entry, a member reports its hash once, so that all compare the same state. */
 const QUIET_MS = asMillis(500);
 /** Interval in milliseconds at which the members are asked again about an unresolved difference between their states. */
 const ASK_AGAIN_MS = asMillis(5_000);
 
 type Options = Pick<ReplicaOptions, 'id' | 'clock' | 'transport' | 'divergence' | 'onDivergence'>;
 
-/** The replica whose state is compared with that of the other members. */
 export interface StateHashSource {
   readonly appliedIndex: LogIndex;
   readonly machine: { hash(): number };
@@ -87,10 +83,7 @@ export class StateHashExchange {
     this.#comparison.restored(time);
   }
 
-  /**
-   * Called at the end of each turn of the replica's loop, to report a new state hash to the others. A member that is far behind
-   * reports none.
-   */
+  /** Reports a new state hash to the others. A member that is far behind reports none. */
   turned(isBehind: boolean): void {
     if (!this.#hasApplied || this.isStopped) return;
     this.#hasApplied = false;
@@ -100,10 +93,7 @@ export class StateHashExchange {
     this.#checkLater(QUIET_MS);
   }
 
-  /**
-   * Handles a Raft event. After a change of the leader, this member reports its state hash again, since the new leader may have
-   * missed the last report.
-   */
+  /** After a change of the leader, the hash is reported again, since the new leader may have missed the last report. */
   happened(event: RaftEvent): void {
     if (event.type !== 'role' || event.role !== 'follower' || event.leader === null) return;
     this.#reportedAt = -1;
@@ -149,10 +139,7 @@ export class StateHashExchange {
     this.#checkLater(QUIET_MS);
   }
 
-  /**
-   * Compares the state hashes that all members have reported. A difference without a majority is reported only after all members
-   * had time to answer.
-   */
+  /** A difference without a majority is reported only after all members had time to answer. */
   #judge(hadTime: boolean): void {
     const before = this.#divergence;
     const verdict = this.#comparison.verdict(this.#options.id, this.#replica.coreStatus().configuration);

@@ -3,16 +3,10 @@ import { asMillis, type Millis } from '../../base/brand.ts';
 import type { CancelFunction, ReplicaClock } from './ports.ts';
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
-/**
- * Pause in milliseconds after each turn in which a follower that lags far behind applies entries. It leaves processor time to the
- * nodes that serve clients.
- */
+/** A follower that is far behind pauses after each turn, to leave processor time to the nodes that serve clients. */
 const CATCH_UP_PAUSE_MS = asMillis(2);
 
-/**
- * Longest delay of a Node.js timer in milliseconds: one with a longer delay fires at once. If the deadline is later, the next
- * turn starts another timer.
- */
+/** A Node.js timer with a longer delay fires at once. For a later deadline, the next turn starts another timer. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export class TurnScheduler {
@@ -30,7 +24,6 @@ export class TurnScheduler {
     this.#turn = turn;
   }
 
-  /** Requests that the replica's loop runs a turn as soon as the sockets are read. */
   schedule(): void {
     if (this.#scheduled || this.#stopped) return;
     this.#scheduled = true;
@@ -50,7 +43,6 @@ export class TurnScheduler {
     });
   }
 
-  /** Delays the next turn of the replica's loop by CATCH_UP_PAUSE_MS. */
   pause(): void {
     if (this.#isPaused) return;
     this.#isPaused = true;

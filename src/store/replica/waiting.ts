@@ -81,18 +81,12 @@ export class PendingClientReplies {
     waiting.done(mine ? { ok: true, reply, at } : { ok: false, error: 'NOT_LEADER' });
   }
 
-  /**
-   * Called when a snapshot has replaced the state up to `index`. The outcome of the writes that were proposed up to there is
-   * unknown.
-   */
+  /** A snapshot has replaced the state up to `index`. The outcome of the writes proposed up to there is unknown. */
   skippedTo(index: LogIndex): void {
     for (const at of [...this.#proposals.keys()]) if (at <= index) this.#settle(at, { ok: false, error: 'UNKNOWN_OUTCOME' });
   }
 
-  /**
-   * Called when a newer leader has committed another entry at this log index. The write that was proposed there definitely did
-   * not happen.
-   */
+  /** A newer leader has committed another entry at this index. The write proposed there definitely did not happen. */
   truncated(at: LogEntryId): void {
     if (this.#proposals.get(at.index)?.at.term === at.term) this.#settle(at.index, { ok: false, error: 'NOT_LEADER' });
   }
@@ -136,7 +130,6 @@ export class PendingClientReplies {
     for (const read of late) read.done({ ok: false, error: 'NO_QUORUM' });
   }
 
-  /** Fails all waiting client calls: writes with `error.proposals`, reads with `error.reads`. */
   abandon(error: { readonly proposals: ErrorKind; readonly reads: ErrorKind }): void {
     for (const index of [...this.#proposals.keys()]) this.#settle(index, { ok: false, error: error.proposals });
     const reads = [...this.#reads.values(), ...this.#granted];
