@@ -29,10 +29,7 @@ interface WriteIdentity {
   readonly acknowledged?: number | undefined;
 }
 
-/**
- * Creates the parameter schema of an RPC method that writes: the method's own fields, the identity of the write, and the fields
- * of every call.
- */
+/** The method's own fields, the identity of the write, and the fields of every call. */
 export function writeParamsSchema<Fields extends z.ZodRawShape>(fields: Fields) {
   return z.strictObject({ ...fields, ...requestId, ...commonRpcParamSchemas }).check((context) => {
     const message = identityProblem(context.value as WriteIdentity);
@@ -82,7 +79,6 @@ export function requireExactlyOneValueField(context: z.core.ParsePayload<ValueFi
   context.issues.push({ code: 'custom', input: context.value, message });
 }
 
-/** Schemas of the RPC parameters that select a range of keys for a read or delete. */
 export const keyRangeParamSchemas = {
   start: keyRangeBoundSchema.optional().describe('First key, included.'),
   end: keyRangeBoundSchema.optional().describe('The end of the range, exclusive.'),

@@ -18,10 +18,7 @@ function compiledSchema(method: RpcMethodName, part: 'params' | 'result'): z.Zod
   return made;
 }
 
-/**
- * Validates the parameters of an RPC call and fills in defaults. Throws RpcError INVALID_PARAMS or TOO_LARGE, which names the
- * invalid parameter.
- */
+/** Fills in defaults. Throws RpcError INVALID_PARAMS or TOO_LARGE, which names the invalid parameter. */
 export function parseRpcParams<M extends RpcMethodName>(method: M, params: unknown): RpcMethodParams<M> {
   const checked = compiledSchema(method, 'params').safeParse(params ?? {});
   if (checked.success) return checked.data as RpcMethodParams<M>;
@@ -50,10 +47,7 @@ export function parseNotificationParams<M extends 'node.event' | 'kv.event' | 't
   throw refusal(checked.error);
 }
 
-/**
- * Whether a received value has no errors except unknown strings where one of a fixed list is expected, as a later release may
- * send.
- */
+/** Whether the only errors are unknown strings in place of one from a fixed list, as a later release may send. */
 function hasOnlyNewWords(error: z.core.$ZodError, value: unknown): boolean {
   return error.issues.every(({ code, path }) => {
     if (code !== 'invalid_value' && code !== 'invalid_union') return false;

@@ -27,7 +27,6 @@ export const linkFaultSchema = lazyValue(() =>
   }),
 );
 
-/** Creates the schema for the value of one option of an injected node fault. */
 function valueSchema(option: NodeFaultOption): z.ZodType {
   switch (option.type) {
     case 'delay':
@@ -56,13 +55,9 @@ function nodeFaultSchema<Kind extends NodeFaultKind>(kind: Kind) {
 export const diskFaultSchema = lazyValue(() => nodeFaultSchema('disk'));
 export const clockFaultSchema = lazyValue(() => nodeFaultSchema('clock'));
 
-/** Duration of one event-loop stall that is injected into a node, in milliseconds. */
 export const eventLoopStallMsSchema = z.int().min(LIMITS.minStallMs).max(LIMITS.maxStallMs);
 
-/**
- * Describes the fields of an injected node fault for the protocol reference: `{node, slowMs, hang, until}`, followed by their
- * meanings.
- */
+/** For the protocol reference: `{node, slowMs, hang, until}`, followed by their meanings. */
 function describeRules(kind: NodeFaultKind): string {
   const options = Object.entries<NodeFaultOption>(NODE_FAULTS[kind].options);
   const names = ['node', ...options.map(([name]) => name), 'until'];

@@ -19,7 +19,6 @@ export const nonNegativeIntSchema = z
   .min(0)
   .overwrite((value) => (value === 0 ? 0 : value));
 export const positiveIntSchema = z.int().min(1);
-/** Schema for a measured value: a finite number, possibly with a fraction. */
 export const finiteNumberSchema = z.number();
 export const shortTextSchema = z.string().max(4_096);
 
@@ -39,10 +38,7 @@ function textProblem(text: string, limitBytes: number): Problem | null {
   return null;
 }
 
-/**
- * Creates a schema for well-formed Unicode text of at most `limitBytes` in UTF-8. Text that is too long gives another
- * error kind than malformed text.
- */
+/** Well-formed Unicode of at most `limitBytes` in UTF-8. Too long and malformed text give different error kinds. */
 export function createBoundedTextSchema(limitBytes: number): z.ZodString {
   return z.string().check((context) => {
     const problem = textProblem(context.value, limitBytes);

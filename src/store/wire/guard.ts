@@ -26,7 +26,6 @@ export interface RpcFrameLimits extends JsonComplexityLimits {
   readonly bytes: number;
 }
 
-/** Size limits for RPC frames that a node receives from clients. */
 export const CLIENT_FRAME_LIMITS: RpcFrameLimits = {
   bytes: LIMITS.frameBytes,
   depth: LIMITS.frameDepth,
@@ -38,14 +37,12 @@ export const PEER_FRAME_LIMITS: RpcFrameLimits = {
   depth: LIMITS.frameDepth,
   tokens: LIMITS.frameTokens,
 };
-/** Size limits for a node's RPC responses, which clients receive. */
 export const RESPONSE_FRAME_LIMITS: RpcFrameLimits = {
   bytes: LIMITS.replyFrameBytes,
   depth: LIMITS.replyFrameDepth,
   tokens: LIMITS.replyFrameTokens,
 };
 
-/** An invalid JSON-RPC request, which gets an error response. */
 export interface InvalidJsonRpcRequest {
   readonly kind: ErrorKind;
   readonly detail: string;
@@ -121,10 +118,7 @@ function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
   return batch ? { type: 'calls', batch, calls, refused: problems } : { type: 'refused', ...first, fatal: false };
 }
 
-/**
- * Whether an item of a received frame is a JSON-RPC notification. It gets no response, not even for invalid parameters (JSON-RPC
- * 2.0 §4.1).
- */
+/** A notification gets no response, not even for invalid parameters (JSON-RPC 2.0 §4.1). */
 function isNotification(item: unknown): boolean {
   return isObject(item) && item['jsonrpc'] === '2.0' && typeof item['method'] === 'string' && item['id'] === undefined;
 }
@@ -154,10 +148,7 @@ function callProblem(item: unknown): string | null {
   return method.length <= LIMITS.methodLength ? null : 'there is no method with so long a name';
 }
 
-/**
- * Whether an item of a received frame looks like a JSON-RPC response, judged only by the names of its fields. `guardReplies`
- * validates it.
- */
+/** Judges only by the names of the fields. `guardReplies` validates the item. */
 function isReply(item: unknown): boolean {
   return isObject(item) && item['method'] === undefined && (item['result'] !== undefined || item['error'] !== undefined);
 }

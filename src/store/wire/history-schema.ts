@@ -13,10 +13,7 @@ import {
   wallClockTimeSchema,
 } from './fields.ts';
 
-/**
- * Schema of a key with its value and version. `z.object` ignores unknown fields, so that clients accept results of later
- * releases, which may have more.
- */
+/** `z.object` ignores unknown fields, so that clients accept results of later releases, which may have more. */
 export const keyValueSchema = lazyValue(() =>
   z.object({
     key: z.string(),
@@ -109,7 +106,6 @@ export const watchEventSchema = lazyValue(() =>
   }),
 );
 
-/** Schema for the storage use of the keys with one prefix, and the clients that write them. */
 export const prefixUsageSchema = lazyValue(() =>
   z.object({
     prefix: z.string().describe('Ends with a separator, or is a key.'),

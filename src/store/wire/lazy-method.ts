@@ -13,7 +13,6 @@ export interface TypedRpcMethodSpec<Params, Result, Role> {
 
 type Plan<Params, Result, Role> = TypedRpcMethodSpec<() => Params, Result, Role>;
 
-/** Defines an RPC method whose parameter and result schemas are built on first access. */
 export function method<Params extends z.ZodType, Result extends z.ZodType, Role extends string>(
   plan: Plan<Params, () => Result, Role>,
 ): TypedRpcMethodSpec<Params, Result, Role>;

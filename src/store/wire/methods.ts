@@ -44,10 +44,7 @@ import { TRACE_METHOD_SPECS } from './trace-methods.ts';
 import { TRANSACTION_METHOD_SPECS } from './transaction-methods.ts';
 import { VIEW_METHOD_SPECS } from './view-methods.ts';
 
-/**
- * The role that may call an RPC method. An admin may also call all client methods. `server` marks notifications that nodes send
- * to subscribers.
- */
+/** An admin may also call all client methods. `server` marks notifications that nodes send to subscribers. */
 export type RpcMethodCallerRole = 'client' | 'admin' | 'peer' | 'server';
 
 export interface RpcMethodSpec {
@@ -55,7 +52,6 @@ export interface RpcMethodSpec {
   /** Schema of the RPC method's result; null for a notification, which is never answered. */
   readonly result: z.ZodType | null;
   readonly role: RpcMethodCallerRole;
-  /** Describes the RPC method in one sentence, for the protocol reference. */
   readonly summary: string;
   /** Errors specific to this RPC method, in addition to those that any call may return. */
   readonly errors: readonly ErrorKind[];

@@ -6,7 +6,6 @@ import { RPC_METHODS, type RpcMethodSpec } from './methods.ts';
 /** Version of the RPC protocol, not of the program. It increases when something is added to the protocol. */
 export const RPC_PROTOCOL_VERSION = '1.0.0';
 
-/** Errors that any RPC method may return. */
 export const COMMON_RPC_ERRORS: readonly ErrorKind[] = ['INVALID_PARAMS', 'OVERLOADED', 'SHUTTING_DOWN', 'INTERNAL'];
 
 interface OpenRpcDocument {
@@ -19,10 +18,7 @@ interface OpenRpcDocument {
 
 let made: OpenRpcDocument | null = null;
 
-/**
- * Returns the OpenRPC document that describes all RPC methods. It is built on first use, since few clients ask for it and
- * building it would slow down every start.
- */
+/** Built on first use, since few clients ask for it and building it would slow down every start. */
 export function getOpenRpcDocument(): OpenRpcDocument {
   made ??= {
     openrpc: '1.3.2',
@@ -37,10 +33,7 @@ export function getOpenRpcDocument(): OpenRpcDocument {
   return made;
 }
 
-/**
- * Converts a zod schema to JSON Schema. `io`: `input` describes what a sender may send, `output` what a reader
- * receives. OpenRPC 1.3 and its tools need draft 7.
- */
+/** `input` is what a sender may send, `output` what a reader receives. OpenRPC 1.3 and its tools need draft 7. */
 export function zodToJsonSchema(
   schema: z.ZodType,
   io: 'input' | 'output',
@@ -63,10 +56,7 @@ function describeMethod(name: string, { params, result, role, summary, errors }:
   };
 }
 
-/**
- * Creates one OpenRPC content descriptor per parameter of an RPC method. A union of objects has no common fields, so it becomes a
- * single descriptor.
- */
+/** One content descriptor per parameter. A union of objects has no common fields, so it becomes a single one. */
 function describeParams(schema: Readonly<Record<string, unknown>>): readonly object[] {
   const properties = schema['properties'];
   if (typeof properties !== 'object' || properties === null) return [{ name: 'params', required: true, schema }];

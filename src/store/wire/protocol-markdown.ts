@@ -29,10 +29,7 @@ export function renderProtocolMarkdown(): string {
 }
 
 const COMMON = 'Members of several methods';
-/**
- * Number of RPC methods in a section of the protocol reference that must share a field for the field to be described only once,
- * in a common table.
- */
+/** A field that this many methods of a section share is described once, in a common table. */
 const SEVERAL = 2;
 
 function commonRows(names: readonly RpcMethodName[]): ReadonlySet<string> {
@@ -50,9 +47,7 @@ interface Group {
   readonly rows: readonly string[];
 }
 
-/**
- * Renders the protocol reference of one RPC method. Fields in `common` are only named, since they are described once per section.
- */
+/** Fields in `common` are only named, since they are described once per section. */
 function methodMarkdown(name: RpcMethodName, common: ReadonlySet<string>): string {
   const { params, result, summary, errors } = RPC_METHODS[name];
   const groups = [
@@ -115,9 +110,7 @@ function objectText(properties: Readonly<Record<string, Schema>>): string {
   return names.length === 0 ? 'object' : `{${names.map((name) => `\`${name}\``).join(', ')}}`;
 }
 
-/**
- * Describes the limits of a number for the protocol reference. The limits of safe integers are left out, since they always apply.
- */
+/** The limits of safe integers are left out, since they always apply. */
 function boundsText({ minimum, maximum }: Schema): string {
   const least = typeof minimum === 'number' && minimum > Number.MIN_SAFE_INTEGER ? minimum : null;
   const most = typeof maximum === 'number' && maximum < Number.MAX_SAFE_INTEGER ? maximum : null;

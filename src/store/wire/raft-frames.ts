@@ -17,7 +17,6 @@ import {
   type RaftMessageDecodeResult,
 } from './raft-codec.ts';
 
-/** The Raft messages of a received frame in order, or a description of why the frame is invalid. */
 export type RaftFrameDecodeResult =
   | { readonly ok: true; readonly messages: readonly RaftMessage[] }
   | { readonly ok: false; readonly problem: string };
@@ -27,9 +26,7 @@ export function encodeRaftFrame(message: RaftMessage): string {
   return JSON.stringify({ jsonrpc: '2.0', ...encodeRaftMessage(message) });
 }
 
-/**
- * Decodes a frame of Raft messages from a peer; never throws. `peer` must be the sender of each message, and `self` the receiver.
- */
+/** Never throws. `peer` must be the sender of each message, and `self` the receiver. */
 export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftFrameDecodeResult {
   const frame = parseRpcFrame(text, PEER_FRAME_LIMITS);
   if (frame.type === 'refused') return { ok: false, problem: frame.detail };

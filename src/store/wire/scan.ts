@@ -4,7 +4,6 @@
  */
 
 export interface JsonComplexityLimits {
-  /** Maximum nesting depth of objects and arrays in a received JSON text. */
   readonly depth: number;
   /** Maximum number of tokens in a received JSON text: brackets, braces, commas, colons and strings. */
   readonly tokens: number;
@@ -19,10 +18,7 @@ const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
-/**
- * Checks the nesting and token count of a received JSON text, and returns what is wrong, or null. It is no parser: a text that
- * passes may still be invalid JSON.
- */
+/** Checks nesting and token count, and returns what is wrong, or null. A text that passes may still be invalid JSON. */
 export function findJsonComplexityProblem(
   text: string,
   bounds: JsonComplexityLimits,
@@ -51,10 +47,7 @@ export function findJsonComplexityProblem(
   return depth === 0 ? null : 'unbalanced';
 }
 
-/**
- * Returns the index of the quote that ends a JSON string. Uses `indexOf`, since strings are most of a frame and a loop over their
- * characters would be slow.
- */
+/** Uses `indexOf`, since strings are most of a frame and a loop over their characters would be slow. */
 function closingQuote(text: string, from: number): number {
   let at = text.indexOf('"', from);
   while (at > 0 && text.charCodeAt(at - 1) === BACKSLASH) {

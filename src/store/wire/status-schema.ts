@@ -76,7 +76,6 @@ const syncTimes = lazyValue(() =>
   }),
 );
 
-/** Schemas of the fields in a node's status for free disk space, memory use and quota. */
 const roomFields = () => ({
   fullDisk: z
     .object({ dir: shortTextSchema })
@@ -128,7 +127,6 @@ const etcdApiStatus = () =>
     refusedClient: shortTextSchema.optional().describe('The address of a client whose calls HTTP/2 has refused lately.'),
   });
 
-/** Schema of the settings that all members should share. */
 export const clusterSettingsSchema = lazyValue(() =>
   z.object({
     heartbeatMs: z.int().optional(),
@@ -259,7 +257,6 @@ export const raftEventSchema = lazyValue(() =>
 
 const numbered = { seq: nonNegativeIntSchema, node: nodeIdSchema, time: wallClockTimeSchema };
 
-/** Schema for the parameters of the `node.event` notification, which a node sends to its subscribers. */
 export const nodeEventSchema = lazyValue(
   () =>
     z.discriminatedUnion('topic', [

@@ -7,16 +7,12 @@ declare global {
   }
 }
 
-/**
- * Whether a text has no lone surrogate. One that has cannot be encoded as UTF-8, and two such keys could become equal on disk.
- */
+/** A lone surrogate cannot be encoded as UTF-8, and two keys with one could become equal on disk. */
 export function isWellFormedUnicode(text: string): boolean {
   return text.isWellFormed();
 }
 
-/**
- * Whether `text` takes more than `limitBytes` bytes in UTF-8. Counts the bytes only if the length of the text does not decide it.
- */
+/** Counts the bytes only if the length of the text does not decide. */
 export function exceedsUtf8Bytes(text: string, limitBytes: number): boolean {
   // A UTF-16 unit takes one to three bytes of UTF-8, so the length alone often decides.
   if (text.length > limitBytes) return true;
