@@ -38,7 +38,6 @@ export function valueRows(value: string, width: number): ValueRows {
   return { kind: 'JSON', rows: rows.slice(0, MAX_ROWS), cut: rows.length > MAX_ROWS || lines.length > MAX_ROWS };
 }
 
-/** Summarizes a stored value in one line of at most `width` characters. */
 export function summarizeValue(value: string, width: number): string {
   const object = parseKubernetesObjectName(value);
   if (object !== null) return sanitizeUntrustedText(formatKubernetesObject(object), width);
@@ -102,7 +101,6 @@ function indentJson(json: string): readonly string[] {
   return lines;
 }
 
-/** Renders a stored value that is text: line breaks start a new row, and control characters are escaped. */
 function textRows(value: string, width: number): ValueRows {
   const head = value.slice(0, MAX_TEXT);
   const lines = head

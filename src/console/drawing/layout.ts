@@ -5,10 +5,7 @@ export interface Size {
   readonly rows: number;
 }
 
-/**
- * Size of the terminal in columns x rows: `tiny` is below 40x10 and shows one sentence; S starts at 80x20, M at 110x30,
- * L at 170x50.
- */
+/** `tiny` is below 40x10 and shows one sentence; S starts at 80x20, M at 110x30, L at 170x50. */
 export type SizeClass = 'tiny' | 'XS' | 'S' | 'M' | 'L';
 
 export const MIN_SIZE: Size = { columns: 40, rows: 10 };
@@ -48,10 +45,7 @@ export function shareHeight(
   });
 }
 
-/**
- * Returns the first visible row of a list of `count` rows, so that row `cursor` is visible in `height` rows, two rows
- * from the edges where possible.
- */
+/** The first visible row, such that `cursor` is visible, two rows from the edges where possible. */
 export function scrollTop(count: number, cursor: number, height: number): number {
   const margin = Math.min(2, Math.floor((height - 1) / 2));
   return Math.max(0, Math.min(count - height, cursor - height + 1 + margin));

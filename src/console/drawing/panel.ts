@@ -35,7 +35,6 @@ export function wrapLabelled(width: number, pairs: readonly LabelValuePair[]): r
   return [row(count), ...wrapLabelled(width, pairs.slice(count))];
 }
 
-/** Draws pairs of a label and its value in one row. */
 export function labelled(pairs: readonly LabelValuePair[]): Row {
   return pairs.flatMap(([label, value, style], i): readonly Span[] => [
     span(i === 0 ? '' : '  '),

@@ -56,14 +56,12 @@ export function span(text: string, style: Style = 'plain', strong = false): Span
 
 export const dim = (text: string): Span => span(text, 'dim');
 
-/** Returns a copy of the span with other text, such as a part of its own text. */
 export function withText(each: Span, text: string): Span {
   return { ...each, text, cells: measureTextWidth(text) };
 }
 
 export const textRow = (text: string, style: Style = 'plain'): Row => [span(text, style)];
 
-/** Creates a row from plain strings, spans, and pairs of text and style. */
 export function styledRow(...pieces: readonly (string | Span | readonly [string, Style])[]): Row {
   return pieces.map((piece) => {
     if (typeof piece === 'string') return span(piece);
@@ -159,7 +157,6 @@ export function sideBySide(
   );
 }
 
-/** Characters that mark truncated text (`ellipsis`) and draw the divider between panels (`vertical`). */
 export interface DividerGlyphs {
   readonly ellipsis: string;
   readonly vertical: string;
@@ -167,7 +164,6 @@ export interface DividerGlyphs {
   readonly junctions: Readonly<Record<'top' | 'cross' | 'toLeft' | 'toRight', string>>;
 }
 
-/** Returns exactly `height` terminal rows: further rows are cut off, and missing ones are added empty. */
 export function fitRows(rows: readonly Row[], height: number): readonly Row[] {
   if (rows.length >= height) return rows.slice(0, Math.max(0, height));
   return [...rows, ...Array.from({ length: height - rows.length }, () => EMPTY_ROW)];

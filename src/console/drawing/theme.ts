@@ -98,7 +98,6 @@ const COLOUR_BLIND_ON_LIGHT = themeOf(LIGHT, {
   ...termsOf(ink(236), ink(60), ink(54), ink(58)),
 });
 
-/** Whether the terminal's own background is dark or light, which determines the colours of the console's texts. */
 export type Background = 'dark' | 'light';
 
 const THEMES: Readonly<Record<ThemeName, Readonly<Record<Background, Theme>>>> = {

@@ -17,7 +17,6 @@ export function setTheme(state: State, theme: ThemeName): State {
   return notify({ ...state, theme }, `Theme ${theme}. To keep it: config set theme ${theme}`);
 }
 
-/** Allows or forbids changes to the cluster from this console. */
 export function setWritable(state: State, on: boolean): State {
   if (state.torture !== null) return notify(state, readOnlyReason(state) ?? '', 'warn');
   const text = on

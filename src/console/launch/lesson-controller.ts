@@ -150,7 +150,6 @@ export class ConsoleLessonController implements LessonController {
 type LessonInvocation = CliCommandInvocation & { readonly flags: Partial<ProgramFlags['learn']> };
 type ProgressStore = typeof import('../../lab/commands/lesson-progress.ts').LessonProgressStore;
 
-/** Selects the language of lessons: from --lang, else the preferences, else the locale in the environment. */
 export function resolveLessonLanguage({ io, flags }: LessonInvocation): LessonLanguage {
   return detectUserLanguage(flags.lang ?? readUserSettings(io.env).lang, io.env);
 }

@@ -36,15 +36,12 @@ export class ScenarioNarrator {
     this.#signal = signal;
   }
 
-  /** Removes the scenario's sentence from the console. */
   clear(): void {
     this.#line = null;
     this.#show(null);
   }
 
-  /**
-   * Connects the console's line for scenario texts: `show` receives the text to display. Returns a function that disconnects it.
-   */
+  /** `show` receives each text to display. Returns a function that disconnects it. */
   readonly narration = (show: Show): (() => void) => {
     this.#show = show;
     show(this.#line);
@@ -84,7 +81,6 @@ export class ScenarioNarrator {
     await this.#read(statement.text, statement.asks);
   }
 
-  /** Shows a text for as long as it takes to read. */
   async #read(text: string, asks: boolean): Promise<void> {
     if (text === '') return;
     this.#say(text);

@@ -60,10 +60,7 @@ function hasStatus(driver: ClusterDriver): boolean {
   );
 }
 
-/**
- * Shows the cluster in the console, or as lines without a terminal, until the user leaves. Closes the driver. Resolves
- * with the exit code.
- */
+/** Uses lines if there is no terminal. Closes the driver when the user leaves, and resolves with the exit code. */
 export async function showClusterUntilExit(
   invocation: ConsoleInvocation,
   driver: ClusterDriver,
@@ -104,7 +101,6 @@ async function showWithLessons(invocation: CliCommandInvocation, driver: Cluster
   }
 }
 
-/** Shows the full-screen console until the user leaves it. Resolves with the exit code. */
 export async function runFullScreenConsole(
   { io, globals, flags }: ConsoleInvocation,
   driver: ClusterDriver,
@@ -127,9 +123,7 @@ export async function runFullScreenConsole(
   return exitCode;
 }
 
-/**
- * Whether the console must draw with ASCII characters: the Linux console and locales without UTF-8 cannot show the finer glyphs.
- */
+/** The Linux console and locales without UTF-8 cannot show the finer glyphs. */
 function needsAscii(env: CliCommandInvocation['io']['env']): boolean {
   const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '';
   return env['TERM'] === 'linux' || (locale !== '' && !/utf-?8/i.test(locale));

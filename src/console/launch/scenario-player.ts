@@ -28,10 +28,7 @@ export class ConsoleScenarioPlayer {
     this.narrator = new ScenarioNarrator(1, new AbortController().signal);
   }
 
-  /**
-   * Starts a scenario on the console's cluster and resolves once it runs. With `ls`, returns the list of scenarios for this
-   * cluster size. Throws a UsageError.
-   */
+  /** Resolves once the scenario runs. With `ls`, returns the scenarios for this cluster size. Throws a UsageError. */
   async play(name: string): Promise<string> {
     const { loadBundledScenarios, readScenarioScript, resolveScenarioPath, scenarioNameFromPath } = await import(
       '../../lab/commands/scenario-files.ts'

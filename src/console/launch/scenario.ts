@@ -83,7 +83,6 @@ async function playAll(invocation: CliCommandInvocation<'scenario'>, playback: P
   return exitCodeOf(runs);
 }
 
-/** Whether to play the scenario in the console: one scenario with --live, on a terminal, without an option for text output. */
 function isForConsole(invocation: CliCommandInvocation<'scenario'>): boolean {
   const { globals, args, flags } = invocation;
   const plainly = flags.step || flags.plain || flags.update || globals.json;

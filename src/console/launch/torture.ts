@@ -35,7 +35,6 @@ interface Wanted extends TortureOptions {
 }
 
 const SHOWN_PROBLEMS = 12;
-/** Interval in milliseconds between the progress lines of `torture` when the output is not a terminal. */
 const PLAIN_EVERY_MS = 2_000;
 
 export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {

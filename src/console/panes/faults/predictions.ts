@@ -48,7 +48,6 @@ function outcomeRows({ predicted, observed, wrong }: PredictionOutcome, width: n
   ];
 }
 
-/** Lists the faults that have ended, the newest first. */
 export function renderEndedFaults(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const active = new Set(state.status.faults.map(({ id }) => id));
   const ended = state.predictions.list.filter(({ fault }) => !active.has(fault.id) && fault.since <= state.wall).toReversed();
