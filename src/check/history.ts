@@ -35,24 +35,24 @@ export interface RecordedRangeResult {
 }
 
 /** Holds if the key has this value (null: it does not exist), or with `equal` false, if it does not. */
-export interface RecordedTransactionComparison {
+export interface RecordedComparison {
   readonly key: string;
   readonly value: string | null;
   readonly equal: boolean;
 }
 
-export type RecordedTransactionStep =
+export type RecordedStep =
   | { readonly op: 'put'; readonly key: string; readonly value: string; readonly lease?: string }
   | { readonly op: 'get' | 'delete'; readonly key: string };
 
 /** `value` of a get, `deleted` of a delete. A field is absent if the store does not report it. */
-export interface RecordedTransactionStepResult {
+export interface RecordedStepResult {
   readonly value?: string | null;
   readonly deleted?: boolean;
 }
 
 /** Arguments and result of a recorded client operation. `result` is null exactly when the outcome is not ok. */
-export type RecordedOperationArgsAndResult =
+export type RecordedCall =
   /** A put writes a value. If `lease` is given, the key is deleted when that lease ends. */
   | { readonly op: 'put'; readonly key: string; readonly value: string; readonly lease?: string }
   | { readonly op: 'get'; readonly key: string; readonly result: { readonly value: string | null } | null }
@@ -71,16 +71,16 @@ export type RecordedOperationArgsAndResult =
   /** A transaction carries out the steps of `success` if all comparisons hold, else those of `failure`, all at one instant. */
   | {
       readonly op: 'txn';
-      readonly compare: readonly RecordedTransactionComparison[];
-      readonly success: readonly RecordedTransactionStep[];
-      readonly failure: readonly RecordedTransactionStep[];
+      readonly compare: readonly RecordedComparison[];
+      readonly success: readonly RecordedStep[];
+      readonly failure: readonly RecordedStep[];
       /** Result of a transaction. `results` has one result for each executed step. */
-      readonly result: { readonly succeeded: boolean; readonly results: readonly RecordedTransactionStepResult[] } | null;
+      readonly result: { readonly succeeded: boolean; readonly results: readonly RecordedStepResult[] } | null;
     }
   /** Deletes all keys whose last put named this lease. `deleted` is their number, or null if not reported. */
   | { readonly op: 'revoke'; readonly lease: string; readonly result: { readonly deleted: number | null } | null };
 
-export type RecordedOperation = RecordedOperationArgsAndResult & {
+export type RecordedOperation = RecordedCall & {
   /** A process runs one operation at a time, and continues under a new name after an unknown outcome. */
   readonly process: string;
   /** Time at which the client called the operation, in microseconds on one monotonic clock for the whole history. */

@@ -1,11 +1,5 @@
 /** Describes recorded client operations in words. The result contains unescaped keys and values: escape it before display. */
-import type {
-  RecordedOperation,
-  RecordedRangeQuery,
-  RecordedRangeResult,
-  RecordedTransactionStep,
-  RecordedTransactionStepResult,
-} from './history.ts';
+import type { RecordedOperation, RecordedRangeQuery, RecordedRangeResult, RecordedStep, RecordedStepResult } from './history.ts';
 
 const LONGEST_VALUE = 40;
 const MAX_ROWS = 4;
@@ -64,15 +58,15 @@ function askedWords(operation: RecordedOperation): string {
   }
 }
 
-const stepsWords = (steps: readonly RecordedTransactionStep[]): string => `[${steps.map((step) => stepWords(step)).join('; ')}]`;
+const stepsWords = (steps: readonly RecordedStep[]): string => `[${steps.map((step) => stepWords(step)).join('; ')}]`;
 
-function stepWords(step: RecordedTransactionStep): string {
+function stepWords(step: RecordedStep): string {
   if (step.op !== 'put') return `${step.op} ${formatModelValue(step.key)}`;
   const lease = step.lease === undefined ? '' : ` with lease ${formatModelValue(step.lease)}`;
   return `put ${formatModelValue(step.key)} = ${formatModelValue(step.value)}${lease}`;
 }
 
-function resultWords({ deleted, value }: RecordedTransactionStepResult): string {
+function resultWords({ deleted, value }: RecordedStepResult): string {
   if (deleted !== undefined) return deleted ? 'deleted' : 'nothing there';
   return value === undefined ? 'done' : formatModelValue(value);
 }

@@ -6,14 +6,14 @@
 import { errorMessageOf } from '../base/cluster-error.ts';
 import type {
   OperationOutcome,
+  RecordedCall,
+  RecordedComparison,
   RecordedOperation,
-  RecordedOperationArgsAndResult,
   RecordedRangeQuery,
   RecordedRangeResult,
   RecordedRangeRow,
-  RecordedTransactionComparison,
-  RecordedTransactionStep,
-  RecordedTransactionStepResult,
+  RecordedStep,
+  RecordedStepResult,
 } from './history.ts';
 
 /** In UTF-16 units. A range response may hold a megabyte, and each unit may be a six-character escape. */
@@ -119,7 +119,7 @@ function resultOf(fields: Fields): Fields {
   return object(fields['result'] ?? {}, '"result"');
 }
 
-function actionOf(fields: Fields, result: Fields | null): RecordedOperationArgsAndResult {
+function actionOf(fields: Fields, result: Fields | null): RecordedCall {
   const { op } = fields;
   if (op === 'range') return { op, range: rangeOf(fields), result: result && rangeAnswerOf(result) };
   if (op === 'txn') return createTransactionAction(fields, result);
@@ -149,14 +149,14 @@ function actionOf(fields: Fields, result: Fields | null): RecordedOperationArgsA
   }
 }
 
-function putOf(fields: Fields): RecordedTransactionStep & { readonly op: 'put' } {
+function putOf(fields: Fields): RecordedStep & { readonly op: 'put' } {
   const lease = optional(fields['lease'], (value) => text(value, 'lease'));
   const put = { op: 'put', key: text(fields['key'], 'key'), value: text(fields['value'], 'value') } as const;
   return lease === null ? put : { ...put, lease };
 }
 
-function createTransactionAction(fields: Fields, result: Fields | null): RecordedOperationArgsAndResult & { readonly op: 'txn' } {
-  const steps = (name: string): readonly RecordedTransactionStep[] => listOf(fields[name], name).map(stepOf);
+function createTransactionAction(fields: Fields, result: Fields | null): RecordedCall & { readonly op: 'txn' } {
+  const steps = (name: string): readonly RecordedStep[] => listOf(fields[name], name).map(stepOf);
   const compare = listOf(fields['compare'], 'compare').map(comparisonOf);
   const [success, failure] = [steps('success'), steps('failure')];
   if (result === null) return { op: 'txn', compare, success, failure, result };
@@ -168,19 +168,19 @@ function createTransactionAction(fields: Fields, result: Fields | null): Recorde
   return { op: 'txn', compare, success, failure, result: { succeeded, results } };
 }
 
-function comparisonOf(fields: Fields): RecordedTransactionComparison {
+function comparisonOf(fields: Fields): RecordedComparison {
   const equal = optional(fields['equal'], (value) => flag(value, 'equal')) ?? true;
   return { key: text(fields['key'], 'key'), value: textOrNull(fields['value'], 'value'), equal };
 }
 
-function stepOf(fields: Fields): RecordedTransactionStep {
+function stepOf(fields: Fields): RecordedStep {
   const { op } = fields;
   if (op === 'put') return putOf(fields);
   if (op === 'get' || op === 'delete') return { op, key: text(fields['key'], 'key') };
   throw new Error('"op" of a step must be "put", "get" or "delete"');
 }
 
-function resultsOf(result: Fields): readonly RecordedTransactionStepResult[] {
+function resultsOf(result: Fields): readonly RecordedStepResult[] {
   return listOf(result['results'], 'result.results').map(({ deleted, value }) => ({
     ...(value === undefined ? {} : { value: textOrNull(value, 'value') }),
     ...(deleted === undefined ? {} : { deleted: flag(deleted, 'deleted') }),

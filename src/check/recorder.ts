@@ -1,13 +1,13 @@
 import { assert } from '../base/assert.ts';
-import type { RecordedOperation, RecordedOperationArgsAndResult, RecordedRangeQuery, RecordedRangeResult } from './history.ts';
+import type { RecordedCall, RecordedOperation, RecordedRangeQuery, RecordedRangeResult } from './history.ts';
 
 export type RecordedOperationRequest =
   | { readonly op: 'put'; readonly key: string; readonly value: string; readonly lease?: string }
   | { readonly op: 'get' | 'delete'; readonly key: string }
   | { readonly op: 'cas'; readonly key: string; readonly expect: string | null; readonly value: string }
   | { readonly op: 'range'; readonly range: Partial<RecordedRangeQuery> }
-  | Omit<RecordedOperationArgsAndResult & { op: 'txn' }, 'result'>
-  | Omit<RecordedOperationArgsAndResult & { op: 'revoke' }, 'result'>;
+  | Omit<RecordedCall & { op: 'txn' }, 'result'>
+  | Omit<RecordedCall & { op: 'revoke' }, 'result'>;
 
 export interface RecordedOperationResponse {
   readonly value?: string | null;
@@ -15,7 +15,7 @@ export interface RecordedOperationResponse {
   readonly swapped?: boolean;
   readonly current?: string | null;
   readonly range?: RecordedRangeResult;
-  readonly transaction?: NonNullable<(RecordedOperationArgsAndResult & { op: 'txn' })['result']>;
+  readonly transaction?: NonNullable<(RecordedCall & { op: 'txn' })['result']>;
   readonly ended?: number;
   readonly revision?: number;
 }

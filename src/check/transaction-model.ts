@@ -4,12 +4,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { KeyGroup } from './groups.ts';
-import type {
-  RecordedOperation,
-  RecordedTransactionComparison,
-  RecordedTransactionStep,
-  RecordedTransactionStepResult,
-} from './history.ts';
+import type { RecordedComparison, RecordedOperation, RecordedStep, RecordedStepResult } from './history.ts';
 import { NO_TRANSITION, NumberedModelStates, type SequentialKvModel } from './model.ts';
 import { UNREPORTED_VALUE, ValueIds } from './point-operations.ts';
 import {
@@ -22,7 +17,7 @@ import {
 import { findLeaseKeys } from './transactions.ts';
 
 interface Step {
-  readonly op: RecordedTransactionStep['op'];
+  readonly op: RecordedStep['op'];
   readonly slot: number;
   /** Value that a put in a recorded transaction writes, or that a get returned, as an integer of the model. */
   readonly value: number;
@@ -192,10 +187,7 @@ export class TransactionModel implements SequentialKvModel {
   #compile(operation: RecordedOperation): Program | Revocation | RangeConstraint {
     const { op, outcome } = operation;
     const isKnown = outcome === 'ok';
-    const program = (
-      steps: readonly RecordedTransactionStep[],
-      results: readonly RecordedTransactionStepResult[] = [],
-    ): Program => ({
+    const program = (steps: readonly RecordedStep[], results: readonly RecordedStepResult[] = []): Program => ({
       compares: [],
       success: this.#stepsOf(steps, results),
       failure: NO_STEPS,
@@ -220,7 +212,7 @@ export class TransactionModel implements SequentialKvModel {
         const { expect, key, result, value } = operation;
         const reported = result?.current === undefined ? {} : { value: result.current };
         // The response to a successful compare-and-swap reports the new value as the current one, so the get follows the put.
-        const success: RecordedTransactionStep[] = [
+        const success: RecordedStep[] = [
           { op: 'put', key, value },
           { op: 'get', key },
         ];
@@ -243,12 +235,12 @@ export class TransactionModel implements SequentialKvModel {
     }
   }
 
-  #comparison({ equal, key, value }: RecordedTransactionComparison): Program['compares'][number] {
+  #comparison({ equal, key, value }: RecordedComparison): Program['compares'][number] {
     const slot = this.#slot(key);
     return { slot, value: this.#values.numberOf(slot, value), equal };
   }
 
-  #stepsOf(steps: readonly RecordedTransactionStep[], results: readonly RecordedTransactionStepResult[]): readonly Step[] {
+  #stepsOf(steps: readonly RecordedStep[], results: readonly RecordedStepResult[]): readonly Step[] {
     return steps.map((step, place) => {
       const slot = this.#slot(step.key);
       const reported = step.op === 'put' ? step.value : results[place]?.value;

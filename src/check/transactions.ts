@@ -1,5 +1,5 @@
 /** Reads and writes of recorded operations on several keys: transactions, and the end of a lease with its keys. */
-import { type RecordedOperation, type RecordedTransactionStep, writtenValue } from './history.ts';
+import { type RecordedOperation, type RecordedStep, writtenValue } from './history.ts';
 
 /** A write that a recorded operation may have made. `value` null: it deletes the key. */
 export interface PossibleWrite {
@@ -17,7 +17,7 @@ export function isSingleKeyOperation(operation: RecordedOperation): operation is
 }
 
 /** Steps that a recorded transaction executed; those of both branches if its outcome is unknown. */
-export function possibleSteps({ failure, result, success }: Transaction): readonly RecordedTransactionStep[] {
+export function possibleSteps({ failure, result, success }: Transaction): readonly RecordedStep[] {
   if (result === null) return [...success, ...failure];
   return result.succeeded ? success : failure;
 }

@@ -1,12 +1,12 @@
 /** Histories for tests: written by hand in a short notation, or lived by clients of one honest copy. */
 import type { RandomSource } from '../../src/base/random.ts';
 import {
+  type RecordedComparison,
   type RecordedOperation,
   type RecordedRangeQuery,
   type RecordedRangeResult,
-  type RecordedTransactionComparison,
-  type RecordedTransactionStep,
-  type RecordedTransactionStepResult,
+  type RecordedStep,
+  type RecordedStepResult,
   writtenValue,
 } from '../../src/check/history.ts';
 
@@ -213,8 +213,8 @@ class Copy {
   #transaction(number: number): Done {
     const random = this.#random;
     const keys = Array.from({ length: this.#options.keys }, (_, at) => `k${at}`);
-    const steps = (list: number): RecordedTransactionStep[] =>
-      keys.flatMap((key): RecordedTransactionStep[] => {
+    const steps = (list: number): RecordedStep[] =>
+      keys.flatMap((key): RecordedStep[] => {
         const choice = random.next();
         if (choice < 0.4) return [];
         if (choice < 0.55) return [{ op: 'get', key }];
@@ -222,7 +222,7 @@ class Copy {
         const value = this.#options.unique ? `v${number}.${list}.${key}` : `v${random.integer(0, 3)}`;
         return [{ op: 'put', key, value, ...(random.next() < 0.3 ? { lease: `l${random.integer(0, 2)}` } : {}) }];
       });
-    const compare = keys.flatMap((key): RecordedTransactionComparison[] => {
+    const compare = keys.flatMap((key): RecordedComparison[] => {
       const value = random.next() < 0.7 ? (this.#data.get(key) ?? null) : 'v0';
       return random.next() < 0.5 ? [] : [{ key, value, equal: random.next() < 0.8 }];
     });
@@ -230,7 +230,7 @@ class Copy {
     const succeeded = compare.every(({ equal, key, value }) => ((this.#data.get(key) ?? null) === value) === equal);
     const before = new Map(this.#data);
     const taken = succeeded ? success : failure;
-    const results = taken.map((step): RecordedTransactionStepResult => {
+    const results = taken.map((step): RecordedStepResult => {
       if (step.op === 'get') return { value: before.get(step.key) ?? null };
       return step.op === 'put' || random.next() < 0.2 ? {} : { deleted: before.has(step.key) };
     });
@@ -290,7 +290,7 @@ export function mutate(history: readonly RecordedOperation[], random: RandomSour
     copy[at] = { ...operation, result: { ...operation.result, kvs: operation.result.kvs.slice(1) } };
   } else if (operation.op === 'txn' && operation.result !== null && operation.result.results.length > 0) {
     const { results, succeeded } = operation.result;
-    const lied = results.map(({ deleted, value }): RecordedTransactionStepResult => {
+    const lied = results.map(({ deleted, value }): RecordedStepResult => {
       if (deleted !== undefined) return { deleted: !deleted };
       return value === undefined ? {} : { value: random.next() < 0.5 ? null : 'v0' };
     });

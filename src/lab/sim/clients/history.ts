@@ -1,7 +1,7 @@
 /** The operations of the simulated clients and their results, and the conversion to the format of the linearizability checker. */
 
 import type { Revision } from '../../../base/brand.ts';
-import type { RecordedOperation as CheckedOperation, RecordedOperationArgsAndResult } from '../../../check/history.ts';
+import type { RecordedOperation as CheckedOperation, RecordedCall } from '../../../check/history.ts';
 import type {
   EtcdTransaction,
   RangeQuery,
@@ -130,11 +130,7 @@ function inMicroseconds(callMs: number, returnMs: number): { readonly call: numb
 }
 
 /** Null if the action neither reads nor changes keys. */
-function recordedAction(
-  action: SimClientRequest,
-  result: SimOperationResult,
-  keys: ReadonlySet<string>,
-): RecordedOperationArgsAndResult | null {
+function recordedAction(action: SimClientRequest, result: SimOperationResult, keys: ReadonlySet<string>): RecordedCall | null {
   const answer = result.outcome === 'ok' ? result : null;
   switch (action.type) {
     case 'put':

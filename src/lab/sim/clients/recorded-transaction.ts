@@ -2,12 +2,7 @@
  * Converts transactions of simulated clients to the format of the linearizability checker, in which each step has one key. An
  * operation on a key range becomes one step for each key in it that was ever written.
  */
-import type {
-  RecordedOperationArgsAndResult,
-  RecordedTransactionComparison,
-  RecordedTransactionStep,
-  RecordedTransactionStepResult,
-} from '../../../check/history.ts';
+import type { RecordedCall, RecordedComparison, RecordedStep, RecordedStepResult } from '../../../check/history.ts';
 import type { TransactionKeyComparison, TransactionOperation, TransactionOperationResult } from '../../../store/kv/commands.ts';
 
 interface Transaction {
@@ -22,15 +17,15 @@ interface TransactionAnswer {
 }
 
 interface AnsweredStep {
-  readonly step: RecordedTransactionStep;
-  readonly result: RecordedTransactionStepResult;
+  readonly step: RecordedStep;
+  readonly result: RecordedStepResult;
 }
 
 export function convertToRecordedTransaction(
   { compares, failure, success }: Transaction,
   answer: TransactionAnswer | null,
   keys: ReadonlySet<string>,
-): RecordedOperationArgsAndResult & { readonly op: 'txn' } {
+): RecordedCall & { readonly op: 'txn' } {
   const answered = (operations: readonly TransactionOperation[], isTaken: boolean): readonly AnsweredStep[] => {
     const read = new Map<string, string | null>();
     return operations.flatMap((operation, place) => stepsOf(operation, (isTaken && answer?.results[place]) || null, keys, read));
@@ -50,7 +45,7 @@ export function convertToRecordedTransaction(
 }
 
 /** Simulated clients compare only the value of a key, and whether it exists. */
-function comparisonsOf({ key, operand, result, target }: TransactionKeyComparison): readonly RecordedTransactionComparison[] {
+function comparisonsOf({ key, operand, result, target }: TransactionKeyComparison): readonly RecordedComparison[] {
   const exists = { key, value: null, equal: false };
   if (target === 'value') {
     // The store's comparison of a value never holds for a missing key. So "not equal" also requires in the recorded transaction
