@@ -9,17 +9,12 @@ import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/check.ts';
 import type { RaftMessage } from '../../store/raft/messages.ts';
 import type { InjectedSimClientBugs } from './clients/client-attempt.ts';
-import {
-  convertSimOperationsForChecker,
-  type SimClientRequest,
-  type SimHistoryOperation,
-  type SimOperationResult,
-} from './clients/history.ts';
+import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
 import { SimClientWorkload, type SimOperationOutcomeCounts } from './clients/workload.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
 import { SimFaultInjector } from './faults/injector.ts';
-import { generateSimFaultSchedule } from './faults/nemesis.ts';
+import { randomFaultSchedule } from './faults/nemesis.ts';
 import type { WindowCounts } from './faults/windows.ts';
 import { SimCluster } from './machine/cluster.ts';
 import { slowdownOf } from './machine/distances.ts';
@@ -107,7 +102,7 @@ class Simulation {
     const note = (who: string, what: string | RaftMessage): void => this.#trace.note(who, what);
     this.#setting = setting;
     this.#slowdown = slowdownOf(options.distances);
-    this.#schedule = setting.schedule ?? generateSimFaultSchedule(options, random.fork('nemesis'));
+    this.#schedule = setting.schedule ?? randomFaultSchedule(options, random.fork('nemesis'));
     const { nodes, latencyMs, syncMs, segmentBytes, leases, limits, memberLimits, applySlice } = options;
     const onDown = (node: SimNode, byItself: boolean): void => {
       if (byItself) this.#injector.restartLater(node, SUPERVISOR_MS);
@@ -312,9 +307,7 @@ class Simulation {
 
   #checkHistory(): void {
     const { leases, model } = this.#cluster.referee;
-    const history = convertSimOperationsForChecker(this.#workload.operations, leases.expired, (request) =>
-      model.revisionOf(request),
-    );
+    const history = toCheckerHistory(this.#workload.operations, leases.expired, (request) => model.revisionOf(request));
     const check = new LinearizabilityChecker(history, { budget: SEARCH_BUDGET });
     while (check.advance());
     const { verdict, violations } = check.report();

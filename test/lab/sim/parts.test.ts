@@ -5,7 +5,7 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import { SIM_ALL_KEYS_QUERY } from '../../../src/lab/sim/clients/history.ts';
 import { SimReferenceStoreModel } from '../../../src/lab/sim/clients/model.ts';
-import { createValueEqualsComparison } from '../../../src/lab/sim/clients/store-use.ts';
+import { valueEquals } from '../../../src/lab/sim/clients/store-use.ts';
 import { describeSimFault } from '../../../src/lab/sim/faults/faults.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { SimDisk } from '../../../src/lab/sim/machine/disk.ts';
@@ -248,7 +248,7 @@ function extendedCommand({ random, index, key, current, request }: ExtendedComma
       if (random.next() < 0.3) return { type: 'range', query };
       return { type: 'put', key: `k${random.integer(0, 5)}`, value: `v${index}.${list}.${place}`, lease };
     });
-  const compares = [createValueEqualsComparison(key, current)].slice(random.integer(0, 2));
+  const compares = [valueEquals(key, current)].slice(random.integer(0, 2));
   return { type: 'transaction', compares, success: operations(0), failure: operations(1), request };
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { SIM_FAULT_KINDS } from '../../../src/lab/sim/faults/faults.ts';
-import { generateSimFaultSchedule } from '../../../src/lab/sim/faults/nemesis.ts';
+import { randomFaultSchedule } from '../../../src/lab/sim/faults/nemesis.ts';
 import { generateSimOptions } from '../../../src/lab/sim/options.ts';
 import { type SimResult, simulateCluster } from '../../../src/lab/sim/run.ts';
 import { searchSize } from '../../support/search-size.ts';
@@ -75,7 +75,7 @@ describe('a simulated cluster', () => {
   it('has fewer than a majority of rotten disks, whatever is drawn', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const options = { ...generateSimOptions(seed), faultKinds: ['bit-rot' as const] };
-      const schedule = generateSimFaultSchedule(options, createSeededRandom(seed));
+      const schedule = randomFaultSchedule(options, createSeededRandom(seed));
       const rotten = new Set(schedule.flatMap((fault) => (fault.kind === 'bit-rot' ? [fault.node] : [])));
       expect(rotten.size).toBeLessThanOrEqual((options.nodes - 1) >> 1);
     }

@@ -12,7 +12,7 @@ import type { EdgeRequest } from './edges.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } from './history.ts';
 
 /** An operation of a simulated client in progress; `action` is null while the client opens a session. */
-export interface SimClientOperationInProgress {
+export interface PendingOperation {
   readonly action: EdgeRequest | null;
   /** What a node proposes for the operation; null for a read. */
   readonly proposal: Proposal | null;
@@ -62,7 +62,7 @@ export interface InjectedSimClientBugs {
 }
 
 export function simOperationCommand(
-  { action, ticket }: Pick<SimClientOperationInProgress, 'action' | 'ticket'>,
+  { action, ticket }: Pick<PendingOperation, 'action' | 'ticket'>,
   bugs: InjectedSimClientBugs,
 ): KvCommand | null {
   if (action === null) return { type: 'open-session' };

@@ -24,9 +24,9 @@ import type { SimOptions } from '../options.ts';
 import { admit } from './admit.ts';
 import {
   type InjectedSimClientBugs,
+  type PendingOperation,
   readFromSimReplica,
   type SimClientAttemptResult,
-  type SimClientOperationInProgress,
   simOperationCommand,
 } from './client-attempt.ts';
 import type { EdgeRequest } from './edges.ts';
@@ -73,7 +73,7 @@ export class SimClient {
   #target: NodeId | null = null;
   #count = 0;
   #process = 0;
-  #current: SimClientOperationInProgress | null = null;
+  #current: PendingOperation | null = null;
   #stopped = false;
   #manner: Manner;
   #cancelPause: () => void = () => {};
@@ -165,7 +165,7 @@ export class SimClient {
     };
   }
 
-  #attempt(current: SimClientOperationInProgress): void {
+  #attempt(current: PendingOperation): void {
     const { queue } = this.#parts;
     current.attempts += 1;
     let waiting = true;
@@ -188,7 +188,7 @@ export class SimClient {
     else if (random.next() < 0.7) queue.after(this.#drawn(LATE), arrive);
   }
 
-  #deliver(node: SimNode, current: SimClientOperationInProgress, answer: (answer: SimClientAttemptResult) => void): void {
+  #deliver(node: SimNode, current: PendingOperation, answer: (answer: SimClientAttemptResult) => void): void {
     const refused = (): void => answer({ type: 'error', error: 'SHUTTING_DOWN', leader: null });
     if (node.replica === null) {
       refused();
@@ -240,7 +240,7 @@ export class SimClient {
     });
   }
 
-  #take(current: SimClientOperationInProgress, answer: SimClientAttemptResult): void {
+  #take(current: PendingOperation, answer: SimClientAttemptResult): void {
     const { queue, random } = this.#parts;
     const { meekness, patienceMs } = this.#manner;
     let accepted = false;
@@ -271,13 +271,13 @@ export class SimClient {
   }
 
   /** The outcome is `unknown` if an attempt may have taken effect, otherwise `failed`. */
-  #giveUp(current: SimClientOperationInProgress): void {
+  #giveUp(current: PendingOperation): void {
     const isOpen = current.open && current.ticket !== null;
     this.#end(current, { outcome: isOpen ? 'unknown' : 'failed' });
     if (isOpen) this.#process += 1;
   }
 
-  #written(current: SimClientOperationInProgress, { at, reply }: Extract<SimClientAttemptResult, { type: 'written' }>): void {
+  #written(current: PendingOperation, { at, reply }: Extract<SimClientAttemptResult, { type: 'written' }>): void {
     const { referee, session } = this.#parts;
     const { action } = current;
     referee.acknowledged(at, reply, current.floor);
@@ -308,7 +308,7 @@ export class SimClient {
   }
 
   /** Handles the reply to a transaction, a lease command or a compaction. Returns false for other replies. */
-  #isStoreUse(current: SimClientOperationInProgress, reply: KvCommandReply): boolean {
+  #isStoreUse(current: PendingOperation, reply: KvCommandReply): boolean {
     const { action, callMs } = current;
     const { leases } = this.#parts.referee;
     switch (reply.type) {
@@ -349,17 +349,14 @@ export class SimClient {
     }
   }
 
-  #keptAlive(
-    current: SimClientOperationInProgress,
-    { calledAt, ttlMs }: Extract<SimClientAttemptResult, { type: 'kept-alive' }>,
-  ): void {
+  #keptAlive(current: PendingOperation, { calledAt, ttlMs }: Extract<SimClientAttemptResult, { type: 'kept-alive' }>): void {
     const lease = current.action?.type === 'keep-alive' ? current.action.lease : 0;
     if (ttlMs !== null) this.#parts.referee.leases.renewed(lease, ttlMs, calledAt);
     else if (this.#lease === lease) this.#lease = null;
     this.#end(current, { outcome: 'ok', type: 'done', revision: null });
   }
 
-  #read(current: SimClientOperationInProgress, { result, range }: Extract<SimClientAttemptResult, { type: 'read' }>): void {
+  #read(current: PendingOperation, { result, range }: Extract<SimClientAttemptResult, { type: 'read' }>): void {
     const { referee } = this.#parts;
     const { action, floor } = current;
     if (range !== null) referee.range(range, floor);
@@ -370,7 +367,7 @@ export class SimClient {
     this.#end(current, result);
   }
 
-  #end({ action, callMs, ticket }: SimClientOperationInProgress, result: SimOperationResult | null): void {
+  #end({ action, callMs, ticket }: PendingOperation, result: SimOperationResult | null): void {
     const { queue, onOperation, session } = this.#parts;
     this.#current = null;
     ticket?.settle();

@@ -13,7 +13,7 @@ import type {
 } from '../../../store/kv/commands.ts';
 import type { StoredValue } from '../../../store/kv/memory/value-bytes.ts';
 import type { SimExpiredLease } from '../lease-monitor.ts';
-import { convertToRecordedTransaction } from './recorded-transaction.ts';
+import { toRecordedTransaction } from './recorded-transaction.ts';
 
 export const SIM_ALL_KEYS_QUERY: RangeQuery = {
   start: '',
@@ -83,7 +83,7 @@ export interface SimHistoryOperation {
  * time in microseconds. `revisionOf` returns the revision at which a write of unknown outcome took effect; the checker only uses
  * it to choose an order to try first.
  */
-export function convertSimOperationsForChecker(
+export function toCheckerHistory(
   operations: readonly SimHistoryOperation[],
   expired: readonly SimExpiredLease[],
   revisionOf: (request: SessionRequestId) => number | null,
@@ -152,7 +152,7 @@ function recordedAction(action: SimClientRequest, result: SimOperationResult, ke
       return { op: 'range', range: SIM_ALL_KEYS_QUERY, result: kvs && { kvs, count: kvs.length, more: false } };
     }
     case 'transaction':
-      return convertToRecordedTransaction(action, answer?.type === 'transaction' ? answer : null, keys);
+      return toRecordedTransaction(action, answer?.type === 'transaction' ? answer : null, keys);
     case 'revoke-lease':
       return {
         op: 'revoke',

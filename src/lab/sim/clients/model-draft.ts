@@ -18,13 +18,13 @@ import type {
   TransactionOperationResult,
 } from '../../../store/kv/commands.ts';
 
-export interface SimModelTransactionOutcome {
+export interface ModelOutcome {
   readonly succeeded: boolean;
   readonly results: readonly TransactionOperationResult[];
   readonly nested?: readonly boolean[];
 }
 
-export class SimReferenceTransactionDraft {
+export class ModelDraft {
   readonly #keys: ReadonlyMap<string, KeyValue>;
   readonly #leases: ReadonlyMap<number, number>;
   readonly #next: number;
@@ -56,7 +56,7 @@ export class SimReferenceTransactionDraft {
     return meant.length;
   }
 
-  transact(command: TransactionCommand): SimModelTransactionOutcome | KvCommandRefusalReason {
+  transact(command: TransactionCommand): ModelOutcome | KvCommandRefusalReason {
     if (changesTwice(command.success) || changesTwice(command.failure)) return 'duplicate-key';
     return this.transactAsEtcd(command, new Map(), jsonBytes);
   }
@@ -66,7 +66,7 @@ export class SimReferenceTransactionDraft {
     command: EtcdTransaction,
     publicIds: ReadonlyMap<number, string>,
     bytesOf = (value: string): number => textToBytes(value).length,
-  ): SimModelTransactionOutcome | KvCommandRefusalReason {
+  ): ModelOutcome | KvCommandRefusalReason {
     const outcomes: boolean[] = [];
     const choose = ({ compares, success, failure }: EtcdTransaction): readonly EtcdOperation[] => {
       outcomes.push(compares.every((it) => this.#compared(it).every((kv) => holds(it, kv, publicIds))));

@@ -15,7 +15,7 @@ import type {
 } from '../../../store/kv/commands.ts';
 import { type ClientSessionLimits, estimateReplyUtf16Units } from '../../../store/kv/sessions.ts';
 import type { LogEntry } from '../../../store/raft/stored-state.ts';
-import { SimReferenceTransactionDraft } from './model-draft.ts';
+import { ModelDraft } from './model-draft.ts';
 
 type Write = Exclude<KvCommand, { type: 'open-session' }>;
 
@@ -149,7 +149,7 @@ export class SimReferenceStoreModel {
 
   #write(command: Write): KvCommandReply {
     if (command.type === 'etcd-transaction' && this.#revision === 0) this.#revision = this.#changes.push(0) - 1;
-    const draft = new SimReferenceTransactionDraft(this.#newest, this.#leases, this.#revision + 1);
+    const draft = new ModelDraft(this.#newest, this.#leases, this.#revision + 1);
     switch (command.type) {
       case 'put':
         draft.put(command.key, command.value);
@@ -175,10 +175,7 @@ export class SimReferenceStoreModel {
     }
   }
 
-  #administer(
-    command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'compact' }>,
-    draft: SimReferenceTransactionDraft,
-  ): KvCommandReply {
+  #administer(command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'compact' }>, draft: ModelDraft): KvCommandReply {
     switch (command.type) {
       case 'grant-lease': {
         // The id of a lease is the index of the log entry that grants it, in the reference model as in the real store.
@@ -207,7 +204,7 @@ export class SimReferenceStoreModel {
   }
 
   /** Stores all changes at one new revision. A command without changes creates no revision. */
-  #commit({ changes }: SimReferenceTransactionDraft): Revision {
+  #commit({ changes }: ModelDraft): Revision {
     if (changes.size === 0) return this.revision;
     this.#revision += 1;
     this.#changes.push(changes.size);

@@ -21,7 +21,7 @@ interface AnsweredStep {
   readonly result: RecordedStepResult;
 }
 
-export function convertToRecordedTransaction(
+export function toRecordedTransaction(
   { compares, failure, success }: Transaction,
   answer: TransactionAnswer | null,
   keys: ReadonlySet<string>,

@@ -81,7 +81,7 @@ export function createTransactionAction(
 }
 
 /** Creates a transaction's comparison that holds while the key has this value; null: while the key does not exist. */
-export function createValueEqualsComparison(key: string, value: string | null): TransactionKeyComparison {
+export function valueEquals(key: string, value: string | null): TransactionKeyComparison {
   if (value === null) return { key, target: 'version', result: 'equal', operand: 0 };
   return { key, target: 'value', result: 'equal', operand: value };
 }
@@ -110,7 +110,7 @@ function drawComparison({ keys, known }: OperationOptions, random: RandomSource)
   const key = `k${random.integer(0, keys)}`;
   const value = known.valueOf(key);
   const kind = random.next();
-  if (kind < 0.7) return createValueEqualsComparison(key, value);
+  if (kind < 0.7) return valueEquals(key, value);
   if (kind < 0.85) return { key, target: 'version', result: 'greater', operand: 0 };
   return { key, target: 'value', result: 'not-equal', operand: value ?? '' };
 }

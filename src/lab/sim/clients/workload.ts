@@ -9,10 +9,10 @@ import type { SimClientRequest, SimHistoryOperation } from './history.ts';
 import { SharedSession } from './shared-sessions.ts';
 import {
   createTransactionAction,
-  createValueEqualsComparison,
   randomKeepAlive,
   randomTransactionalOperation,
   type SimClientObservations,
+  valueEquals,
 } from './store-use.ts';
 
 export interface SimOperationOutcomeCounts {
@@ -158,7 +158,7 @@ function expectsBytes(action: SimClientRequest): action is SimClientRequest & { 
 function withBytes(action: SimClientRequest): SimClientRequest {
   if (!expectsBytes(action)) return action;
   const { expect, key, value } = action;
-  return createTransactionAction([{ type: 'put', key, value, lease: null }], [createValueEqualsComparison(key, expect)]);
+  return createTransactionAction([{ type: 'put', key, value, lease: null }], [valueEquals(key, expect)]);
 }
 
 function drawValue(random: RandomSource, name: string, units: number): string {

@@ -19,7 +19,7 @@ const STORM_EVERY = 4;
  * Draws the faults for a whole simulated run, sorted by time: `options.faults` random ones, and those with schedules of their
  * own. Bits are flipped on at most a minority of the nodes.
  */
-export function generateSimFaultSchedule(options: SimOptions, random: RandomSource): readonly ScheduledSimFault[] {
+export function randomFaultSchedule(options: SimOptions, random: RandomSource): readonly ScheduledSimFault[] {
   const clocksRunAlike = options.leases?.clocksRunAlike === true;
   const draw = new SimFaultRandomizer({ nodes: createSimNodeIds(options.nodes), clocksRunAlike }, random);
   const faults: ScheduledSimFault[] = [];
