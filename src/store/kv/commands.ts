@@ -130,13 +130,13 @@ export function isReadOnlyTransaction({ failure, success }: TransactionCommand):
   return [...success, ...failure].every(({ type }) => type === 'range');
 }
 
-export type TransactionLeaseOrCompactCommand = Extract<
+export type TransactionalCommand = Extract<
   KvCommand,
   { type: 'transaction' | 'etcd-transaction' | 'grant-lease' | 'revoke-lease' | 'compact' }
 >;
 
 /** Whether release 0.1.0 cannot read the command. It may be proposed only when all members support transactions. */
-export function needsTransactionFeature(command: KvCommand): command is TransactionLeaseOrCompactCommand {
+export function needsTransactionFeature(command: KvCommand): command is TransactionalCommand {
   const { type } = command;
   return type !== 'put' && type !== 'delete' && type !== 'cas' && type !== 'open-session';
 }

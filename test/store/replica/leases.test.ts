@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asMillis, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type { KvCommandReply, TransactionLeaseOrCompactCommand } from '../../../src/store/kv/commands.ts';
+import type { KvCommandReply, TransactionalCommand } from '../../../src/store/kv/commands.ts';
 import type { LeaseKeepAliveOutcome } from '../../../src/store/replica/lease-keeper.ts';
 import { ReplicaWorld } from '../../support/replica-world.ts';
 
@@ -13,11 +13,11 @@ function cluster(seed = 1): ReplicaWorld {
   return new ReplicaWorld(3, seed, {}, true);
 }
 
-function propose(world: ReplicaWorld, command: TransactionLeaseOrCompactCommand, at = world.elect()) {
+function propose(world: ReplicaWorld, command: TransactionalCommand, at = world.elect()) {
   return world.propose(at, encodeKvCommand(command), 5_000, { needsTransactionFeature: true });
 }
 
-function apply(world: ReplicaWorld, command: TransactionLeaseOrCompactCommand): KvCommandReply | null {
+function apply(world: ReplicaWorld, command: TransactionalCommand): KvCommandReply | null {
   const answer = propose(world, command);
   world.until('an answer', () => answer.outcome !== null);
   return answer.outcome?.ok === true ? answer.outcome.reply : null;

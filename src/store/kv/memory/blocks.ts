@@ -30,7 +30,7 @@ interface Row {
 }
 
 /** The index of the row with the smallest blocks that hold `bytes`. */
-export function offHeapBlockSizeClass(bytes: number): number {
+export function blockSizeClass(bytes: number): number {
   if (bytes <= FINE_BYTES) return Math.max(1, Math.ceil(bytes / STEP_BYTES));
   const exponent = 31 - Math.clz32(bytes - 1);
   return 32 * (exponent - 8) + ((bytes - 1) >>> (exponent - 5)) + 1;

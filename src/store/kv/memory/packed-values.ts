@@ -15,7 +15,7 @@ import { createKeyValue, type StoredKeyValue } from '../commands.ts';
 import type { SnapshotKeyRecord } from '../snapshot-records.ts';
 import type { StateHasher, StateHashSum } from '../state-hash.ts';
 import { type HashedKeyMetadata, hashKeyWithPackedValue, hashPackedKeyValue } from '../state-parts.ts';
-import { createMemoryPageFromBuffer, OffHeapBlockAllocator, type OffHeapMemoryPage, offHeapBlockSizeClass } from './blocks.ts';
+import { blockSizeClass, createMemoryPageFromBuffer, OffHeapBlockAllocator, type OffHeapMemoryPage } from './blocks.ts';
 import { growArrayBuffer } from './growing.ts';
 import type { PackedKeyValue } from './packed-key-value.ts';
 import type { SkipListPayloadStore } from './payloads.ts';
@@ -148,9 +148,7 @@ export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
   /** Returns the page of a block for `slot` with space for `valueBytes`. The key's previous value is discarded. */
   #renew(slot: number, valueBytes: number, lease: number): OffHeapMemoryPage {
     if (2 * slot >= this.#where.length) this.#grow(slot);
-    const row = offHeapBlockSizeClass(
-      VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes),
-    );
+    const row = blockSizeClass(VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes));
     const before = this.#row(slot);
     if (before !== NO_ROW) this.#forget(slot);
     if (before !== row) {

@@ -2,20 +2,20 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   blockBytesOf,
+  blockSizeClass,
   MEMORY_BLOCK_OWNER_ID_BYTES,
   OffHeapBlockAllocator,
-  offHeapBlockSizeClass,
 } from '../../../../src/store/kv/memory/blocks.ts';
 
 describe('the rows of blocks', () => {
   it('are sizes that ascend, each with room for what is put there and little more', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 4_000_000 }), (bytes) => {
-        const row = offHeapBlockSizeClass(bytes);
+        const row = blockSizeClass(bytes);
         const size = blockBytesOf(row);
         expect(size).toBeGreaterThanOrEqual(bytes);
         expect(size - bytes).toBeLessThanOrEqual(Math.max(7, bytes / 32));
-        expect([offHeapBlockSizeClass(size), offHeapBlockSizeClass(size + 1)]).toEqual([row, row + 1]);
+        expect([blockSizeClass(size), blockSizeClass(size + 1)]).toEqual([row, row + 1]);
       }),
       { numRuns: 2_000 },
     );
@@ -44,7 +44,7 @@ describe('blocks', () => {
         for (const each of steps) {
           if (each.type === 'add') {
             owner += 1;
-            const row = offHeapBlockSizeClass(each.bytes);
+            const row = blockSizeClass(each.bytes);
             const place = blocks.add(row, owner);
             const at = blocks.offset(row, place);
             blocks.page(row, place).bytes.fill(owner & 0xff, at + MEMORY_BLOCK_OWNER_ID_BYTES, at + blockBytesOf(row));
@@ -73,7 +73,7 @@ describe('blocks', () => {
 
   it('give their pages back', () => {
     const blocks = new OffHeapBlockAllocator(() => {});
-    const row = offHeapBlockSizeClass(300);
+    const row = blockSizeClass(300);
     for (let i = 0; i < 10_000; i += 1) blocks.add(row, i);
     const full = blocks.pageBytes;
     expect(full).toBeLessThan(10_000 * blockBytesOf(row) + 128 * 1_024);
