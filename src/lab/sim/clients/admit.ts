@@ -3,7 +3,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KvCommand, TransactionKeyComparison, TransactionOperation } from '../../../store/kv/commands.ts';
-import { createReplicatedPutCommand, createReplicatedTransactionCommand } from '../../../store/net/api/transaction-api.ts';
+import { toPutCommand, toTransactionCommand } from '../../../store/net/api/transaction-api.ts';
 import { type Proposal, toProposal } from '../../../store/replica/proposal.ts';
 import { parseRpcParams } from '../../../store/wire/check.ts';
 import { CLIENT_FRAME_LIMITS, parseRpcFrame } from '../../../store/wire/guard.ts';
@@ -26,13 +26,11 @@ function received(command: KvCommand): KvCommand {
     case 'etcd-transaction':
       return command;
     case 'put':
-      return createReplicatedPutCommand(
-        parse('kv.put', { key: command.key, ...encodeWireValue(command.value), ...command.request }),
-      );
+      return toPutCommand(parse('kv.put', { key: command.key, ...encodeWireValue(command.value), ...command.request }));
     case 'transaction': {
       const { compares, failure, request, success } = command;
       const lists = { compare: compares.map(comparisonOf), success: success.map(operationOf), failure: failure.map(operationOf) };
-      return createReplicatedTransactionCommand(parse('kv.txn', { ...lists, ...request }));
+      return toTransactionCommand(parse('kv.txn', { ...lists, ...request }));
     }
     case 'grant-lease':
       // Leases may be shorter than a node allows. They stand for clusters whose election timeout is longer than their leases.

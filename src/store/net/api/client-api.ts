@@ -23,13 +23,13 @@ import { createLeaseRpcHandlers } from './lease-api.ts';
 import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCallRunner } from './replicated-calls.ts';
 import type { CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
-import { NodeEventSubscriptionRegistry } from './subscriptions.ts';
+import { Subscriptions } from './subscriptions.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
-import { createReplicatedPutCommand, createTransactionRpcHandlers } from './transaction-api.ts';
+import { createTransactionHandlers, toPutCommand } from './transaction-api.ts';
 import { createViewHandlers } from './view-api.ts';
 import { KeyWatchRegistry } from './watches.ts';
 
-export interface PublicRpcHandlerDependencies {
+export interface PublicHandlerOptions {
   readonly self: NodeId;
   readonly clusterId: string;
   readonly service: NodeKvService;
@@ -55,7 +55,7 @@ type Methods = {
   ) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>;
 };
 
-export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): ReadonlyMap<string, RpcHandler> {
+export function createPublicRpcHandlers(options: PublicHandlerOptions): ReadonlyMap<string, RpcHandler> {
   const router: Pick<LeaderCallRouter, 'run'> =
     options.forwarder === null
       ? { run: (_method, params, _effect, local) => local(params.deadlineMs ?? LIMITS.requestDeadlineMs) }
@@ -66,7 +66,7 @@ export function createPublicRpcHandlers(options: PublicRpcHandlerDependencies): 
   const methods: Methods = {
     ...readMethods(options.service, router, pace),
     ...writeMethods(options.service, calls),
-    ...createTransactionRpcHandlers(options.service, calls, pace),
+    ...createTransactionHandlers(options.service, calls, pace),
     ...createLeaseRpcHandlers(options.service, calls, pace),
     ...watchMethods(options.watches ?? new KeyWatchRegistry(options.service)),
     // Any member may lead, also one that does not serve that API itself.
@@ -153,7 +153,7 @@ type KvWriteMethodName = 'kv.put' | 'kv.delete' | 'kv.cas' | 'session.open';
 function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner): Pick<Methods, KvWriteMethodName> {
   return {
     'kv.put': (params) => {
-      const command = createReplicatedPutCommand(params);
+      const command = toPutCommand(params);
       return calls.write('kv.put', params, command, (reply, { index, term }) => {
         const { revision } = expectStoreReplyType(reply, command.type);
         return { revision, index, term };
@@ -213,9 +213,9 @@ const DEFAULT_SEPARATORS = '/:.';
 
 type NodeMethodName = 'kv.usage' | 'node.status' | 'node.log' | 'node.subscribe' | 'cluster.members' | 'rpc.discover';
 
-function nodeMethods(options: PublicRpcHandlerDependencies, pace: PaceRead): Pick<Methods, NodeMethodName> {
+function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Methods, NodeMethodName> {
   const { clusterId, countConnections, self, service } = options;
-  const subscriptions = new NodeEventSubscriptionRegistry(service);
+  const subscriptions = new Subscriptions(service);
   return {
     // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
     'node.status': () => service.status() as RpcMethodResult<'node.status'>,

@@ -5,7 +5,7 @@ import type { NodeKvService } from './service.ts';
 /** Above this many unsent bytes a subscriber misses events. Their numbers show the gap. */
 const LAGGING_BYTES = 1_048_576;
 
-export class NodeEventSubscriptionRegistry {
+export class Subscriptions {
   readonly #service: Pick<NodeKvService, 'subscribe'>;
   readonly #cancels = new Map<RpcSocket, () => void>();
 

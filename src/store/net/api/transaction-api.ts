@@ -22,14 +22,14 @@ import type { NodeKvService } from './service.ts';
 type PutCommand = Extract<KvCommand, { readonly type: 'put' }>;
 type TransactionParams = RpcMethodParams<'kv.txn'>;
 
-export function createTransactionRpcHandlers(
+export function createTransactionHandlers(
   service: Pick<NodeKvService, 'read' | 'store'>,
   calls: ReplicatedCallRunner,
   pace: PaceRead,
 ) {
   return {
     'kv.txn': (params: TransactionParams, connection: RpcSocket): Promise<RpcMethodResult<'kv.txn'>> => {
-      const command = createReplicatedTransactionCommand(params);
+      const command = toTransactionCommand(params);
       if (!isReadOnlyTransaction(command)) return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
@@ -50,7 +50,7 @@ export function createTransactionRpcHandlers(
 }
 
 /** Creates the store's command for a client's put. With a lease, or with a value that is not UTF-8, it is a transaction. */
-export function createReplicatedPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand | TransactionCommand {
+export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand | TransactionCommand {
   const { key, lease = null } = params;
   const value = decodeRequestValue(params);
   const request = extractSessionRequestId(params);
@@ -64,7 +64,7 @@ export function createReplicatedPutCommand(params: RpcMethodParams<'kv.put'>): P
   };
 }
 
-export function createReplicatedTransactionCommand(params: TransactionParams): TransactionCommand {
+export function toTransactionCommand(params: TransactionParams): TransactionCommand {
   const { compare, failure, success } = params;
   return {
     type: 'transaction',
