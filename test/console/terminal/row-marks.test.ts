@@ -15,7 +15,7 @@ it('changes the start of a row only if its first half has changed', () => {
 it('sends no mark to the terminal', async () => {
   const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3)), 120, 40);
   await bench.output.until(has('3/3 up'));
-  await bench.type('4', has('KEYS'));
+  await bench.type('4', (text) => !text.includes('EVENTS'));
   await bench.type('1', has('EVENTS'));
   expect(bench.output.written).not.toMatch(/\[2?8m/);
   bench.input.write('d');
