@@ -41,12 +41,16 @@ export const isDetached = (node: ObservedNode): boolean => isOutdated(node) || n
 /** Whether a node counts for a commit, as other diverged nodes do (docs/decisions/0010-divergence.md). */
 export const canReplicate = (node: ObservedNode): boolean => isUp(node) && !isDetached(node);
 
-/** Returns the nodes that can vote, according to the leader's configuration; without a leader, all nodes. */
+/** Returns the nodes that can vote, according to the leader's configuration; without a leader, all but the learners. */
 export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] {
   const ids = nodes.map(({ id }) => id);
   const voters = nodes.find(({ id }) => id === leader)?.status?.configuration.voters;
-  if (voters === undefined) return nodes.filter(({ status }) => status?.role !== 'learner').map(({ id }) => id);
-  return ids.filter((id) => voters.includes(id));
+  if (voters !== undefined) return ids.filter((id) => voters.includes(id));
+  const statuses = nodes.flatMap(({ status }) => status ?? []);
+  const [newest] = statuses.sort((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
+  const isLearner = ({ id, status }: ObservedNode): boolean =>
+    status === null ? newest?.configuration.learners.includes(id) === true : status.role === 'learner';
+  return nodes.filter((node) => !isLearner(node)).map(({ id }) => id);
 }
 
 /**

@@ -138,6 +138,22 @@ describe('symptoms', () => {
     ]);
   });
 
+  it('advise a backup when the disks of all nodes are empty and none can continue', () => {
+    const empty = {
+      repairing: true,
+      waitsFor: 'n1 waits until it is added to the cluster',
+      lastIndex: asLogIndex(0),
+      leader: null,
+    };
+    const status = ['n1', 'n2', 'n3'].reduce(
+      (sofar, id) => withNode(sofar, id, {}, { ...empty, role: 'follower' }),
+      onMachines(3),
+    );
+    const [finding] = examine({ ...status, leader: null });
+    expect(finding?.evidence).toEqual(['No node has any data.']);
+    expect(finding?.fix).toContain('if the cluster is not new: restore a backup');
+  });
+
   it('name the machine with data when most disks are empty', () => {
     const empty = { repairing: true, waitsFor: 'most disks are empty', lastIndex: asLogIndex(0), leader: null };
     const halted = withNode(

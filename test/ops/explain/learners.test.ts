@@ -52,4 +52,9 @@ describe('a learner', () => {
   it('is no voter while there is no leader', () => {
     expect(listVoters({ ...status, leader: null })).toEqual([n1, n2, n3]);
   });
+
+  it('is no voter while it is down and there is no leader', () => {
+    const down = withNode(status, 'n4', { state: 'down' }, null);
+    expect(listVoters({ ...down, leader: null })).toEqual([n1, n2, n3]);
+  });
 });

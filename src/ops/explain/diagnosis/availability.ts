@@ -130,7 +130,12 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   const damaged = reporting.filter(({ status }) => status.repairing).map(({ id }) => id);
   const whole = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
   // Nodes with empty disks also wait in a new cluster, and for a member that has not answered.
-  const hasHalted = reporting.length === cluster.nodes.length && reporting.some(({ status }) => status.lastIndex > 0);
+  const allReport = reporting.length === cluster.nodes.length;
+  const hasHalted = allReport && reporting.some(({ status }) => status.lastIndex > 0);
+  if (waitsFor !== undefined && allReport && !hasHalted) {
+    const firstSteps = [{ ...byHand('restore a backup'), when: 'if the cluster is not new' }];
+    return { kind, text: `No leader: ${waitsFor}.`, evidence: ['No node has any data.'], firstSteps };
+  }
   if (waitsFor !== undefined && (whole >= quorum || !hasHalted))
     return { kind, text: `No leader: ${waitsFor}.`, ...endWait(cluster, unknown) };
   if (whole < quorum) {
