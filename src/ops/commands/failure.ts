@@ -42,6 +42,7 @@ const NEXT_BY_REASON: Readonly<Record<string, string | null>> = {
 
 /** Advice to the user after a write with unknown outcome. A store without client sessions would apply a repeated write twice. */
 const READ_FIRST = 'read the key before you repeat the write';
+const CHECK_MEMBERS = 'see member ls, and repeat the command';
 
 /**
  * Converts the error of a failed command to its result. `changes`: whether the command could change anything; if not, its outcome
@@ -54,6 +55,7 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
   }
   if (error.outcome === 'unknown' && changes) {
     const text = errorText(error);
+    if (error.data.reason === 'member-change') return failure(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
     const message = text.includes('may have been applied') ? text : `${text} It may have been applied, or may be yet.`;
     const first =
       error.data.reason === 'no-session'

@@ -72,7 +72,8 @@ export async function requestMembershipChange(
 
 const unknownOutcome = (): RpcError =>
   new RpcError('UNKNOWN_OUTCOME', {
-    detail: 'No leader has answered in time. The change may have been made: see member ls, and repeat the command.',
+    reason: 'member-change',
+    detail: 'No leader has answered in time. The change may have been made.',
   });
 
 /** True if the same membership change may succeed shortly: with another leader, or after the membership change in progress. */

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { type ChangeRequestOptions, requestMembershipChange } from '../../../../src/ops/cluster/members/request-change.ts';
+import { commandResultFromError } from '../../../../src/ops/commands/failure.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 
 const N3 = asNodeId('n3');
@@ -43,5 +44,11 @@ it('passes on the refusal of a change that was made before', async () => {
 
 it('does not say that nothing was changed when no leader has answered', async () => {
   const silent = Array.from({ length: 100 }, () => new RpcError('UNKNOWN_OUTCOME'));
-  await expect(cluster(...silent).change('cluster.removeMember', N3)).rejects.toThrow('may have been made');
+  const error = await cluster(...silent)
+    .change('cluster.removeMember', N3)
+    .catch((thrown) => thrown);
+  expect(commandResultFromError(error, true).lines).toEqual([
+    '(unknown) No leader has answered in time. The change may have been made.',
+    '  see member ls, and repeat the command',
+  ]);
 });
