@@ -83,6 +83,7 @@ export class ScenarioInterpreter {
   async play(statement: Exclude<ScenarioStatement, { readonly type: 'say' | 'cluster' }>): Promise<ScenarioStatementResult> {
     await this.#world.poll();
     const stage = this.#stage;
+    stage.noteLeaders();
     switch (statement.type) {
       case 'let':
         stage.names.give(statement.name, stage.nodes(statement.nodes));

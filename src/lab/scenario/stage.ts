@@ -16,6 +16,8 @@ export class ScenarioContext {
   readonly terms = new ScenarioTermLabels();
   /** Last log index before the scenario started. The scenario's output does not show earlier entries. */
   readonly #before: LogIndex;
+  /** The terms in which some node led when a statement began. */
+  readonly #ledTerms = new Set<number>();
 
   constructor(world: ScenarioEnvironment, names: ScenarioNodeNames) {
     this.world = world;
@@ -60,7 +62,12 @@ export class ScenarioContext {
     } catch {
       return null;
     }
-    return rows.filter(({ kind, text }) => kind !== 'command' || text !== 'open session');
+    const shown = rows.filter(({ kind, text }) => kind !== 'command' || text !== 'open session');
+    return this.world.virtual === undefined ? withoutBriefLeaders(shown, this.#ledTerms) : shown;
+  }
+
+  noteLeaders(): void {
+    for (const { status } of this.status.nodes) if (status?.role === 'leader') this.#ledTerms.add(status.term);
   }
 
   #setOf(text: string): string {
@@ -70,6 +77,14 @@ export class ScenarioContext {
   #scope(): Parameters<typeof parseNodeSet>[1] {
     return { status: this.status, marked: [], cursor: null, random: () => 0 };
   }
+}
+
+/**
+ * On real processes, a rival candidate sometimes deposes a new leader at once. Leaves out the only entry of such a leader, so
+ * that the log is the same in every run.
+ */
+export function withoutBriefLeaders(rows: readonly LogRow[], ledTerms: ReadonlySet<number>): readonly LogRow[] {
+  return rows.filter(({ kind, term }, i) => kind !== 'noop' || rows[i + 1]?.kind !== 'noop' || ledTerms.has(term));
 }
 
 /** Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a leader begins its term. */
