@@ -10,6 +10,7 @@ import {
   type Term,
 } from '../../src/base/brand.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../../src/ops/cluster/driver.ts';
+import { parseStoredFault } from '../../src/ops/cluster/faults/active-fault.ts';
 import type { PeerReplicationStatus } from '../../src/store/raft/messages.ts';
 import type { LogRow, MemberStatus } from '../../src/store/replica/status.ts';
 
@@ -134,7 +135,7 @@ export function withNode(
 
 export function fakeFault(id: number, command: string, changes: Partial<ActiveFault> = {}): ActiveFault {
   const kind = command.split(' ')[0];
-  return {
+  return parseStoredFault({
     id,
     kind: kind === 'kill' || kind === 'pause' || kind === 'isolate' || kind === 'partition' ? kind : 'link',
     command,
@@ -143,7 +144,7 @@ export function fakeFault(id: number, command: string, changes: Partial<ActiveFa
     until: null,
     owner: 'console',
     ...changes,
-  };
+  });
 }
 
 export function fakeEvent(seq: number, text: string, changes: Partial<ClusterEvent> = {}): ClusterEvent {

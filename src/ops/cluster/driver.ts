@@ -7,7 +7,7 @@ import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { LinearizabilityReport } from '../../check/check.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
-import type { ClusterFaultKind, FaultAction } from '../../store/fault/cluster-faults.ts';
+import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
@@ -143,8 +143,8 @@ export interface ClusterAudit {
   };
 }
 
-/** An injected fault that is active until it is healed or expires. */
-export interface ActiveFault {
+/** An active fault as ledgers, recordings and `--json` have it. */
+export interface StoredFault {
   readonly id: number;
   readonly kind: ClusterFaultKind;
   /** The command that injects the fault, as a user would type it: `isolate n2`, `link n1 n5 --drop 1`. */
@@ -156,15 +156,13 @@ export interface ActiveFault {
   /** Owner of the fault: `cli`, or the id of the console that injected it. A console's faults are healed when it ends. */
   readonly owner: string;
   /** The previous setting of a changed link fault, which `undo` restores. */
-  readonly former?: PreviousLinkFaultSetting | undefined;
+  readonly former?: Pick<StoredFault, 'command' | 'until'> | undefined;
 }
 
-/**
- * The previous command of a changed link fault. `until` is when it expires, in wall-clock milliseconds since 1970; null: never.
- */
-export interface PreviousLinkFaultSetting {
-  readonly command: string;
-  readonly until: number | null;
+/** An injected fault that is active until it is healed or expires. `parseStoredFault` creates it. */
+export interface ActiveFault extends StoredFault {
+  readonly action: LastingFaultAction;
+  readonly formerAction?: LastingFaultAction;
 }
 
 /** The latest known status of the whole cluster. A new object is created only when something has changed. */

@@ -5,11 +5,11 @@ import {
   findFaultDescriptor,
   isLastingFaultAction,
   isNodeFaultAction,
-  listLinksCutByCommand,
+  type LastingFaultAction,
   listLinksCutByFault,
   listNodesAffectedByFault,
 } from '../../store/fault/cluster-faults.ts';
-import { operationsBlockedBy, operationsBlockedByCommand } from '../../store/fault/node-fault-effect.ts';
+import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import { isFork } from '../../store/replica/divergence.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
@@ -82,12 +82,9 @@ export function connectivityAfterAction(
   action: ClusterAction,
 ): ClusterConnectivity {
   if (isLastingFaultAction(action)) {
-    // Predicts a disk fault: a node that cannot write to its disk counts for no majority. A slow disk only delays it.
-    const stops = isNodeFaultAction(action)
-      ? operationsBlockedBy(action.type, action.effect) !== null
-      : stopsProcesses(action.type);
+    const stops = blocksDisk(action) || stopsProcesses(action.type);
     const running = stops ? without(before.running, listNodesAffectedByFault(action)) : before.running;
-    return { ...before, running, cuts: union(before.cuts, listLinksCutByFault(action, before.all)) };
+    return { ...before, running, cuts: new Set([...before.cuts, ...listLinksCutByFault(action, before.all)]) };
   }
   switch (action.type) {
     case 'restart':
@@ -120,16 +117,6 @@ export function connectivityAfterAction(
   }
 }
 
-/** Predicts which nodes could exchange messages after an additional fault, if nothing else changes meanwhile. */
-export function connectivityAfterFault(before: ClusterConnectivity, fault: ActiveFault): ClusterConnectivity {
-  const gone = stopsProcesses(fault.kind) ? fault.nodes : impairedBy([fault]);
-  return {
-    ...before,
-    running: without(before.running, gone),
-    cuts: union(before.cuts, listLinksCutByCommand(fault.kind, fault.command, before.all)),
-  };
-}
-
 /** Whether a kind of fault stops the processes of the nodes that it hits. */
 const stopsProcesses = (kind: ClusterFaultKind): boolean => findFaultDescriptor(kind)?.stopsProcesses === true;
 
@@ -138,9 +125,14 @@ export function newestActiveFault({ faults }: ClusterStatus): readonly ActiveFau
   return newest === null ? [] : [newest];
 }
 
+/** A node that cannot write to its disk counts for no majority. A slow disk only delays it. */
+function blocksDisk(action: LastingFaultAction): boolean {
+  return isNodeFaultAction(action) && operationsBlockedBy(action.type, action.effect) !== null;
+}
+
 /** Returns the nodes whose disk does not work because of a fault. */
 function impairedBy(faults: readonly ActiveFault[]): readonly NodeId[] {
-  return faults.filter(({ kind, command }) => operationsBlockedByCommand(kind, command) !== null).flatMap(({ nodes }) => nodes);
+  return faults.filter(({ action }) => blocksDisk(action)).flatMap(({ nodes }) => nodes);
 }
 
 function without(running: ReadonlySet<NodeId>, nodes: readonly NodeId[]): ReadonlySet<NodeId> {
@@ -157,7 +149,9 @@ function afterHeal(
   healed: readonly ActiveFault[],
   goesBack = false,
 ): ClusterConnectivity {
-  const former = goesBack ? healed.flatMap((fault) => (fault.former === undefined ? [] : [{ ...fault, ...fault.former }])) : [];
+  const former = goesBack
+    ? healed.flatMap((fault) => (fault.formerAction ? [{ ...fault, action: fault.formerAction }] : []))
+    : [];
   const left = [...status.faults.filter((fault) => !healed.includes(fault)), ...former];
   const held = new Set([...impairedBy(left), ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes)]);
   const back = healed
@@ -216,10 +210,6 @@ export function withoutUnready(state: ClusterConnectivity, { leader, nodes }: Cl
   return { ...state, running: new Set([...state.running].filter((id) => ready.includes(id))) };
 }
 
-function union(a: ReadonlySet<string>, b: Iterable<string>): ReadonlySet<string> {
-  return new Set([...a, ...b]);
-}
-
 /** Returns the active faults each of which alone blocks all messages from `from` to `to`. */
 export function faultsBlockingLink({ faults, nodes }: ClusterStatus, from: NodeId, to: NodeId): readonly ActiveFault[] {
   const all = nodes.map((node) => node.id);
@@ -227,5 +217,5 @@ export function faultsBlockingLink({ faults, nodes }: ClusterStatus, from: NodeI
 }
 
 function cutsOf(faults: readonly ActiveFault[], all: readonly NodeId[]): ReadonlySet<string> {
-  return new Set(faults.flatMap(({ kind, command }) => listLinksCutByCommand(kind, command, all)));
+  return new Set(faults.flatMap(({ action }) => listLinksCutByFault(action, all)));
 }

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
-import { findFaultDescriptor, isNodeFaultAction, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
+import { findFaultDescriptor, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { describeNodeFault, operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import type { ClusterAction, ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
 import {
@@ -17,7 +17,7 @@ import {
 } from './connectivity.ts';
 import { predictEtcdDatabaseAction } from './database-consequence.ts';
 import { withObservedTroubles } from './diagnosis/margin.ts';
-import { forecastImpact, formatElectionForecast, type LeaderLossDetectionCause } from './forecast.ts';
+import { forecastImpact, formatElectionForecast, noticeOf } from './forecast.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault } from './link-rule.ts';
 import { predictMemberChange } from './member-consequence.ts';
 import { describeNodeStallEffect } from './node-consequence.ts';
@@ -131,11 +131,6 @@ function ofRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill
   const { text } = compare(status, before, connectivityAfterAction(before, status, action));
   const { node } = action;
   return { level: 1, text: `${node} stops, its data are moved aside and copied again from the leader; meanwhile ${text}` };
-}
-
-function noticeOf(action: ClusterAction): LeaderLossDetectionCause {
-  if (isNodeFaultAction(action)) return operationsBlockedBy(action.type, action.effect) === 'process' ? 'closed' : 'disk';
-  return action.type === 'kill' || action.type === 'power-loss' ? 'closed' : 'silence';
 }
 
 function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionConsequence {

@@ -7,17 +7,17 @@ import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import { isNodeFaultKind, operationsBlockedByCommand } from '../../store/fault/node-fault-effect.ts';
-import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
+import { isNodeFaultAction } from '../../store/fault/cluster-faults.ts';
+import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
+import type { ActiveFault, ClusterAction, ClusterStatus } from '../cluster/driver.ts';
 import {
   type ClusterConnectivity,
   computeConnectivity,
-  connectivityAfterFault,
+  connectivityAfterAction,
   countReachableVotes,
   listVoters,
   maxVotersReachableByLeader,
 } from './connectivity.ts';
-import { parseLinkImpairmentOfFault } from './link-rule.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from './log-cells.ts';
 
 /** How followers detect that the leader is lost: its connections close, its heartbeats stop, or its disk hangs. */
@@ -59,16 +59,12 @@ const CLOSE_ENTRIES = 1_000;
 
 /** Forecasts know links as working or cut, and a fault for one kind of message makes a link neither. */
 export const canForecastWith = (faults: readonly ActiveFault[]): boolean =>
-  faults.every((fault) => parseLinkImpairmentOfFault(fault).only === undefined);
+  faults.every(({ action }) => action.type !== 'link' || action.only === undefined);
 
 /** Predicts the outcome of an active fault from the cluster status just before it was injected. */
 export function forecastFault(before: ClusterStatus, fault: ActiveFault): FaultForecast {
-  return forecastImpact(
-    before,
-    connectivityAfterFault(computeConnectivity(before), fault),
-    noticeOf(fault),
-    isUnsure(before, fault),
-  );
+  const after = connectivityAfterAction(computeConnectivity(before), before, fault.action);
+  return forecastImpact(before, after, noticeOf(fault.action), isUnsure(before, fault));
 }
 
 export function forecastImpact(
@@ -107,19 +103,19 @@ function isCurrent(status: ClusterStatus, id: NodeId): boolean {
   return Math.max(match, own.lastIndex) >= leader.commitIndex - CLOSE_ENTRIES;
 }
 
-function noticeOf({ kind, command }: ActiveFault): LeaderLossDetectionCause {
-  if (kind === 'kill' || kind === 'power-loss') return 'closed';
-  if (isNodeFaultKind(kind)) return operationsBlockedByCommand(kind, command) === 'process' ? 'closed' : 'disk';
-  return 'silence';
+export function noticeOf(action: ClusterAction): LeaderLossDetectionCause {
+  if (isNodeFaultAction(action)) return operationsBlockedBy(action.type, action.effect) === 'process' ? 'closed' : 'disk';
+  return action.type === 'kill' || action.type === 'power-loss' ? 'closed' : 'silence';
 }
 
 /**
  * Whether it cannot be predicted if a fault causes an election: a leader with a wrong clock, a slow disk or a bad link may or may
  * not send its heartbeats in time.
  */
-function isUnsure({ leader }: ClusterStatus, { kind, nodes, command }: ActiveFault): boolean {
+function isUnsure({ leader }: ClusterStatus, { kind, nodes, action }: ActiveFault): boolean {
   const hits = leader !== null && nodes.includes(leader);
-  return hits && (kind === 'clock' || kind === 'disk' || (kind === 'link' && /--delay|--drop 0/.test(command)));
+  const isBadLink = action.type === 'link' && (action.delayMs[1] > 0 || (action.drop > 0 && action.drop < 1));
+  return hits && (kind === 'clock' || kind === 'disk' || isBadLink);
 }
 
 /** Formats a duration in milliseconds as seconds: `2 s`, `0.5 s`. */

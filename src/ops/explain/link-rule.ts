@@ -1,6 +1,6 @@
-/** Parses the impairment of a link from the command that set it, and formats it as a command. */
+/** Finds the fault on a link, and formats it as flags of a command. */
 import type { NodeId } from '../../base/brand.ts';
-import { type ImpairLinkFaultAction, parseLinkFaultFlags } from '../../store/fault/link-faults.ts';
+import type { ImpairLinkFaultAction } from '../../store/fault/link-faults.ts';
 import { cutsLink } from '../../store/fault/plan.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 
@@ -8,24 +8,18 @@ export type LinkImpairment = Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | '
 
 export const NO_LINK_IMPAIRMENT: LinkImpairment = { bothWays: false, drop: 0, delayMs: [0, 0], duplicate: 0 };
 
-/** The newest fault on exactly the link `from` to `to`, in this direction; null if there is none. */
-export function findNewestLinkFault({ faults }: Pick<ClusterStatus, 'faults'>, from: NodeId, to: NodeId): ActiveFault | null {
-  const found = faults.filter(({ kind, command }) => {
-    if (kind !== 'link') return false;
-    const [, first, second, ...flags] = command.split(/\s+/);
-    return (first === from && second === to) || (flags.includes('--both') && first === to && second === from);
-  });
-  return found.at(-1) ?? null;
-}
+type ActiveLinkFault = ActiveFault & { readonly action: ImpairLinkFaultAction };
 
-export function parseLinkImpairmentOfFault({ command }: Pick<ActiveFault, 'command'>): LinkImpairment {
-  return parseLinkFaultFlags(command.split(/\s+/));
+/** The newest fault on exactly the link `from` to `to`, in this direction; null if there is none. */
+export function findNewestLinkFault({ faults }: Pick<ClusterStatus, 'faults'>, from: NodeId, to: NodeId): ActiveLinkFault | null {
+  const covers = (link: ImpairLinkFaultAction): boolean =>
+    (link.from === from && link.to === to) || (link.bothWays && link.from === to && link.to === from);
+  return faults.findLast((fault): fault is ActiveLinkFault => fault.action.type === 'link' && covers(fault.action)) ?? null;
 }
 
 /** Describes the impairment that `undo` restores on a link: `--delay 80ms`, `cut`; null if undo ends the fault. */
-export function describeLinkFaultAfterUndo({ former }: Pick<ActiveFault, 'former'>): string | null {
-  if (former === undefined) return null;
-  const rule = parseLinkImpairmentOfFault(former);
+export function describeLinkFaultAfterUndo({ former, formerAction: rule }: ActiveFault): string | null {
+  if (former === undefined || rule?.type !== 'link') return null;
   const text =
     cutsLink(rule) && rule.delayMs[1] === 0 && rule.duplicate === 0 ? 'cut' : formatLinkImpairment({ ...rule, bothWays: false });
   if (text === '') return former.command;

@@ -50,10 +50,6 @@ export function isNodeFaultAction<Action extends AnyAction>(action: Action): act
   return Object.hasOwn(NODE_FAULTS, action.type);
 }
 
-function isLinkFaultKind(kind: string): kind is LinkFaultAction['type'] {
-  return Object.hasOwn(LINK_FAULTS, kind);
-}
-
 /** The cast is safe because each descriptor is selected by its own action type. */
 function descriptorOf(action: DescribedFaultAction): FaultCommandDescriptor<DescribedFaultAction> {
   return PROCESS_AND_LINK_FAULTS[action.type] as unknown as FaultCommandDescriptor<DescribedFaultAction>;
@@ -86,14 +82,9 @@ export function buildFaultRules(action: FaultAction, all: readonly NodeId[], unt
     : { ...NO_ACTIVE_FAULT_RULES, clocks: each(action.effect) };
 }
 
-/** Returns the directed links that a fault action cuts entirely, as `from>to`. */
+/** Returns the directed links between the nodes `all` that a fault action cuts entirely, as `from>to`. */
 export function listLinksCutByFault(action: FaultAction, all: readonly NodeId[]): readonly string[] {
-  return buildFaultRules(action, all, null).links.flatMap((rule) => (cutsLink(rule) ? [`${rule.from}>${rule.to}`] : []));
-}
-
-/** Returns the directed links that an active fault cuts, as `from>to`. They are derived from the command that set the fault. */
-export function listLinksCutByCommand(kind: ClusterFaultKind, command: string, all: readonly NodeId[]): readonly string[] {
-  if (!isLinkFaultKind(kind)) return [];
-  const action = LINK_FAULTS[kind].parseCommand(command.split(/\s+/), all);
-  return action === null ? [] : listLinksCutByFault(action, all);
+  const known = new Set<string>(all);
+  const cuts = buildFaultRules(action, all, null).links.filter(cutsLink);
+  return cuts.filter(({ from, to }) => known.has(from) && known.has(to)).map(({ from, to }) => `${from}>${to}`);
 }

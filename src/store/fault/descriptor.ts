@@ -28,8 +28,6 @@ export interface FaultCommandDescriptor<Action> {
   readonly formatCommand: (action: Action) => string;
   /** Creates the rules for messages that implement the fault in a cluster with the nodes `all`. */
   readonly linkRules?: (action: Action, all: readonly NodeId[], until: number | null) => readonly LinkFault[];
-  /** Parses the words of the command that injects the fault; null if they are invalid. */
-  readonly parseCommand?: (words: readonly string[], all: readonly NodeId[]) => Action | null;
   /** Variants by name. Each returns null if the cluster is too small, or no further node may be damaged. */
   readonly torture: Readonly<Record<string, (targets: TortureFaultTargets) => Action | null>>;
 }

@@ -3,8 +3,7 @@
  * here and its command in ops/commands/faults/fault-commands.ts.
  */
 import type { NodeId } from '../../base/brand.ts';
-import { parseDurationRange } from '../../base/text/duration.ts';
-import { MESSAGE_KINDS, type MessageKind } from '../replica/trace.ts';
+import type { MessageKind } from '../replica/trace.ts';
 import type { FaultCommandDescriptor } from './descriptor.ts';
 import {
   bridgePartitionGroups,
@@ -54,11 +53,6 @@ export const LINK_FAULTS = {
     affectedNodes: ({ nodes }) => nodes,
     formatCommand: ({ nodes }) => `isolate ${nodes.join(',')}`,
     linkRules: ({ nodes }, all, until) => nodes.flatMap((node) => createNodeIsolationFaults(node, all, until)),
-    parseCommand: ([, names = ''], all) => ({
-      type: 'isolate',
-      nodes: all.filter((id) => names.split(',').includes(id)),
-      forMs: null,
-    }),
     torture: {
       'isolate-leader': ({ followers, leader }) =>
         followers.length === 0 ? null : { type: 'isolate', nodes: [leader], forMs: null },
@@ -77,7 +71,6 @@ export const LINK_FAULTS = {
     affectedNodes: ({ groups }) => [...new Set(groups.flat())],
     formatCommand: ({ groups }) => `partition ${groups.map((group) => group.join(',')).join(' / ')}`,
     linkRules: ({ groups }, _, until) => createPartitionFaults(groups, until),
-    parseCommand: (words, all) => ({ type: 'partition', groups: parseGroups(words.slice(1), all), forMs: null }),
     torture: {
       'partition-leader': ({ all, followers, leader, minority }) =>
         minority < 1 ? null : splitOff([leader, ...followers.slice(0, minority - 1)], all),
@@ -107,7 +100,6 @@ export const LINK_FAULTS = {
       const rule = createLinkFault(from, to, { drop, delayMs, duplicate, ...(only && { only }), until });
       return bothWays ? toBidirectionalLinkFaults(rule) : [rule];
     },
-    parseCommand: parseLinkCommand,
     torture: {
       'one-way': ({ followers: [one], leader, random }) =>
         one === undefined ? null : impair(leader, one, random.next() < 0.5, { drop: 1, bothWays: false }),
@@ -136,20 +128,6 @@ function impair(
   return { type: 'link', from, to, bothWays: true, drop: 0, delayMs: [0, 0], duplicate: 0, forMs: null, ...effect };
 }
 
-/** Parses the groups of a `partition` command. Nodes that no group names form a group of their own. */
-function parseGroups(words: readonly string[], all: readonly NodeId[]): readonly (readonly NodeId[])[] {
-  const end = words.findIndex((word) => word.startsWith('--'));
-  const groups = words
-    .slice(0, end < 0 ? undefined : end)
-    .join(' ')
-    .split(/[/|]/)
-    .map((group) => group.split(/[\s,]+/).flatMap((name) => all.find((id) => id === name) ?? []));
-  // A node that joined later is in no group, and no rule cuts it off.
-  if (groups.length > 1) return groups;
-  const named = new Set(groups.flat());
-  return [...groups, all.filter((id) => !named.has(id))];
-}
-
 function formatLinkCommand({ bothWays, delayMs: [least, most], drop, duplicate, from, only, to }: ImpairLinkFaultAction): string {
   return [
     `link ${from} ${to}`,
@@ -161,36 +139,4 @@ function formatLinkCommand({ bothWays, delayMs: [least, most], drop, duplicate, 
   ]
     .filter((part) => part !== '')
     .join(' ');
-}
-
-/** Parses the words of a `link` or `cut` command; null if a node is unknown. `cut` is a link fault that drops all messages. */
-function parseLinkCommand(words: readonly string[], all: readonly NodeId[]): ImpairLinkFaultAction | null {
-  const [from, to] = [all.find((id) => id === words[1]), all.find((id) => id === words[2])];
-  if (from === undefined || to === undefined) return null;
-  return { type: 'link', from, to, ...parseLinkFaultFlags(words), forMs: null };
-}
-
-/** Parses the flags of a `link` or `cut` command. Unreadable flags, as in recordings of other releases, have no effect. */
-export function parseLinkFaultFlags(
-  words: readonly string[],
-): Pick<ImpairLinkFaultAction, 'bothWays' | 'drop' | 'delayMs' | 'duplicate' | 'only'> {
-  const after = (flag: string): string | undefined => (words.includes(flag) ? words[words.indexOf(flag) + 1] : undefined);
-  const share = (text: string | undefined): number => Math.max(0, Math.min(1, Number(text ?? 0) || 0));
-  const drop = words[0] === 'cut' ? 1 : share(after('--drop'));
-  const only = MESSAGE_KINDS.find((kind) => kind === after('--only'));
-  return {
-    bothWays: words.includes('--both'),
-    drop,
-    delayMs: parseDelay(after('--delay')),
-    duplicate: share(after('--duplicate')),
-    ...(only && { only }),
-  };
-}
-
-function parseDelay(text: string | undefined): readonly [number, number] {
-  try {
-    return text === undefined ? [0, 0] : parseDurationRange(text);
-  } catch {
-    return [0, 0];
-  }
 }

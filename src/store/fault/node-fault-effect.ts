@@ -106,24 +106,6 @@ export function describeNodeFault(kind: NodeFaultKind, effect: Values, hit: Faul
 
 /** Returns what nodes cannot do during a node fault with this effect: write, or run at all. Null if they continue. */
 export function operationsBlockedBy(kind: NodeFaultKind, effect: Values): 'writes' | 'process' | null {
-  return strongest(activeOptions(kind, effect).map(([option]) => option));
-}
-
-/**
- * Returns what an active node fault stops, derived from its command, such as `disk n2 --hang`: writes, or the whole process. Null
- * if neither.
- */
-export function operationsBlockedByCommand(kind: string, command: string): 'writes' | 'process' | null {
-  if (!isNodeFaultKind(kind)) return null;
-  const words = command.split(/\s+/);
-  return strongest(optionsOf(kind).flatMap(([, option]) => (words.includes(`--${option.flag}`) ? [option] : [])));
-}
-
-function strongest(options: readonly NodeFaultOption[]): 'writes' | 'process' | null {
-  if (options.some(({ stops }) => stops === 'process')) return 'process';
-  return options.some(({ stops }) => stops === 'writes') ? 'writes' : null;
-}
-
-export function isNodeFaultKind(kind: string): kind is NodeFaultKind {
-  return Object.hasOwn(NODE_FAULTS, kind);
+  const stopped = activeOptions(kind, effect).map(([{ stops }]) => stops);
+  return (['process', 'writes'] as const).find((what) => stopped.includes(what)) ?? null;
 }

@@ -76,6 +76,7 @@ describe('the picture', () => {
       since: 0,
       until: null,
       owner: 'cli',
+      action: { type: 'kill', nodes: [n1, n2], forMs: null },
     };
     keeper.updateFaults([fault]);
     keeper.updateFaults([{ ...fault, nodes: [n2], command: 'kill n2' }]);

@@ -10,6 +10,7 @@ import type {
   DriverCapability,
   NodeProcessState,
 } from '../../../src/ops/cluster/driver.ts';
+import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
 import type { CommandContext } from '../../../src/ops/commands/command.ts';
 import type { KeyValue } from '../../../src/store/kv/commands.ts';
 import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
@@ -57,7 +58,7 @@ export function clusterStatusOf(
 }
 
 export function faultOf(id: number, kind: ActiveFault['kind'], command: string, nodes: readonly string[] = []): ActiveFault {
-  return { id, kind, command, nodes: nodes.map(asNodeId), since: 0, until: null, owner: 'cli' };
+  return parseStoredFault({ id, kind, command, nodes: nodes.map(asNodeId), since: 0, until: null, owner: 'cli' });
 }
 
 export function fakeCluster(

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import type { DiskFaultEffect } from '../../../src/store/fault/plan.ts';
 import { ringPartitionGroups } from '../../../src/store/fault/presets.ts';
@@ -27,10 +28,8 @@ const disk = (nodes: string, effect: Partial<DiskFaultEffect>): ClusterAction =>
 });
 const down = (nodes: string): Record<string, 'down'> => Object.fromEntries(nodes.split(',').map((id) => [id, 'down' as const]));
 
-const changed = (command: string, former: string): ActiveFault => ({
-  ...faultOf(3, 'link', command, ['n1', 'n2']),
-  former: { command: former, until: null },
-});
+const changed = (command: string, former: string): ActiveFault =>
+  parseStoredFault({ ...faultOf(3, 'link', command, ['n1', 'n2']), former: { command: former, until: null } });
 
 const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][] = [
   ['leader of five', clusterStatusOf(5), kill('n1'), 0, 'a new leader within 0.5 s; 4 of 5 remain'],

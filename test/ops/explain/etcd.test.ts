@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
 import { FrameEncoder } from '../../../src/ops/cluster/recording/frame.ts';
 import { applyRecordingFrame, parseRecordingFrame } from '../../../src/ops/cluster/recording/read-frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
@@ -37,7 +38,7 @@ it('refuses a removal after which the quorum depends on an unknown member', () =
 });
 
 it("expects an election within etcd's own timeouts", () => {
-  const kill = { id: 1, kind: 'kill', command: 'kill n1', nodes: [n1], since: 0, until: null, owner: 'cli' } as const;
+  const kill = parseStoredFault({ id: 1, kind: 'kill', command: 'kill n1', nodes: [n1], since: 0, until: null, owner: 'cli' });
   expect(forecastFault(statusesOfDatabases(), kill).withinMs).toBeGreaterThan(2_000);
 });
 

@@ -5,11 +5,11 @@ import {
   describeNodeFault,
   formatNodeFaultFlags,
   operationsBlockedBy,
-  operationsBlockedByCommand,
   parseNodeFaultFlags,
   withNodeFaultDefaults,
 } from '../../../src/store/fault/node-fault-effect.ts';
 import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../../src/store/fault/node-faults.ts';
+import { parseFault } from '../../../src/store/fault/parse-fault.ts';
 import { activeFaultRulesSchema } from '../../../src/store/wire/fault-schema.ts';
 
 const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
@@ -21,7 +21,7 @@ const drawn = NODE_FAULT_KINDS.flatMap((kind) => {
 });
 
 describe('a fault inside of nodes', () => {
-  it.each(drawn)('$name reads back from its flags, fits the plan, and has words', ({ kind, draw }) => {
+  it.each(drawn)('$name is parsed from its command, fits the plan, and has a description', ({ kind, draw }) => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const effect = withNodeFaultDefaults(kind, draw(createSeededRandom(seed)));
       const flags = formatNodeFaultFlags(kind, effect);
@@ -30,7 +30,7 @@ describe('a fault inside of nodes', () => {
       expect(parseNodeFaultFlags(kind, given)).toEqual(effect);
       expect(activeFaultRulesSchema().parse({ [`${kind}s`]: [{ node: 'n1', until: null, ...effect }] })).toBeDefined();
       expect(describeNodeFault(kind, effect, { nodes: [n1], leader: n2 })).toContain('n1');
-      expect(operationsBlockedByCommand(kind, `${kind} n1 ${flags.join(' ')}`)).toBe(operationsBlockedBy(kind, effect));
+      expect(parseFault(kind, `${kind} n1 ${flags.join(' ')}`, [n1])).toEqual({ type: kind, nodes: [n1], effect, forMs: null });
     }
   });
 
@@ -46,11 +46,10 @@ describe('a fault inside of nodes', () => {
     expect(() => parseNodeFaultFlags(kind, new Map(Object.entries(flags)))).toThrow(message);
   });
 
-  it('stops what its strongest option stops', () => {
+  it('blocks what its most severe option blocks', () => {
     const effect = withNodeFaultDefaults('disk', { slowMs: [5, 9], hang: true });
     expect(operationsBlockedBy('disk', effect)).toBe('writes');
     expect(operationsBlockedBy('disk', { ...effect, fail: 'sync' })).toBe('process');
     expect(operationsBlockedBy('disk', withNodeFaultDefaults('disk', { slowMs: [5, 9] }))).toBeNull();
-    expect(operationsBlockedByCommand('kill', 'kill n1')).toBeNull();
   });
 });

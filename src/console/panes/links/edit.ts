@@ -11,7 +11,6 @@ import {
   formatLinkImpairment,
   type LinkImpairment,
   NO_LINK_IMPAIRMENT,
-  parseLinkImpairmentOfFault,
 } from '../../../ops/explain/link-rule.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { startTask } from '../../state/messages.ts';
@@ -63,7 +62,7 @@ function editedRule(state: State, { from, to }: Link): LinkImpairment {
   const isHere = edit?.from === from && edit.to === to;
   if (isHere && (edit.sentAt === null || (state.now - edit.sentAt < SEEN_LATE_MS && fault?.id === edit.fault?.id)))
     return edit.rule;
-  return fault === null ? NO_LINK_IMPAIRMENT : parseLinkImpairmentOfFault(fault);
+  return fault?.action ?? NO_LINK_IMPAIRMENT;
 }
 
 export function onLink(state: State, run: (state: State, link: Link) => State): State {
@@ -106,17 +105,16 @@ export function sendDraft(state: State): State {
   const sent = linkCursor.set(state, { edit: { ...draft, sentAt: state.now } });
   const fault = findNewestLinkFault(state.status, from, to);
   const text = formatLinkImpairment(rule);
-  if (text === (fault === null ? '' : formatLinkImpairment(parseLinkImpairmentOfFault(fault)))) return dropDraft(state);
+  if (text === (fault === null ? '' : formatLinkImpairment(fault.action))) return dropDraft(state);
   if (text === '' && fault !== null) return healed(sent, fault.id);
   // A fault in both directions keeps the order in which its command names the nodes.
-  const [, first, second] = fault?.command.split(/\s+/) ?? [];
-  const ends: Link = rule.bothWays && first === to && second === from ? { from: to, to: from } : { from, to };
+  const ends: Link = rule.bothWays && fault?.action.from === to ? { from: to, to: from } : { from, to };
   const forMs = fault?.until == null ? null : Math.max(1_000, Math.round((fault.until - state.wall) / 1_000) * 1_000);
   const lasting = forMs === null ? '' : ` --for ${formatDuration(forMs)}`;
   return actBehindOverlay(sent, `link ${ends.from} ${ends.to} ${text} --instead${lasting}`, {
-    type: 'link',
-    ...ends,
     ...rule,
+    ...ends,
+    type: 'link',
     forMs,
     instead: true,
   });

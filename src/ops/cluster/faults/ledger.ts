@@ -3,16 +3,17 @@ import { rm } from 'node:fs/promises';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
 import type { ActiveFaultRules } from '../../../store/fault/plan.ts';
-import type { ActiveFault } from '../driver.ts';
+import type { ActiveFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
+import { parseStoredFault } from './active-fault.ts';
 import { MAX_LINK_FAULT_UNDO_STEPS } from './ledger-limits.ts';
 
 const LEDGER_BYTES = 1_048_576;
 type ReplacedFault = Pick<LedgerEntry, 'command' | 'links' | 'until'>;
 
 /** An active fault with the rules that the nodes apply. Faults of processes, such as `kill`, have no rules. */
-export interface LedgerEntry extends ActiveFault, ActiveFaultRules {
+export interface LedgerEntry extends StoredFault, ActiveFaultRules {
   /** Previous settings of this changed link fault, newest last. `undo` restores them one by one. */
   readonly replaced?: readonly ReplacedFault[] | undefined;
 }
@@ -68,7 +69,7 @@ export async function clearLedger(dir: string): Promise<void> {
 /** Converts an active fault from the fault ledger for the cluster status, which does not show the rules that the nodes apply. */
 export function toActiveFault({ links: _, disks: _disks, clocks: _clocks, replaced = [], ...fault }: LedgerEntry): ActiveFault {
   const former = replaced.at(-1);
-  return former === undefined ? fault : { ...fault, former: { command: former.command, until: former.until } };
+  return parseStoredFault({ ...fault, ...(former && { former: { command: former.command, until: former.until } }) });
 }
 
 export function combineActiveFaultRules({ faults }: FaultLedger): ActiveFaultRules {

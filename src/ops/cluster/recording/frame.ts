@@ -7,14 +7,15 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type {
-  ActiveFault,
   ClusterEvent,
   ClusterStatus,
   EtcdDatabaseSize,
   EtcdMemberAlarm,
   NodeProcessState,
   ObservedNode,
+  StoredFault,
 } from '../driver.ts';
+import { toStoredFault } from '../faults/active-fault.ts';
 import type { RecordedChecks } from './recorded-checks.ts';
 
 /** The fields of the cluster status that changed. A key frame holds all fields, so reading can start there. */
@@ -33,7 +34,7 @@ export interface RecordingFrame {
       }
     | undefined;
   readonly nodes?: readonly RecordedNodeChange[] | undefined;
-  readonly faults?: readonly ActiveFault[] | undefined;
+  readonly faults?: readonly StoredFault[] | undefined;
   readonly events?: readonly ClusterEvent[] | undefined;
   readonly checks?: RecordedChecks | undefined;
   /** A part of the message trace. These frames come last and hold nothing else. */
@@ -74,7 +75,7 @@ export class FrameEncoder {
     this.#last = status;
     const nodes = status.nodes.flatMap((node) => this.#change(node, last, wall - now));
     const cluster = last !== null && isSameCluster(last, status) ? undefined : clusterOf(status);
-    const faults = last?.faults === status.faults ? undefined : status.faults;
+    const faults = last?.faults === status.faults ? undefined : status.faults.map(toStoredFault);
     if (cluster === undefined && nodes.length === 0 && faults === undefined && events.length === 0) return null;
     return {
       time: wall,

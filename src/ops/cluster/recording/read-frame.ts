@@ -7,7 +7,8 @@ import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
 import { nodeIdSchema, nonNegativeIntSchema, raftTermSchema, shortTextSchema } from '../../../store/wire/fields.ts';
 import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
-import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
+import type { ClusterEvent, ClusterStatus, ObservedNode, StoredFault } from '../driver.ts';
+import { parseStoredFault } from '../faults/active-fault.ts';
 import type { RecordedNodeChange, RecordingFrame } from './frame.ts';
 import { recordedChecksSchema } from './recorded-checks.ts';
 
@@ -16,7 +17,7 @@ const words = z.string().max(16_384);
 /** The kind of a recorded fault may be any short text: kinds that only newer versions know are shown by their command. */
 const faultKind = z.custom<ClusterFaultKind>((value) => typeof value === 'string' && value.length <= 32);
 
-const activeFault = lazyValue(
+const storedFault = lazyValue(
   () =>
     z.object({
       id: nonNegativeIntSchema,
@@ -27,7 +28,7 @@ const activeFault = lazyValue(
       until: time.nullable(),
       owner: shortTextSchema,
       former: z.object({ command: words, until: time.nullable() }).optional(),
-    }) satisfies z.ZodType<ActiveFault>,
+    }) satisfies z.ZodType<StoredFault>,
 );
 
 const event = lazyValue(() =>
@@ -97,7 +98,7 @@ const frame = lazyValue(
         })
         .optional(),
       nodes: z.array(nodeChange()).max(64).optional(),
-      faults: z.array(activeFault()).max(1_024).optional(),
+      faults: z.array(storedFault()).max(1_024).optional(),
       events: z.array(event()).max(LIMITS.eventRing).optional(),
       checks: recordedChecksSchema().optional(),
       trace: z.object({ records: traceRecordsSchema(), omitted: nonNegativeIntSchema }).optional(),
@@ -125,7 +126,7 @@ export function applyRecordingFrame(
     leader: cluster === undefined ? (before?.leader ?? null) : cluster.leader,
     term: cluster?.term ?? before?.term ?? NO_TERM,
     nodes: order.flatMap((id) => known.get(id) ?? []),
-    faults: faults ?? before?.faults ?? [],
+    faults: faults?.map(parseStoredFault) ?? before?.faults ?? [],
     ...((cluster ?? before)?.databases !== undefined && { databases: (cluster ?? before)?.databases }),
   };
 }

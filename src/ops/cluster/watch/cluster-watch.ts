@@ -191,9 +191,10 @@ export class ClusterMonitor {
       ...keeper.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
     this.#lookedOnce = true;
-    if (!first) this.#reportFaults(keeper.status.faults, faults);
+    const active = faults.map(toActiveFault);
+    if (!first) this.#reportFaults(keeper.status.faults, active);
     // The cluster status is updated with faults before processes: faults tell why a process has ended.
-    keeper.updateFaults(faults.map(toActiveFault));
+    keeper.updateFaults(active);
     for (const { id, state, pid, isStopped = false } of found) {
       const old = keeper.node(id);
       if (old === null) continue;
@@ -326,7 +327,6 @@ export class ClusterMonitor {
   }
 }
 
-function takesPlaceOf(fresh: ActiveFault, old: ActiveFault): boolean {
-  const ends = ({ command }: ActiveFault): string => command.split(' ').slice(0, 3).join(' ');
-  return fresh.id > old.id && fresh.kind === 'link' && old.kind === 'link' && ends(fresh) === ends(old);
+function takesPlaceOf({ id, action: fresh }: ActiveFault, { id: oldId, action: old }: ActiveFault): boolean {
+  return id > oldId && fresh.type === 'link' && old.type === 'link' && fresh.from === old.from && fresh.to === old.to;
 }

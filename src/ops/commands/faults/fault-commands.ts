@@ -15,6 +15,7 @@ import {
 } from '../../../store/fault/node-faults.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
+import { toStoredFault } from '../../cluster/faults/active-fault.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
 import { FAULT_FLAGS, getRequiredArgument, nodeScope } from '../common-args.ts';
 import { type Flag, type Flags, flag, parseIntegerInRange, type ValueKind } from '../flag.ts';
@@ -272,7 +273,8 @@ const faults = defineCommand({
       each.owner,
     ]);
     const table = { columns: ['ID', 'FAULT', 'FOR', 'ENDS IN', 'BY'], rows };
-    return { lines: lines.length === 0 ? ['no faults are active'] : lines, json: { faults: active }, exit: 0, table };
+    const json = { faults: active.map(toStoredFault) };
+    return { lines: lines.length === 0 ? ['no faults are active'] : lines, json, exit: 0, table };
   },
 });
 

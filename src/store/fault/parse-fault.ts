@@ -1,0 +1,59 @@
+/** Ledgers and recordings store an active fault as its command. This is the inverse of `formatFaultCommand`. */
+import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { parseDurationRange } from '../../base/text/duration.ts';
+import { MESSAGE_KINDS } from '../replica/trace.ts';
+import type { ClusterFaultKind, LastingFaultAction, NodeFaultAction } from './cluster-faults.ts';
+import type { ImpairLinkFaultAction } from './link-faults.ts';
+import { parseNodeFaultFlags, withNodeFaultDefaults } from './node-fault-effect.ts';
+
+/** Never throws. A kind or a flag that only another release knows has no effect. */
+export function parseFault(kind: ClusterFaultKind, command: string, nodes: readonly NodeId[]): LastingFaultAction {
+  const words = command.split(/\s+/);
+  const flags = new Map(words.flatMap((word, at) => (word.startsWith('--') ? [[word.slice(2), words[at + 1] ?? '']] : [])));
+  switch (kind) {
+    case 'kill':
+    case 'pause':
+    case 'isolate':
+      return { type: kind, nodes, forMs: null };
+    case 'power-loss':
+      return { type: kind, nodes, seed: null, forMs: null };
+    case 'partition': {
+      const groups = words.slice(1).filter((word) => word !== '/');
+      return { type: kind, groups: groups.map((group) => group.split(',').map(asNodeId)), forMs: null };
+    }
+    case 'link':
+      return parseLink(words, flags);
+    case 'disk':
+    case 'clock': {
+      const effect = orElse(() => parseNodeFaultFlags(kind, flags), withNodeFaultDefaults(kind, {}));
+      return { type: kind, nodes, effect, forMs: null } as NodeFaultAction;
+    }
+    default:
+      kind satisfies never;
+      return { type: 'isolate', nodes: [], forMs: null };
+  }
+}
+
+function parseLink([verb, from = '', to = '']: readonly string[], flags: ReadonlyMap<string, string>): ImpairLinkFaultAction {
+  const share = (flag: string): number => Math.max(0, Math.min(1, Number(flags.get(flag)) || 0));
+  const only = MESSAGE_KINDS.find((kind) => kind === flags.get('only'));
+  return {
+    type: 'link',
+    from: asNodeId(from),
+    to: asNodeId(to),
+    bothWays: flags.has('both'),
+    drop: verb === 'cut' ? 1 : share('drop'),
+    delayMs: orElse(() => parseDurationRange(flags.get('delay') ?? '0'), [0, 0]),
+    duplicate: share('duplicate'),
+    ...(only && { only }),
+    forMs: null,
+  };
+}
+
+function orElse<T>(parse: () => T, fallback: T): T {
+  try {
+    return parse();
+  } catch {
+    return fallback;
+  }
+}
