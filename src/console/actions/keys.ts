@@ -28,6 +28,10 @@ const withUserKeys = memoize(['keymap', 'capabilities'], ({ keymap, capabilities
 export const bindingOfKey = (state: State, name: string | null): Binding | undefined =>
   activeBindings(state).find(({ keys }) => keys.includes(name ?? ''));
 
+/** The action to which the user has bound a key in this view. */
+export const ownActionOf = (state: State, name: string): string | undefined =>
+  activeBindings(state).find(({ isOwn, keys }) => isOwn && keys.includes(name))?.action;
+
 export const intercepted = (state: State, action: string, run: (state: State) => State): State =>
   viewOf(state).intercept?.(state, action, run) ?? run(state);
 

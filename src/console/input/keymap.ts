@@ -12,6 +12,8 @@ export interface KeyBinding {
   /** Null for all views. */
   readonly views: readonly string[] | null;
   readonly needs?: DriverCapability;
+  /** The user has chosen the keys. They win over every default, also those of menus and lessons. */
+  readonly isOwn?: true;
 }
 
 export type Keymap = readonly KeyBinding[];

@@ -139,9 +139,10 @@ export function buildKeymap(choices: KeyBindingPreferences): { readonly keymap: 
       problems.push(`keys.${action} is ignored: ${error.message}.`);
     }
   }
-  const keymap = DEFAULT_KEYMAP.map((usual, i) => {
+  const keymap = DEFAULT_KEYMAP.map((usual, i): KeyBinding => {
     const isFree = (key: string): boolean => !chosen.some((other) => other.keys.includes(key) && meets(other, usual));
-    return { ...usual, keys: applied.has(usual.action) ? (chosen[i]?.keys ?? []) : usual.keys.filter(isFree) };
+    if (applied.has(usual.action)) return { ...usual, keys: chosen[i]?.keys ?? [], isOwn: true };
+    return { ...usual, keys: usual.keys.filter(isFree) };
   });
   return { keymap, problems };
 }

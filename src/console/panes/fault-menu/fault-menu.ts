@@ -5,6 +5,7 @@ import { escapeForTerminal } from '../../../base/safe.ts';
 import { measureTextWidth, padEndToWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import type { LineEditorInputEvent } from '../../../ops/shell/line-editor.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
+import { ownActionOf, perform } from '../../actions/keys.ts';
 import { moveByKey } from '../../actions/list.ts';
 import { type Area, scrollTop } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
@@ -22,6 +23,16 @@ interface Menu {
   /** The letter of the item under the cursor. */
   readonly selected: string;
 }
+
+/** For each action that moves, the key that does the same in the menu. */
+const MOVE_KEYS: Partial<Record<string, string>> = {
+  ...Object.fromEntries(['up', 'down', 'left', 'right', 'page-up', 'page-down'].map((name) => [name, name])),
+  first: 'home',
+  last: 'end',
+};
+
+/** Every item can be reached with these, whatever the user has bound to them. */
+const FIXED_KEYS = ['enter', 'up', 'down', 'left', 'right'];
 
 export const faultMenu: Overlay<Menu> = {
   type: 'menu',
@@ -54,7 +65,11 @@ function list(state: State, own: Menu, items = buildFaultMenu(state, own.nodes))
 }
 
 function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
-  const [name, items] = [keyName(key) ?? '', buildFaultMenu(state, own.nodes)];
+  const [pressed, items] = [keyName(key) ?? '', buildFaultMenu(state, own.nodes)];
+  // A key of the user keeps its action. The item that has it as its letter is chosen with the cursor.
+  const action = FIXED_KEYS.includes(pressed) ? undefined : ownActionOf(state, pressed);
+  const name = action === undefined ? pressed : MOVE_KEYS[action];
+  if (name === undefined) return perform(closed(state), action ?? '');
   if (name === 'escape' || name === 'q') return closed(state);
   if (items.length === 0) return notify(closed(state), 'The members have changed. Nothing was done.', 'warn');
   const chosen = items.find((item) => item.key === (name === 'enter' ? own.selected : name));
@@ -90,7 +105,7 @@ function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, heigh
   const draw = (item: FaultMenuItem, cells: number, rest: Row = []): Row => {
     const row = [
       span(item.key === selected ? `${glyphs.cursor} ` : '  ', 'key'),
-      span(item.key, 'key'),
+      span(ownActionOf(state, item.key) === undefined ? item.key : ' ', 'key'),
       span(`  ${padEndToWidth(item.label, labels)}  `, item.level > 0 ? 'warn' : 'bold'),
       ...rest,
     ];

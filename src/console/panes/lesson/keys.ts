@@ -2,6 +2,8 @@
 
 import type { LessonPageKind } from '../../../lab/lesson/shown.ts';
 import { type BilingualText, bilingual } from '../../../lab/lesson/text.ts';
+import { ownActionOf } from '../../actions/keys.ts';
+import type { State } from '../../state/state.ts';
 
 export interface LessonKeyBinding {
   readonly key: string;
@@ -48,9 +50,24 @@ export const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
   },
 ];
 
-export function lessonKeys(kind: LessonPageKind, past: boolean, choices = 4): readonly LessonKeyBinding[] {
+/** A letter that the user has bound to an action keeps that action, and the lesson takes it with Alt. */
+export const lessonKey = (state: State, letter: string): string =>
+  ownActionOf(state, letter) === undefined ? letter : `alt-${letter.toLowerCase()}`;
+
+export const LESSON_LETTERS: readonly string[] = [...'abcdrzQ'];
+
+/** `labelOf` returns the label of the key that stands for a letter. */
+export function lessonKeys(
+  kind: LessonPageKind,
+  past: boolean,
+  choices = 4,
+  labelOf = (letter: string): string => letter,
+): readonly LessonKeyBinding[] {
   const shown: LessonPageKind = past ? 'explain' : kind;
-  return LESSON_KEY_BINDINGS.filter(({ on }) => on === null || on.includes(shown)).map((binding) =>
-    binding.key === 'a-d' ? { ...binding, key: `a-${'abcd'[choices - 1] ?? 'd'}` } : binding,
-  );
+  const answers = LESSON_LETTERS.slice(0, choices).map(labelOf);
+  const range = answers.every(({ length }) => length === 1) ? `a-${answers.at(-1) ?? 'd'}` : answers.join(' ');
+  return LESSON_KEY_BINDINGS.filter(({ on }) => on === null || on.includes(shown)).map(({ key, ...binding }) => ({
+    ...binding,
+    key: key === 'a-d' ? range : key.length === 1 ? labelOf(key) : key,
+  }));
 }

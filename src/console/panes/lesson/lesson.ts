@@ -5,21 +5,30 @@ import { LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
 import { LESSON_FAQ_ENTRIES } from '../../../ops/explain/lesson-topics.ts';
 import { runLine } from '../../actions/commands.ts';
 import { bodyRows } from '../../drawing/layout.ts';
+import { keyLabel } from '../../input/keymap.ts';
 import { emit } from '../../state/messages.ts';
 import type { Dock, HelpEntry } from '../../state/pane.ts';
 import { type LessonState, notify, type State } from '../../state/state.ts';
-import { lessonKeys } from './keys.ts';
+import { LESSON_LETTERS, lessonKey, lessonKeys } from './keys.ts';
 import { renderLessonPane } from './view.ts';
 
 const MAX_DIGITS = 6;
 
+const labelsOf =
+  (state: State) =>
+  (letter: string): string =>
+    keyLabel(lessonKey(state, letter));
+
 export const lessonDock: Dock = {
-  render: ({ lesson, size }, glyphs) => (lesson === null ? [] : renderLessonPane(lesson, size.columns, bodyRows(size), glyphs)),
+  render: (state, glyphs) =>
+    state.lesson === null
+      ? []
+      : renderLessonPane(state.lesson, state.size.columns, bodyRows(state.size), glyphs, labelsOf(state)),
   onKey,
-  hints: ({ lesson }) => {
-    if (lesson === null) return [];
-    const { kind, past, language, choices } = lesson.shown;
-    return lessonKeys(kind, past, choices.length).map(({ key, hint }) => [key, hint[language]]);
+  hints: (state) => {
+    if (state.lesson === null) return [];
+    const { kind, past, language, choices } = state.lesson.shown;
+    return lessonKeys(kind, past, choices.length, labelsOf(state)).map(({ key, hint }) => [key, hint[language]]);
   },
   help: (state) => [...keyEntries(state), ...questionEntries(state)],
   update: (state, message) => (message.type === 'lesson' ? showPage(state, message.shown) : state),
@@ -42,9 +51,12 @@ function over(state: State, before: LessonState | null): State {
   return notify(state, LESSON_PANE_TEXTS.over[before.shown.language]);
 }
 
-function onKey(state: State, name: string): State | null {
+function onKey(state: State, pressed: string): State | null {
   const { lesson } = state;
   if (lesson === null) return null;
+  const letter = LESSON_LETTERS.find((each) => lessonKey(state, each) === pressed);
+  if (letter === undefined && LESSON_LETTERS.includes(pressed)) return null;
+  const name = letter ?? pressed;
   const { shown, typed } = lesson;
   const send = (input: LessonUserInput | null): State => emit(state, { type: 'lesson', input });
   const withTyped = (text: string): State => ({ ...state, lesson: { ...lesson, typed: text } });
@@ -61,9 +73,10 @@ function onKey(state: State, name: string): State | null {
   return shown.kind === 'guess' && /^[0-9]$/.test(name) ? withTyped(`${typed}${name}`.slice(0, MAX_DIGITS)) : null;
 }
 
-function keyEntries({ lesson }: State): readonly HelpEntry[] {
+function keyEntries(current: State): readonly HelpEntry[] {
+  const { lesson } = current;
   if (lesson === null) return [];
-  return lessonKeys(lesson.shown.kind, lesson.shown.past).map(({ key, summary }) => ({
+  return lessonKeys(lesson.shown.kind, lesson.shown.past, 4, labelsOf(current)).map(({ key, summary }) => ({
     group: 'in this lesson',
     left: key,
     right: summary,

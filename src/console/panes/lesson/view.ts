@@ -26,15 +26,19 @@ const MARKS: Readonly<Record<DrawingStyle, Style>> = {
   head: 'title',
 };
 
+/** Returns the label of the key that stands for a letter of the lesson. */
+type LabelOf = (letter: string) => string;
+
 export function renderLessonPane(
   { shown, typed, folded }: LessonState,
   width: number,
   body: number,
   glyphs: Glyphs,
+  labelOf: LabelOf = (letter) => letter,
 ): readonly Row[] {
   const title = panelTitle(headline(shown), width, glyphs, [dim(`${shown.step}/${shown.of}`)]);
   if (folded) return [title];
-  const rows = pageRows(shown, typed, Math.min(width - 2, WIDEST), glyphs);
+  const rows = pageRows(shown, typed, Math.min(width - 2, WIDEST), glyphs, labelOf);
   const usual = body < 26 ? 7 : body < 46 ? 12 : 15;
   const room = Math.max(Math.min(usual, body - 1), Math.min(rows.length, shown.figure === null ? body - MIN_VIEW : body - 1));
   const height = Math.max(1, room);
@@ -47,40 +51,39 @@ function headline({ title, part, past, language }: LessonPage): string {
   return `${lead} ${title}${language === 'zh' ? '：' : ': '}${part}`;
 }
 
-function pageRows(shown: LessonPage, typed: string, width: number, glyphs: Glyphs): readonly Row[] {
+function pageRows(shown: LessonPage, typed: string, width: number, glyphs: Glyphs, labelOf: LabelOf): readonly Row[] {
   const { kind, text, because, caption, language, remember } = shown;
+  const prose = (words: string, style: Style): readonly Row[] =>
+    paragraph(words.replace(/(?<=Press |按 )r(?= )/, labelOf('r')), width + 2, style, glyphs);
   return [
-    ...verdictRows(shown, width, glyphs),
-    ...(remember === null ? [] : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, width, 'bold', glyphs)),
-    ...prose(text, width, 'plain', glyphs),
-    ...(because === null ? [] : prose(because, width, 'dim', glyphs)),
-    ...choiceRows(shown, width, glyphs),
+    ...verdictRows(shown, prose, glyphs),
+    ...(remember === null ? [] : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, 'bold')),
+    ...prose(text, 'plain'),
+    ...(because === null ? [] : prose(because, 'dim')),
+    ...choiceRows(shown, width, glyphs, labelOf),
     ...(shown.kind === 'guess' ? [guessRow(shown, typed)] : []),
     ...figureRows(shown, width),
-    ...(caption === '' ? [] : prose(caption, width, 'bold', glyphs)),
-    ...(kind === 'ready' || kind === 'busy' || kind === 'done'
-      ? prose(LESSON_PANE_TEXTS[kind][language], width, 'key', glyphs)
-      : []),
+    ...(caption === '' ? [] : prose(caption, 'bold')),
+    ...(kind === 'ready' || kind === 'busy' || kind === 'done' ? prose(LESSON_PANE_TEXTS[kind][language], 'key') : []),
   ];
 }
 
-const prose = (text: string, width: number, style: Style, glyphs: Glyphs): readonly Row[] =>
-  paragraph(text, width + 2, style, glyphs);
-
-function verdictRows(shown: LessonPage, width: number, glyphs: Glyphs): readonly Row[] {
+function verdictRows(shown: LessonPage, prose: (text: string, style: Style) => readonly Row[], glyphs: Glyphs): readonly Row[] {
   const { verdict } = shown;
   const line = describeVerdict(shown);
   if (line === null) return [];
   const isGood = verdict === 'right' || verdict === 'close';
   const glyph = isGood ? glyphs.holds : verdict === 'wrong' ? glyphs.broken : glyphs.unknown;
-  return prose(`${glyph} ${line}`, width, isGood ? 'good' : 'warn', glyphs);
+  return prose(`${glyph} ${line}`, isGood ? 'good' : 'warn');
 }
 
-function choiceRows({ choices, chosen, kind }: LessonPage, width: number, glyphs: Glyphs): readonly Row[] {
+function choiceRows({ choices, chosen, kind }: LessonPage, width: number, glyphs: Glyphs, labelOf: LabelOf): readonly Row[] {
   if (kind !== 'ask') return [];
+  const labels = choices.map((_, i) => labelOf('abcd'.charAt(i)));
+  const cells = Math.max(1, ...labels.map(({ length }) => length));
   return choices.flatMap(({ id, text }, i) =>
-    wrapMultilingualText(sanitizeUntrustedText(text, width * 4), width - 4, glyphs.ellipsis).map((line, row): Row => {
-      const letter = row === 0 ? 'abcd'.charAt(i) : ' ';
+    wrapMultilingualText(sanitizeUntrustedText(text, width * 4), width - 3 - cells, glyphs.ellipsis).map((line, row): Row => {
+      const letter = (row === 0 ? (labels[i] ?? '') : '').padEnd(cells);
       return [span(`  ${letter}  `, 'key'), span(line, id === chosen ? 'good' : 'plain')];
     }),
   );

@@ -6,6 +6,7 @@ import { renderFrame } from '../../../../src/console/frame/frame.ts';
 import { buildFaultMenu } from '../../../../src/console/panes/fault-menu/items.ts';
 import { selectedNodes } from '../../../../src/console/state/filter.ts';
 import type { State } from '../../../../src/console/state/state.ts';
+import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
 import type { ClusterStatus, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
 import { parseShellLineToCommand } from '../../../../src/ops/shell/run-line.ts';
 import { PROCESS_AND_LINK_FAULTS } from '../../../../src/store/fault/cluster-faults.ts';
@@ -115,5 +116,29 @@ describe('moving in the fault menu', () => {
     const lines = screenText(state).split('\n');
     expect(lines.slice(0, -2).join('\n')).toContain(start);
     expect(lines.at(-2)).not.toContain(start);
+  });
+});
+
+describe("the user's own keys", () => {
+  const opened = (choices: Record<string, string>): State =>
+    press({ ...local, keymap: buildKeymap(new Map(Object.entries(choices))).keymap }, ['f']).state;
+  const letters = buildFaultMenu(local, selectedNodes(local)).map(({ key }) => key);
+
+  it.each(['up', 'down', 'left', 'right', 'first', 'last', 'page-up', 'page-down'])('for %s never act', (action) => {
+    for (const letter of letters.filter((each) => each !== 'f')) {
+      const { state, effects } = press(opened({ [action]: letter }), [letter]);
+      expect([letter, state.overlay?.type, effects]).toEqual([letter, 'menu', []]);
+    }
+  });
+
+  it('move the cursor to an item that has lost its letter', () => {
+    const { state } = press(opened({ down: 'z' }), ['z']);
+    expect(screenText(state)).toMatch(/▸ {4}pause/);
+    expect(press(state, ['enter']).state.transcript.at(-1)?.line).toBe('pause n1');
+  });
+
+  it('keep their other actions', () => {
+    const { state, effects } = press(opened({ 'view-events': 'z' }), ['z']);
+    expect([state.view, state.overlay, effects]).toEqual(['events', null, []]);
   });
 });

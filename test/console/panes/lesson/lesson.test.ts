@@ -11,6 +11,7 @@ import { listHelp } from '../../../../src/console/panes/help/entries.ts';
 import { lessonKeys } from '../../../../src/console/panes/lesson/keys.ts';
 import { logEntries } from '../../../../src/console/state/logs.ts';
 import type { State } from '../../../../src/console/state/state.ts';
+import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
 import { LESSONS } from '../../../../src/lab/lesson/lessons.ts';
 import type { LessonPage } from '../../../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../../../src/lab/lesson/text.ts';
@@ -213,4 +214,22 @@ it('breaks Chinese between characters, and never before a closing sign or after 
     }
   }
   expect(wrapMultilingualText('one two three', 7, '…')).toEqual(['one two', 'three']);
+});
+
+it.each([
+  ['b', { kind: 'ask' }, 'Alt-B  Refuses it'],
+  ['r', { kind: 'trouble', repeats: true, text: 'Press r to repeat this part.' }, 'Press Alt-R to repeat'],
+  ['z', { kind: 'explain' }, 'Alt-Z hide'],
+  ['Q', { kind: 'explain' }, 'Alt-Q leave'],
+] as const)('leaves %s to the action that the user has bound to it, and takes it with Alt', (letter, change, label) => {
+  const usual = shownIn(consoleState({ columns: 120, rows: 40 }), change);
+  const own = { ...usual, keymap: buildKeymap(new Map([['view-events', letter]])).keymap };
+  const lessonAfter = (state: State, key: string): unknown => {
+    const played = press(state, [key]);
+    return [played.state.lesson, played.effects.filter(({ type }) => type === 'lesson')];
+  };
+  expect(text(own)).toContain(label);
+  expect(press(own, [letter]).state.view).toBe('events');
+  expect(lessonAfter(own, letter)).toEqual([own.lesson, []]);
+  expect(lessonAfter(own, `alt-${letter.toLowerCase()}`)).toEqual(lessonAfter(usual, letter));
 });
