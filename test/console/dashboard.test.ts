@@ -16,9 +16,9 @@ afterAll(() => void vi.unstubAllEnvs());
 const FACTS: Readonly<Record<keyof typeof SCENES, readonly RegExp[]>> = {
   idle: [/n1 leads term 1/, /LEADER/, /Writes survive 2/, /start traffic/],
   traffic: [/n1 leads term 1/, /50 commits\/s/, /traffic\/ \(6 keys\)/, /user:42/],
-  election: [/WRITES STOPPED: no leader/, /down/, /(candidate|vote) (\S+ )?2\/3/],
+  election: [/WRITES STOPPED: no leader/, /down/, /candidate/, /\S{3} 2\/3/],
   partitioned: [/n1 leads term 2/, /majority: serves/, /minority/, /conflicts/],
-  'no-quorum': [/WRITES STOPPED for 6s: 2 of 5 nodes/, /down.*down.*down.*pre.* 2\/3/, /Next: heal/],
+  'no-quorum': [/WRITES STOPPED for 6s: 2 of 5 nodes/, /down.*down.*down.*pre-vote/, /\S{3} 2\/3/, /Next: heal/],
 };
 const CASES = (Object.keys(FACTS) as (keyof typeof SCENES)[]).flatMap((name) =>
   [[80, 24] as const, [120, 40] as const, [200, 60] as const].map(([columns, rows]) => ({ name, columns, rows })),

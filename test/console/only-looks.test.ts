@@ -14,8 +14,8 @@ const screen = (change: Partial<State>): string =>
     .join('\n');
 
 it('does not tell how to break something', () => {
-  expect(screen({ view: 'faults' })).toContain('press f.');
-  expect(screen({ view: 'faults', writable: false })).not.toContain('press f.');
+  expect(screen({ view: 'faults' })).toContain('f injects one.');
+  expect(screen({ view: 'faults', writable: false })).not.toContain('f injects one.');
   expect(screen({ view: 'faults', writable: false })).toContain('No active faults.');
 });
 

@@ -33,10 +33,10 @@ function longShell(): State {
 describe('the shell', () => {
   it('scrolls back to its first line and not beyond', () => {
     const up = press(longShell(), Array<string>(30).fill('page-up')).state;
-    expect(screen(up)).toMatch(/SHELL.*\n> get k0\n/);
+    expect(screen(up)).toMatch(/SHELL.*\n > get k0\n/);
     const down = press(up, ['page-down']).state;
     expect(screen(down)).not.toContain('get k0\n');
-    expect(screen(press(down, Array<string>(30).fill('page-down')).state)).toContain('get k59\nv59\ndemo n1>');
+    expect(screen(press(down, Array<string>(30).fill('page-down')).state)).toContain('get k59\n v59\n demo n1>');
   });
 
   it('leaves no line out between two pages', () => {

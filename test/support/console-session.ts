@@ -24,10 +24,11 @@ export class ConsoleSession {
   readonly driver: ClusterDriver;
   readonly #console: Store;
 
-  constructor(changes: Partial<State> = {}) {
+  /** With `driver`, the console runs on it instead of the fake cluster. */
+  constructor(changes: Partial<State> = {}, driver?: ClusterDriver) {
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
     const gate = createClusterDriverWriteProtection({ isOpen: changes.writable !== false, pinned: null });
-    this.driver = addWriteGateToClusterDriver(createDriverWithReplacedMethods(this.cluster, { kv }), gate);
+    this.driver = addWriteGateToClusterDriver(driver ?? createDriverWithReplacedMethods(this.cluster, { kv }), gate);
     this.cluster.capabilities = changes.capabilities ?? this.cluster.capabilities;
     const nothing = (): void => {};
     const effects = new EffectRunner({
@@ -66,6 +67,11 @@ export class ConsoleSession {
     return this.send({ type: 'click', x: rows[y]?.indexOf(text) ?? 0, y, now: this.state.now, wall: this.state.wall });
   }
 
+  /** Like `send`, without drawing the screen. */
+  take(message: Message): void {
+    this.#console.dispatch(message);
+  }
+
   async send(message: Message): Promise<string> {
     this.#console.dispatch(message);
     await new Promise((resolve) => setImmediate(resolve));
@@ -73,9 +79,13 @@ export class ConsoleSession {
   }
 
   /** Presses keys 300 ms apart. The fake store answers within a turn. */
-  async press(...names: readonly string[]): Promise<string> {
+  press(...names: readonly string[]): Promise<string> {
+    return this.pressApart(300, names);
+  }
+
+  async pressApart(gapMs: number, names: readonly string[]): Promise<string> {
     for (const key of keys(...names)) {
-      this.#console.dispatch({ type: 'key', key, now: this.state.now + 300, wall: this.state.wall + 300 });
+      this.#console.dispatch({ type: 'key', key, now: this.state.now + gapMs, wall: this.state.wall + gapMs });
       await new Promise((resolve) => setImmediate(resolve));
     }
     return this.text;

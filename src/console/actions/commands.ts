@@ -118,9 +118,10 @@ function showResult(state: State, message: Message & { type: 'finished' }): Stat
   const trailer = result.trailer === undefined ? '' : `   ${result.trailer}`;
   const flash = `${lines.join('  ')}${trailer}`;
   const fits = measureTextWidth(sanitizeUntrustedText(flash, state.size.columns)) <= state.size.columns - 2;
-  // Whether the result of a command needs a panel instead of the status line. After a successful key action one line is enough: a
-  // panel would block the next key press, and the shell shows the whole result.
-  const isLong = all.length > 2 || soFar.length > 0 || !(fits || (where === 'key' && result.exit === 0));
+  // Whether the result of a command needs a panel instead of the status line. After a successful key action or fault one line is
+  // enough: a panel would block the next key press and hide the effects, and the shell shows the whole result.
+  const isLong =
+    all.length > 2 || soFar.length > 0 || !(fits || ((where === 'key' || faultSetBy(result) !== null) && result.exit === 0));
   // In virtual time a request fails while the user steps, and a panel would take the next keys.
   const isLate = state.debug !== null && result.exit !== 0 && result.exit !== 2;
   if ((isLong || (prose && result.exit === 0)) && next.overlay === null && !isLate) {

@@ -63,12 +63,10 @@ function hints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, gl
   const drawn = ([key, text]: Hint): Row => [span(` ${key}`, 'key'), dim(` ${text} `)];
   let room = width - fixed.reduce((sum, hint) => sum + needs(hint), 0);
   const shown: Hint[] = [];
-  for (const [i, hint] of pairs.entries()) {
-    const reserve = i === pairs.length - 1 ? 0 : 2;
-    if (needs(hint) > room - reserve || shown.length + fixed.length === MAX_HINTS) break;
+  for (const hint of pairs) {
+    if (needs(hint) > room || shown.length + fixed.length === MAX_HINTS) break;
     shown.push(hint);
     room -= needs(hint);
   }
-  const more: Row = shown.length < Math.min(pairs.length, MAX_HINTS - fixed.length) ? [dim(` ${glyphs.ellipsis}`)] : [];
-  return truncateRow([...shown.flatMap(drawn), ...more, ...fixed.flatMap(drawn)], width, glyphs.ellipsis);
+  return truncateRow([...shown.flatMap(drawn), ...fixed.flatMap(drawn)], width, glyphs.ellipsis);
 }

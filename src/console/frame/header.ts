@@ -8,7 +8,7 @@ import { isServing } from '../../ops/explain/connectivity.ts';
 import { findNamedLeader } from '../../ops/explain/diagnosis/reports.ts';
 import type { FindingKind } from '../../ops/explain/finding.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
-import { fitRow, type Row, rowWidth, span, spread } from '../drawing/rows.ts';
+import { fitRow, plainText, type Row, rowWidth, span, spread, withText } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { findingsOf } from '../state/diagnosis.ts';
 import { lateAfterMs } from '../state/liveness.ts';
@@ -18,6 +18,8 @@ import { clusterCommit } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
 import { nodeLabel } from '../widgets/nodes.ts';
 import { renderDebugLabel } from './virtual-time.ts';
+
+const RATE_NOUN = ' commits';
 
 /** Draws the cluster summary, as a red band while writes are stopped. On a narrow screen, the last parts are omitted. */
 export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
@@ -34,13 +36,19 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
     const length = since === null || state.wall - since < 1_000 ? '' : ` for ${formatAge(state.wall - since)}`;
     const parts = [name, ...broken, span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(stop, width)}`)];
     const left = parts.flatMap((part) => [part, span('  ')]).slice(0, -1);
-    const right = rowWidth([...left, ...faults, ...label]) + 2 <= width ? [...faults, ...label] : label;
+    const isLive = plainText(label) === 'LIVE ';
+    const right =
+      [[...faults, ...label], ...(isLive ? [faults] : [])].find((each) => rowWidth([...left, ...each]) + 2 <= width) ?? label;
     const room = width - rowWidth(right) - 1;
     return [...fitRow(left, room, glyphs.ellipsis), span(' '), ...right].map((each) => ({ ...each, style: 'band' }));
   }
   const right = width < 80 ? label : [...faults, ...label];
+  const parts = [...broken, ...alarmPart(state), ...summaryParts(state, glyphs)];
+  const missing = rowWidth([name, ...parts, ...right]) + 2 * parts.length + 2 - width;
+  // The rate loses its noun if the last part fits then.
+  const isTight = missing > 0 && missing <= RATE_NOUN.length;
   let line: Row = [name];
-  for (const part of [...broken, ...alarmPart(state), ...summaryParts(state, glyphs)])
+  for (const part of isTight ? parts.map((each) => withText(each, each.text.replace(`${RATE_NOUN}/s`, '/s'))) : parts)
     if (rowWidth([...line, part, ...right]) + 4 <= width) line = [...line, span('  '), part];
   return spread(line, right, width, glyphs.ellipsis);
 }
@@ -59,7 +67,7 @@ function summaryParts(state: State, glyphs: Glyphs): Row {
         ),
     ...(state.view === homeOf(state) ? [] : [span(`commit ${clusterCommit(state)}`)]),
     // The rate describes the present.
-    ...(moment === null && rate.perSecond >= 1 ? [span(`${formatWithCommas(rate.perSecond)} commits/s`)] : []),
+    ...(moment === null && rate.perSecond >= 1 ? [span(`${formatWithCommas(rate.perSecond)}${RATE_NOUN}/s`)] : []),
     ...(checks?.traffic.verdict === 'linearizable' ? [span(`${glyphs.holds} linearizable`, 'good')] : []),
   ];
 }

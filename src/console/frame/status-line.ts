@@ -12,7 +12,7 @@ import { whyWritesStop } from '../state/outage.ts';
 import { overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
 import type { Severity, State } from '../state/state.ts';
-import { solid } from '../widgets/box.ts';
+import { firstFitting, solid } from '../widgets/box.ts';
 import { renderTortureLine } from '../widgets/torture.ts';
 
 export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain', warn: 'warn', error: 'bad' };
@@ -59,12 +59,15 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
   const problems = problemsOf(state);
   // The header already counts faults that have no other effect.
   const count = problems.every(({ kind }) => kind === 'faults') ? 0 : problems.length;
-  const key =
-    count === 0 ? [] : [span(`${keyFor(state.keymap, 'findings')} `, 'key'), dim(`${formatCountWithNoun(count, 'problem')} `)];
+  const counted = formatCountWithNoun(count, 'problem');
   const summary = health.texts.find((text) => measureTextWidth(text) < width) ?? health.texts.at(-1) ?? '';
   const row = [span(` ${sanitizeUntrustedText(summary, width)}`, NOTICE_STYLES[health.severity])];
-  const hasRoom = count > 0 && rowWidth([...row, ...key]) + 2 <= width;
-  return hasRoom ? spread(row, key, width, glyphs.ellipsis) : row;
+  // Beside a line that says that all is well, a bare count would be a riddle.
+  const kinds = new Set(problems.flatMap(({ kind }) => (kind === 'faults' ? [] : kind.replaceAll('-', ' '))));
+  const key = span(`${keyFor(state.keymap, 'findings')} `, 'key');
+  const names = health.severity === 'info' ? [[...kinds].join(', '), [...kinds][0] ?? counted] : [];
+  const label = count === 0 ? '' : firstFitting([...names, counted], width - rowWidth([...row, key]) - 3);
+  return label === '' ? row : spread(row, [key, dim(`${label} `)], width, glyphs.ellipsis);
 }
 
 /** Describes the displayed past moment for the status line, and names the key that returns to the present. */

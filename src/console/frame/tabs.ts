@@ -10,9 +10,12 @@ export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
   const views = tabsOf(state).toSorted((a, b) => Number(b.isMain ?? 0) - Number(a.isMain ?? 0));
   const active = tabOf(state);
   const draw = (hasTitles: boolean): Row =>
-    views.flatMap((view) => {
+    views.flatMap((view, i) => {
       const key = keyLabel(state.keymap.find(({ action }) => action === `view-${view.id}`)?.keys[0] ?? view.key);
-      const closed = [span(` ${key}`, 'key'), dim(hasTitles && view.isMain ? ` ${view.title} ` : '')];
+      const closed = [
+        span(` ${key}`, 'key'),
+        dim(hasTitles && view.isMain ? ` ${view.title} ` : views[i + 1] === active ? ' ' : ''),
+      ];
       return clickable(view === active ? [span(` ${key} ${view.title} `, 'active')] : closed, {
         type: 'view',
         view: view.id,

@@ -2,11 +2,12 @@
 
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import { isOutage } from '../../ops/explain/finding.ts';
 import { listFindings } from '../../ops/explain/findings.ts';
 import { InteractiveShell } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
-import { healthOf } from '../state/diagnosis.ts';
+import { healthOf, listCauses } from '../state/diagnosis.ts';
 import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
 /** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
@@ -93,7 +94,15 @@ export class ScreenReaderAnnouncer {
 
   #diagnosis(): string {
     const context = { status: this.#driver.status(), events: [], wall: Date.now(), now: performance.now() };
-    return healthOf(context, listFindings(context)).texts[0];
+    const findings = listFindings(context);
+    const { severity, texts } = healthOf(context, findings);
+    const [first] = findings;
+    const { leader, term } = context.status;
+    // The screen has these facts in its first line and on its cards.
+    if (first === undefined || severity === 'info') return texts[0];
+    if (!isOutage(first)) return leader === null ? texts[0] : `${leader} leads term ${term}. ${texts[0]}`;
+    const causes = listCauses(first, findings).map(({ text }) => `${text} `);
+    return texts[0].replace('Next: ', () => `${causes.join('')}Next: `);
   }
 
   #sayState(): void {

@@ -46,7 +46,7 @@ export function createPredictionAnnouncer(say: (text: string) => void, wall: () 
   const observe = (): void => {
     for (const { prediction, outcome, verdict } of unreportedOutcomes(predictions, events, wall())) {
       predictions = markReported(predictions, prediction, verdict);
-      say(`${formatOutcome(prediction, outcome)}.`);
+      say(`Outcome ${formatOutcome(prediction, outcome)}.`);
     }
     closePeriods();
     if (

@@ -1,4 +1,5 @@
 /** The findings of the cluster that the console shows. Pure. */
+import { joinWithConjunction } from '../../base/text/wording.ts';
 import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
 import { formatRemedy, type RemedyTarget } from '../../ops/commands/remedy.ts';
 import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
@@ -31,12 +32,21 @@ export function describeWayOut(state: State): HealthSummary | null {
     outage.remedy.filter(({ when }) => when === undefined),
     remedyTarget(state),
   )}`;
-  const causes = outage.causes?.length
-    ? outage.causes
-    : outage.kind === 'no-leader'
-      ? problemsOf(state).filter(({ kind }) => kind === 'node-down')
-      : [];
+  const causes = listCauses(outage, problemsOf(state));
   const lines = [causes.map(describeFinding), causes.map(({ text }) => text), causes.slice(0, 1).map(({ text }) => text)];
   const [first = next, ...rest] = lines.map((parts) => [...parts, next].join(' '));
   return { severity: 'error', texts: [first, ...rest, next] };
+}
+
+/** Nodes that are down for the same reason share one finding: `n3, n4 and n5 are down.` */
+export function listCauses({ causes = [], kind }: Finding, findings: readonly Finding[]): readonly Finding[] {
+  const down = findings.filter((each) => each.kind === 'node-down' && each.severity !== 'info');
+  const all = causes.length === 0 && kind === 'no-leader' ? down : causes;
+  const stateOf = (each: Finding): string | Finding => /^\S+ is ((?:down|paused)\b.*)/.exec(each.text)?.[1] ?? each;
+  return [...Map.groupBy(all, stateOf)].flatMap(([said, group]) => {
+    const [first] = group;
+    if (first === undefined || group.length === 1) return group;
+    const [nodes, faults] = [group.flatMap((each) => each.nodes), new Set(group.flatMap((each) => each.faults ?? []))];
+    return { ...first, nodes, faults: [...faults], text: `${joinWithConjunction(nodes)} are ${said}` };
+  });
 }

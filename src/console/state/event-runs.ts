@@ -6,7 +6,6 @@
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import { formatTimeBetween } from '../../ops/explain/explanation-context.ts';
 
 /** Consecutive pre-votes of one node, and the nodes that answered them. */
 interface Run {
@@ -53,7 +52,11 @@ function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
     const candidates = [...new Set(own.filter(isCandidacy).flatMap(({ node }) => node ?? []))];
     const rivals = candidates.filter((node) => node !== last.node);
     const against = rivals.length === 0 ? '' : `, against ${joinWithConjunction(rivals)}`;
-    const text = win === undefined ? `is a candidate for term ${term}${against}: no winner` : `${win.text}${against}`;
+    const isLost =
+      terms.get(term + 1)?.some(isCandidacy) && own.every(({ raft }) => raft?.type !== 'role' || raft.leader === null);
+    const text = isLost
+      ? `did not win term ${term}${rivals.length === 0 ? '' : `; neither did ${joinWithConjunction(rivals)}`}`
+      : `${win?.text ?? `is a candidate for term ${term}`}${against}`;
     for (const step of steps) replaced.set(step, null);
     // The row has the number of the first candidacy, so that the cursor stays on it when a node wins.
     replaced.set(last, { ...last, seq: first.seq, text, steps });
@@ -70,8 +73,8 @@ function electionTermOf({ raft, severity }: ClusterEvent): number | null {
 const CACHE = new WeakMap<readonly ClusterEvent[], readonly ClusterEvent[]>();
 
 /**
- * Merges consecutive pre-vote attempts of a node in one term into a single event at the position of the newest. Other events end
- * a run, so causes and effects keep their order.
+ * Merges consecutive pre-vote attempts of a node in one term into a single event at the position of the newest. Other events of
+ * the cluster end a run, so causes and effects keep their order.
  */
 export function collapsePreVotes(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const known = CACHE.get(events);
@@ -93,6 +96,14 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   events.forEach((event, place) => {
     const ballot = ballotOf(event);
     if (ballot === null) {
+      if (event.kind === 'note' && event.fault !== null) return;
+      // A node that is refused becomes a follower until its next attempt.
+      const own = event.node === null ? undefined : open.get(event.node);
+      const { raft, severity } = event;
+      if (own?.asked.length && raft?.type === 'role' && raft.leader === null && raft.term < own.term && severity === 'info') {
+        hidden.add(place);
+        return;
+      }
       for (const run of open.values()) close(run);
       open.clear();
       return;
@@ -102,7 +113,7 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
     open.set(ballot.node, extended(run?.term === ballot.term ? run : null, ballot, event, place));
   });
   for (const run of open.values()) close(run);
-  if (summaries.size === 0) return events;
+  if (hidden.size === 0) return events;
   return events.flatMap((event, place) => summaries.get(place) ?? (hidden.has(place) ? [] : event));
 }
 
@@ -149,8 +160,7 @@ function extended(run: Run | null, ballot: Ballot, event: ClusterEvent, place: n
 function summary({ term, asked, grantedBy, refusedBy }: Run): ClusterEvent {
   const first = asked[0];
   const last = asked.at(-1);
-  const length = formatTimeBetween(first?.time ?? 0, last?.time ?? 0);
-  const text = asked.length === 1 ? `pre-vote for term ${term}` : `${asked.length} pre-vote rounds for term ${term} in ${length}`;
+  const text = `asked for pre-votes${asked.length === 1 ? '' : ` ${asked.length} times`} (term ${term})`;
   const by = (verb: string, nodes: ReadonlySet<NodeId>) =>
     nodes.size === 0 ? [] : [`${verb} by ${joinWithConjunction([...nodes].sort())}`];
   const answers = [...by('granted', grantedBy), ...by('refused', refusedBy)].join(', ') || 'no answer';

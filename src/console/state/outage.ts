@@ -29,7 +29,8 @@ function findReason(cluster: ClusterStatus): string | null {
     return outage.text
       .replace(/^Writes are \w+: |\.$/g, '')
       .replace(/^No\b/, 'no')
-      .replace('. Election', ', election');
+      .replace(/\. Election in progress.*/, ', election in progress')
+      .replace(/: an election starts at.*/, ', election starts soon');
   const leader = findLeaderNode(cluster);
   if (leader?.status == null) return null;
   // The nodes notice a cut only after some seconds.

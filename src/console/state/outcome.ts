@@ -165,8 +165,7 @@ function commitsText(seen: Seen): string {
     return `no commit for ${formatTimeBetween(Math.max(since, grown.at(-1) ?? since), end)}`;
   }
   if (!grown.some((at) => at > since)) return end - since < SETTLED_MS ? '' : steady ? 'no more commits' : 'no writes meanwhile';
-  if (!written.some((at) => at > since)) return 'no writes meanwhile';
-  if (!steady) return 'writes continued';
+  if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
   const gap = longestGap(grown, since);
   return gap < STEADY_GAP_MS ? 'no gap in commits' : `longest gap in commits ${formatTimeBetween(0, gap)}`;
 }
@@ -175,8 +174,8 @@ function longestGap(grown: readonly number[], since: number): number {
   return grown.reduce((most, at, i) => (at <= since ? most : Math.max(most, at - (grown[i - 1] ?? since))), 0);
 }
 
-/** Formats for the event list whether a fault had the predicted effects. */
+/** Says whether a fault had the predicted effects. The result comes first, since a narrow list shows only the beginning. */
 export function formatOutcome({ fault }: Prediction, { verdict, predicted, observed, wrong }: PredictionOutcome): string {
-  if (verdict === 'kept') return `${fault.command}: as predicted: ${observed}`;
-  return `${fault.command}: not as predicted: ${wrong.join(', ')}; predicted: ${predicted}; observed: ${observed}`;
+  if (verdict === 'kept') return `as predicted: ${observed} (${fault.command})`;
+  return `not as predicted: ${wrong.join(', ')} (${fault.command}); observed: ${observed}; expected: ${predicted}`;
 }

@@ -1,5 +1,6 @@
 /** Opens the console on a cluster and closes it again. The terminal is restored even after an error. */
 
+import { escapeForTerminal } from '../../base/safe.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -297,15 +298,22 @@ class Session {
   }
 
   #quit(detach: boolean): void {
-    const { name } = this.#store.state.status;
+    const { state } = this.#store;
+    const { status, events } = state.live ?? { status: state.status, events: state.events.items };
     const owned = this.#driver.ownsNodes;
-    const flag = name === 'default' ? '' : ` --cluster ${name}`;
+    const flag = status.name === 'default' ? '' : ` --cluster ${status.name}`;
+    const own = status.faults.filter(({ id }) =>
+      events.some(({ seq, kind, fault }) => seq < 0 && kind === 'command' && fault === id),
+    );
+    const running = [
+      `Cluster "${status.name}" is still running.`,
+      `  open: raftkv-tui attach${flag}`,
+      `  stop: raftkv-tui stop${flag}`,
+    ];
+    const ends = own.length > 0 && (detach || !owned) && !state.replay && state.debug === null;
+    const ended = `The faults of this console end with it: ${own.map(({ command }) => escapeForTerminal(command)).join('; ')}.`;
     if (detach) this.#driver.detach();
-    this.#end({
-      exitCode: 0,
-      reason:
-        detach && owned ? `Cluster "${name}" is still running. Open: raftkv-tui attach${flag}  Stop: raftkv-tui stop${flag}` : '',
-    });
+    this.#end({ exitCode: 0, reason: [...(ends ? [ended] : []), ...(detach && owned ? running : [])].join('\n') });
   }
 
   async #suspend(): Promise<void> {

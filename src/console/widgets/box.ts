@@ -121,3 +121,17 @@ export function framePanel(rows: readonly Row[], width: number, height: number, 
   );
   return [...framed, [ink(`${bottomLeft}${bottom.join('')}${bottomRight}`)]];
 }
+
+/** Stacks framed panels so that the top line of each is also the bottom line of the one above it. */
+export function joinFrames(panels: readonly (readonly Row[])[], glyphs: Glyphs): readonly Row[] {
+  const [topLeft, topRight] = shapesOf(glyphs).light;
+  const { toRight, toLeft, top } = glyphs.junctions;
+  const join = (row: Row): Row =>
+    row.map((each, x) =>
+      each.text === topLeft || each.text === topRight ? dim(x === 0 ? toRight : x === row.length - 1 ? toLeft : top) : each,
+    );
+  return panels.flatMap(([first = [], ...rows], i) => [
+    i === 0 ? first : join(first),
+    ...(i === panels.length - 1 ? rows : rows.slice(0, -1)),
+  ]);
+}

@@ -1,35 +1,65 @@
 /** Draws cluster events as rows with time, node, kind and text. */
 
-import { padEndToWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
-import { clickable, dim, type Row, type Style, span } from '../drawing/rows.ts';
+import { clickable, dim, type Row, rowWidth, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import type { EventRow } from '../state/event-runs.ts';
+import { blanks, firstFitting } from './box.ts';
 
 export const NO_EVENTS = ' No events yet.';
 
-export function renderEventRow(
-  event: EventRow,
-  shown: readonly ClusterEvent[],
-  width: number,
-  glyphs: Glyphs,
-  withKind = true,
-): Row {
-  const wide = width >= (withKind ? 60 : 90);
+/** A longer text is cut; the event's own page has all of it. */
+const MAX_LINES = 3;
+
+/** Where a sentence about an event can end early. Each one begins with its point. */
+const CLAUSES = /[;,:] | \(| in \d| with \d| after \d/g;
+
+export interface EventLayout {
+  /** The events that are drawn together. Their nodes get names that differ. */
+  readonly shown: readonly ClusterEvent[];
+  readonly width: number;
+  /** Whether a long text continues on further rows. Otherwise it loses its last clauses. */
+  readonly wraps: boolean;
+  /** Whether to show milliseconds, the kind and the number of steps, as far as there is room. */
+  readonly hasDetails?: boolean;
+}
+
+export function renderEvent(event: EventRow, { shown, width, wraps, hasDetails }: EventLayout, glyphs: Glyphs): readonly Row[] {
+  const isWide = width >= (hasDetails ? 60 : 90);
   const names = [...new Set(shown.flatMap((each) => each.node ?? []))];
-  const name = shortenName(event.node ?? '', names, 8, glyphs.ellipsis);
-  const node = padEndToWidth(sanitizeUntrustedText(name, 8), wide ? 4 : 3);
-  const row = [
-    dim(` ${formatClockTime(event.time, wide)} `),
-    span(`${node} `, event.node === null ? 'dim' : 'bold'),
-    ...(wide && withKind ? [dim(padEndToWidth(event.kind, 9))] : []),
-    ...(event.kind === 'command' ? [span('> ', 'key')] : []),
-    span(sanitizeUntrustedText(event.text, width), severityStyle(event)),
-    ...(wide && event.steps !== undefined ? [dim(`  ${glyphs.next} ${event.steps.length} steps`)] : []),
+  const name = sanitizeUntrustedText(shortenName(event.node ?? '', names, 8, glyphs.ellipsis), 8);
+  const head = [
+    dim(` ${formatClockTime(event.time, isWide)} `),
+    ...(hasDetails && width >= 100 ? [dim(padEndToWidth(event.kind, 9))] : []),
+    ...(event.kind === 'command' ? [span('> ', 'key')] : name === '' ? [] : [span(`${name} `, 'bold')]),
   ];
-  return clickable(row, { type: 'event', seq: event.seq });
+  const room = Math.max(1, width - rowWidth(head) - 1);
+  const text = sanitizeUntrustedText(event.text, width * MAX_LINES);
+  // A command shows what the user typed, so it is never shortened or wrapped.
+  const isWhole = (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
+  const lines = isWhole ? [text] : wraps ? wrap(text, room, glyphs) : [shorten(text, room)];
+  const steps = dim(isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '');
+  return lines.map((line, i) => {
+    const row = [...(i === 0 ? head : [blanks(rowWidth(head))]), span(line, severityStyle(event))];
+    const hasSteps = i === lines.length - 1 && rowWidth(row) + steps.cells <= width;
+    return clickable(hasSteps ? [...row, steps] : row, { type: 'event', seq: event.seq });
+  });
+}
+
+function wrap(text: string, width: number, { ellipsis }: Glyphs): readonly string[] {
+  const lines = wrapTextByWord(text, width, ellipsis);
+  return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), lines.slice(MAX_LINES - 1).join(' ')];
+}
+
+/** The longest beginning that fits and is a sentence itself; the whole text if there is none. */
+function shorten(text: string, width: number): string {
+  const beginnings = [...text.matchAll(CLAUSES)].map(({ index }) => text.slice(0, index));
+  // A beginning must not end within brackets or within a list of names.
+  const isWhole = (each: string): boolean => !/\([^)]*$/.test(each) && !/^, \S+(,| and) /.test(text.slice(each.length));
+  return firstFitting(beginnings.filter(isWhole).toReversed(), width) || text;
 }
 
 function severityStyle({ severity, kind, raft }: ClusterEvent): Style {

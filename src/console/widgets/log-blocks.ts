@@ -5,6 +5,7 @@ import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
   countLaggingEntries,
+  findLeaderNode,
   findLoadedEntry,
   type LogMatrixCell,
   lacksSnapshot,
@@ -82,10 +83,15 @@ function drawBlock(scene: LogScene, node: ObservedNode, block: Block): Span {
   // A command is cut rather than left out, as long as some of it remains.
   const isCut = block.type === 'entry' && labels.length > 2 && room >= 7;
   const marked = labels.map((label) => (mark === '' ? label : `${mark}${label.length > 3 ? ' ' : ''}${label}`));
-  const label = isCut ? (marked[0] ?? '') : firstFitting([...marked, mark], room);
+  const label = isCut ? withoutKeyPrefix(marked[0] ?? '', room, glyphs) : firstFitting([...marked, mark], room);
   const text = centre(label, room, glyphs);
   if (block.state === 'committed' || block.state === 'compacted') return solid(` ${text} `, termStyle(block.term));
   return span(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
+}
+
+/** The keys of neighbouring entries often share their prefix, so a long write loses that first: `T1 …/k2=7`. */
+function withoutKeyPrefix(label: string, room: number, { ellipsis }: Glyphs): string {
+  return measureTextWidth(label) <= room ? label : label.replace(/(?<= )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis);
 }
 
 function entryLabels({ logs }: LogScene, index: number, { state, term }: LogMatrixCell): readonly string[] {
@@ -108,7 +114,10 @@ function stretchLabels(
   const count = last - (type === 'tip' ? Math.max(first - 1, status?.commitIndex ?? 0) : first - 1);
   const entries = formatCountWithNoun(count, 'entry', 'entries');
   if (term === 0) return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
-  const counted = [`term ${term} ${glyphs.dot} ${entries}`, `T${term} ${glyphs.dot} ${formatWithCommas(count)}`];
+  const counted = [
+    `term ${term} ${glyphs.dot} ${entries}`,
+    ...[entries, formatWithCommas(count)].map((text) => `T${term} ${glyphs.dot} ${text}`),
+  ];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
   if (state === 'committed') return [...(slack > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
   return [...(type === 'tip' ? [`${count} more`] : counted), `T${term}`, String(term)];
@@ -117,7 +126,10 @@ function stretchLabels(
 function remarksOf({ logs: { status }, slack = 0 }: LogScene, node: ObservedNode, blocks: readonly Block[]): readonly string[] {
   if (node.status === null) return [node.seenAt === null ? 'no data yet' : 'no answer'];
   if (lacksSnapshot(node, status)) return ['needs the snapshot'];
-  const lag = countLaggingEntries(node, status);
+  // A node lacks the committed entries in the places of its conflicting ones too.
+  const doomed = blocks.find(({ state }) => state === 'doomed');
+  const commit = findLeaderNode(status)?.status?.commitIndex ?? 0;
+  const lag = doomed === undefined ? countLaggingEntries(node, status) : commit - doomed.first + 1;
   const behind = lag > slack ? [`${formatWithCommas(lag)} behind`] : [];
   if (blocks.at(-1)?.state !== 'doomed') return behind;
   const conflict = 'conflicts with committed entries';

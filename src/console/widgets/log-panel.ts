@@ -8,6 +8,7 @@ import { loadSlack } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
 import { blanks } from './box.ts';
 import { drawLogBlocks } from './log-blocks.ts';
+import { groupNodes } from './node-groups.ts';
 import { nodeState } from './node-state.ts';
 import { cursorAndMark, nodeLabel } from './nodes.ts';
 
@@ -20,7 +21,10 @@ export function drawLogs(
   cursor: number | null = null,
   isFollowing = true,
 ): readonly Row[] {
-  const nodes = visibleNodes(state);
+  const visible = visibleNodes(state);
+  // Without a cursor the rows are in the order of the cards, so that the sides of a partition stay together.
+  const nodes =
+    cursor === null ? groupNodes(state.status).flatMap((group) => group.nodes.filter((node) => visible.includes(node))) : visible;
   const isShared = nodes.length > height - Number(cursor !== null);
   const names = nodes.map(({ id }) => nodeLabel(state, id, glyphs, 12));
   const nameCells = Math.max(0, ...names.map(({ length }) => length)) + (isShared ? 4 : 1);
@@ -37,7 +41,8 @@ export function drawLogs(
     if (i === undefined || node === undefined) return [];
     const { glyph, style } = nodeState(node, state.status);
     const marks = cursorAndMark(node.id === state.nodeCursor, state.marked.includes(node.id), glyphs);
-    const name = padEndToWidth(` ${names[i]}${group.length > 1 ? ` +${group.length - 1}` : ''}`, nameCells + 1);
+    const shared = group.length === state.status.nodes.length ? 'all' : `${names[i]} +${group.length - 1}`;
+    const name = padEndToWidth(` ${group.length > 1 ? shared : names[i]}`, nameCells + 1);
     const label = [
       ...(cursor === null ? [] : [...marks, span(glyphs[glyph], style)]),
       span(name, node.state === 'up' ? 'bold' : 'dim'),

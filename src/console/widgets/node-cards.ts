@@ -21,7 +21,7 @@ import { electionTimer } from '../state/liveness.ts';
 import { whyWritesStop } from '../state/outage.ts';
 import { beside, blanks, drawBox, firstFitting, shapesOf } from './box.ts';
 import { groupNodes, isCut, type NodeGroup } from './node-groups.ts';
-import { countVotes, formatTally, nodeState } from './node-state.ts';
+import { countVotes, faultWord, formatTally, nodeState } from './node-state.ts';
 
 export interface NodesScene {
   readonly status: ClusterStatus;
@@ -149,7 +149,7 @@ function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
 
 function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number, pad: number): readonly Row[] {
   const { status, glyphs } = scene;
-  const { word, style } = nodeState(node, status);
+  const { word, glyph, style } = nodeState(node, status);
   const commit = String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-');
 
   const room = width - 2 - 2 * pad;
@@ -157,9 +157,12 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     dim(label.padEnd(room - value.length)),
     span(value, node.state === 'up' ? 'plain' : 'dim'),
   ];
-  const trouble = troubleOf(scene, node);
+  const [role, votes, own] = [roleOf(scene, node), countVotes(node), troubleOf(scene, node)];
+  // A narrow card has its votes in the bottom line, unless a trouble needs that.
+  const isSplit = votes !== null && own === null && measureTextWidth(role.texts[0] ?? '') > room;
+  const trouble: Phrase | null = isSplit ? { texts: [formatTally(...votes, glyphs), votes.join('/')], style } : own;
   const rows = [
-    say(roleOf(scene, node), room),
+    say(isSplit ? { texts: [`${glyphs[glyph]} ${word}`, word], style } : role, room),
     pair('term', String(node.status?.term ?? '-')),
     pair('commit', commit),
     contactOf(scene, node, room),
@@ -216,15 +219,20 @@ function troubleOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   if (node.status?.fullDisk !== undefined) return { texts: ['disk full', 'full'], style: 'bad' };
   if (node.alarms?.length) return { texts: [`alarm ${node.alarms.join(' ')}`, 'alarm'], style: 'bad' };
   const group = groupNodes(status).find(({ nodes }) => nodes.includes(node))?.nodes ?? [];
-  const lost = group
-    .filter(({ id, state }) => state === 'up' && isCut(status, node.id, id))
-    .map(({ id }) => nameOf(scene, id, 10));
-  const { wall } = shapesOf(glyphs);
-  if (lost.length > 0) return warn(`cannot reach ${lost.join(' ')}`, `${wall} ${lost.join(' ')}`, `${wall} ${lost.length} cut`);
+  const peers = group.filter(({ state }) => state === 'up').map(({ id }) => id);
+  const [to, from] = [peers.filter((id) => isCut(status, node.id, id)), peers.filter((id) => isCut(status, id, node.id))];
+  if (to.length + from.length > 0) {
+    const { wall } = shapesOf(glyphs);
+    const lost = to.length > 0 ? to : from;
+    const names = lost.map((id) => nameOf(scene, id, 10)).join(' ');
+    const way = to.length === 0 ? 'from ' : from.length === 0 ? 'to ' : '';
+    const long = `cannot ${to.length > 0 ? 'reach' : 'hear'} ${names}`;
+    return warn(long, `${wall} ${way}${names}`, `${wall} ${names}`, `${wall} ${lost.length} cut`);
+  }
   const fault = status.faults.findLast(
     ({ kind, nodes }) => nodes.includes(node.id) && kind !== 'partition' && kind !== 'isolate',
   );
-  if (fault !== undefined) return warn(fault.command, `${fault.kind} fault`, fault.kind);
+  if (fault !== undefined) return warn(fault.command, `${faultWord(fault)} fault`, faultWord(fault));
   if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;
   if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
   return lag > Math.max(CLOSE_ENTRIES, scene.slack ?? 0) ? behind : null;
@@ -246,7 +254,7 @@ function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: numbe
   const rows = nodes.flatMap((node, i) => {
     const line = clickable(fitRow(lines[i] ?? [], width - 2, ' '), { type: 'node', node: node.id });
     const group = groups.slice(1).find((each) => each.nodes[0] === node);
-    const caption = group === undefined ? '' : ` ${captionOf(status, group).texts[0]} `;
+    const caption = group === undefined ? '' : ` below is the ${captionOf(status, group).texts[0]} `;
     const { wall } = shapesOf(glyphs);
     const rule = textRow(` ${wall.repeat(3)}${caption}${wall.repeat(Math.max(0, width - 7 - measureTextWidth(caption)))}`, 'bad');
     return [...(group === undefined ? [] : [rule]), node.id === cursor ? highlight(line, width - 2, '') : line];

@@ -1,5 +1,5 @@
 import { majority } from '../../base/majority.ts';
-import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import type { ActiveFault, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { shapesOf } from './box.ts';
@@ -40,6 +40,9 @@ export function countVotes({ id, state, status }: ObservedNode): readonly [has: 
   if (state !== 'up' || status === null || !status.role.endsWith('candidate') || status.votes === null) return null;
   return [new Set([...status.votes.granted, id]).size, majority(status.configuration.voters.length)];
 }
+
+/** The first word of a fault's command. It is more exact than the kind, which is `link` for a cut. */
+export const faultWord = ({ kind, command }: ActiveFault): string => (command.startsWith('cut ') ? 'cut' : kind);
 
 const TERM_STYLES = ['term0', 'term1', 'term2', 'term3'] as const;
 

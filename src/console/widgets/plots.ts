@@ -48,6 +48,8 @@ export function plotsOf({ metrics }: State): readonly Plot[] {
 }
 
 const MIN_ROWS = 7;
+/** An idle cluster gets a sample only every few seconds. */
+const CURRENT_SECONDS = 5;
 
 const MAX_IN_COLUMN = 4;
 
@@ -71,7 +73,8 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
   const top = chooseChartMaximum(series, plot.least);
   const draw = glyphs.braille ? drawBrailleChart : drawAsciiChart;
   const room = Math.max(1, height - 2);
-  const last = known.at(-1);
+  // An older value would pass for the present one, as the latency does while nothing is committed.
+  const last = series.slice(-CURRENT_SECONDS).findLast((value) => value !== null);
   const title = last === undefined ? plot.title : `${plot.title} ${plot.text(last)}`;
   const most = known.length === 0 ? [] : [dim(`max ${plot.text(Math.max(...known))}`)];
   const area = draw(series, room, top).map((line, y): Row => {

@@ -5,7 +5,7 @@ import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import type { Phase } from '../state/outage.ts';
 import { blanks, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
-import { termStyle } from './node-state.ts';
+import { faultWord, termStyle } from './node-state.ts';
 
 export interface Timeline {
   readonly phases: readonly Phase[];
@@ -134,7 +134,7 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
   for (const [x, fault] of [...starts.entries()].reverse()) {
     if (fault === undefined) continue;
     const command = sanitizeUntrustedText(fault.command, 40);
-    const names = [...(isSingleWidthText(command) ? [command] : []), fault.kind];
+    const names = [...(isSingleWidthText(command) ? [command] : []), faultWord(fault)];
     const isFree = (from: number, to: number): boolean => from >= 0 && to <= line.length && /^[ ╌-]*$/.test(line.slice(from, to));
     const [from, name] =
       [...names.map((each) => [x + 1, each] as const), ...names.map((each) => [x - each.length - 2, each] as const)].find(

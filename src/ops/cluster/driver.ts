@@ -147,7 +147,7 @@ export interface ClusterAudit {
 export interface StoredFault {
   readonly id: number;
   readonly kind: ClusterFaultKind;
-  /** The command that injects the fault, as a user would type it: `isolate n2`, `link n1 n5 --drop 1`. */
+  /** The command that injects the fault, as a user would type it: `isolate n2`, `cut n1 n5`. */
   readonly command: string;
   readonly nodes: readonly NodeId[];
   /** When the fault was injected, in wall-clock milliseconds since 1970. */

@@ -132,7 +132,7 @@ export function formatFaultForecast(forecast: FaultForecast): string {
     forecast.lost.length === 0
       ? ''
       : `${joinWithConjunction(forecast.lost)} ${forecast.lost.length === 1 ? 'drops' : 'drop'} out, `;
-  if (forecast.writes === 'stop' || forecast.writes === 'stay stopped') return `${lost}no quorum: writes ${forecast.writes}`;
+  if (forecast.writes === 'stop' || forecast.writes === 'stay stopped') return `no quorum: writes ${forecast.writes}`;
   if (forecast.election === true) return `${lost}${formatElectionForecast(forecast)}, writes pause meanwhile`;
   if (forecast.writes === 'pause') return `${lost}writes continue once there is a leader`;
   return forecast.election === null ? `${lost}writes continue; an election is possible` : `${lost}no election, writes continue`;

@@ -12,7 +12,6 @@ import {
   findNewestRaftEvent,
   findObservedNode,
   formatFaultList,
-  isRaftEventOfType,
 } from './explanation-context.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from './log-cells.ts';
 import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
@@ -34,8 +33,10 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   const learner = isLearner ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`] : [];
   const lines = [...learner, ...whyRole(context, node, node.status)];
   const text = lines.join(' ');
-  const rest = activeFaultsOnNode(context.status, id).filter(({ command }) => !text.includes(command));
-  const others = rest.length === 0 ? [] : [`Other faults on it: ${formatFaultList(rest)}.`];
+  const faults = activeFaultsOnNode(context.status, id);
+  const rest = faults.filter(({ command }) => !text.includes(command));
+  const others =
+    rest.length === 0 ? [] : [`${rest.length < faults.length ? 'Other faults' : 'Faults'} on it: ${formatFaultList(rest)}.`];
   return [...repairLines(node, node.status), ...lines, ...divergenceLines(context, node), ...others];
 }
 
@@ -80,7 +81,10 @@ function whyRole(context: ExplanationContext, node: ObservedNode, status: Member
 function whyStanding(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
   const { status: cluster } = context;
   const asked = findNewestRaftEvent(context, 'election', (event) => event.node === node.id);
-  const attempts = context.events.filter((event) => isRaftEventOfType(event, 'election') && event.node === node.id).length;
+  // Only the attempts since the node last had a leader count. A vote continues the attempt of its pre-vote.
+  const own = context.events.filter((event) => event.node === node.id);
+  const since = own.slice(own.findLastIndex(({ raft }) => raft?.type === 'role' && raft.leader !== null) + 1);
+  const attempts = since.filter(({ raft }) => raft?.type === 'election' && raft.preVote).length;
   const often = attempts > 1 ? ` (${ordinal(attempts)} recorded attempt)` : '';
   const leader = findLeaderNode(cluster);
   const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);

@@ -36,7 +36,7 @@ describe('the spoken console', () => {
     expect(said).toHaveLength(1);
     driver.setClusterStatus(withNode(healthy, 'n2', { state: 'down' }));
     vi.advanceTimersByTime(1_000);
-    expect(said.slice(1)).toEqual(['n2 is down. If n1 or n3 fails, writes stop.']);
+    expect(said.slice(1)).toEqual(['n1 leads term 1. n2 is down. If n1 or n3 fails, writes stop.']);
     speaker.stop();
     expect(driver.listeners).toBe(0);
   });
@@ -57,7 +57,7 @@ describe('the spoken console', () => {
     wall += 4_000;
     vi.advanceTimersByTime(1_000);
     expect(said.slice(1)).toEqual([
-      expect.stringMatching(/^kill n1: not as predicted: no leader within the predicted time.*\.$/),
+      expect.stringMatching(/^Outcome not as predicted: no leader within the predicted time \(kill n1\).*\.$/),
     ]);
     vi.advanceTimersByTime(60_000);
     expect(said).toHaveLength(2);
@@ -99,8 +99,8 @@ describe('the spoken console', () => {
     vi.advanceTimersByTime(40_000);
     expect(said.slice(1)).toEqual([
       expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/),
-      expect.stringMatching(/^kill n1: as predicted: n2 leads term 2 after 96 ms/),
-      'n1 is down (fault 1: kill n1). If n2 or n3 fails, writes stop.',
+      expect.stringMatching(/^Outcome as predicted: n2 leads term 2 after 96 ms/),
+      'n2 leads term 2. n1 is down (fault 1: kill n1). If n2 or n3 fails, writes stop.',
     ]);
     speaker.stop();
   });

@@ -31,31 +31,31 @@ const attempt = (ms: number, node: string): ClusterEvent[] => [
 const texts = (events: readonly ClusterEvent[]): string[] => collapsePreVotes(events).map(({ node, text }) => `${node} ${text}`);
 
 describe('repeated pre-votes', () => {
-  it('become one row with their number, their time and who refused', () => {
+  it('become one row with their number and who refused', () => {
     const events = Array.from({ length: 14 }, (_, i) => attempt(i * 700, 'n3')).flat();
-    expect(texts(events)).toEqual(['n3 14 pre-vote rounds for term 3 in 9.1 s; refused by n2 and n4']);
+    expect(texts(events)).toEqual(['n3 asked for pre-votes 14 times (term 3); refused by n2 and n4']);
   });
 
   it('stay apart by node, where each was last', () => {
     const events = [...attempt(0, 'n3'), ...attempt(100, 'n5'), ...attempt(700, 'n3'), ...attempt(800, 'n5')];
     expect(texts(events)).toEqual([
-      'n3 2 pre-vote rounds for term 3 in 700 ms; refused by n2 and n4',
-      'n5 2 pre-vote rounds for term 3 in 700 ms; refused by n2 and n4',
+      'n3 asked for pre-votes 2 times (term 3); refused by n2 and n4',
+      'n5 asked for pre-votes 2 times (term 3); refused by n2 and n4',
     ]);
   });
 
   it('end at anything else, so that what caused what keeps its order', () => {
     const events = [...attempt(0, 'n3'), at(10, 'n1', 'cut', { kind: 'fault' }), ...attempt(700, 'n3'), ...attempt(1_400, 'n3')];
     expect(texts(events)).toEqual([
-      'n3 pre-vote for term 3; refused by n2 and n4',
+      'n3 asked for pre-votes (term 3); refused by n2 and n4',
       'n1 cut',
-      'n3 2 pre-vote rounds for term 3 in 700 ms; refused by n2 and n4',
+      'n3 asked for pre-votes 2 times (term 3); refused by n2 and n4',
     ]);
   });
 
   it('end at another term', () => {
     expect(texts([asks(0, 'n3'), asks(1, 'n3'), asks(2, 'n3', 4)])).toEqual([
-      'n3 2 pre-vote rounds for term 3 in 1 ms; no answer',
+      'n3 asked for pre-votes 2 times (term 3); no answer',
       'n3 asks',
     ]);
   });
@@ -100,14 +100,19 @@ describe('an election', () => {
   });
 
   it('has its row before a node wins, and keeps its number', () => {
-    expect(rows(begun)).toEqual(['n5 is a candidate for term 3, against n3: no winner']);
+    expect(rows(begun)).toEqual(['n5 is a candidate for term 3, against n3']);
     expect(foldEvents(begun)[0]?.seq).toBe(foldEvents(won)[0]?.seq);
+  });
+
+  it('is called lost only once the next one has begun', () => {
+    const next = at(900, 'n1', 'starts', { raft: { type: 'election', term: asTerm(4), preVote: false, reason: '' } });
+    expect(rows([...begun, next])[0]).toBe('n5 did not win term 3; neither did n3');
   });
 
   it('leaves out a node that returns later, and the pre-votes of a minority', () => {
     const minority = [2_000, 2_700].flatMap((ms) => [asks(ms, 'n1'), vote(ms + 1, 'n1', 'n5', true)]);
     expect(rows([...won, ...minority, becomes(9_000, 'n1', 'follower')]).slice(1)).toEqual([
-      'n1 2 pre-vote rounds for term 3 in 700 ms; granted by n5',
+      'n1 asked for pre-votes 2 times (term 3); granted by n5',
       'n1 follower',
     ]);
   });

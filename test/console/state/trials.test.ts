@@ -132,7 +132,7 @@ describe('a fault and what was predicted of it', () => {
     const stopped: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3', 4)], [3_000, at(115, both, 'n3', 5)]];
     expect(judged(stopped, 3_000)).toMatchObject({
       verdict: 'kept',
-      predicted: 'n1, n2 and n3 drop out, no quorum: writes stop',
+      predicted: 'no quorum: writes stop',
       observed: 'no election, no commit for 2.9 s, entries are waiting',
     });
     const on: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3')], [1_500, at(118, both, 'n3')]];
@@ -225,7 +225,7 @@ describe('a fault and what was predicted of it', () => {
     if (trial === undefined) throw new RangeError('no trial');
     const events = read.events().map(({ event }) => event);
     expect(formatOutcome(trial, evaluatePrediction(trial, events, FAKE_NOW + 400))).toBe(
-      'kill n1: as predicted: n3 leads term 2 after 96 ms, no gap in commits',
+      'as predicted: n3 leads term 2 after 96 ms, no gap in commits (kill n1)',
     );
   });
 });
@@ -256,7 +256,7 @@ describe('the console', () => {
     const told = state.events.items.filter(({ kind }) => kind === 'note');
     expect(told).toEqual([
       expect.objectContaining({
-        text: 'kill n1: as predicted: n3 leads term 2 after 96 ms, no gap in commits',
+        text: 'as predicted: n3 leads term 2 after 96 ms, no gap in commits (kill n1)',
         severity: 'info',
         fault: 1,
       }),
@@ -270,7 +270,7 @@ describe('the console', () => {
     const past = send(start, ...BUSY.map(data), { type: 'moment', move: 'here', moment }).state;
     const { state } = send(past, ...KILL.slice(15).map(data), { type: 'clock', now: 400, wall: FAKE_NOW + 400 });
     expect(state.events.items).toEqual([]);
-    expect(state.live?.events.at(-1)?.text).toContain('kill n1: as predicted');
+    expect(state.live?.events.at(-1)?.text).toContain('as predicted: n3 leads');
   });
 });
 

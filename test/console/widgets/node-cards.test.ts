@@ -61,7 +61,9 @@ describe('the cards', () => {
   });
 
   it('become a table with the same wall if they do not fit', () => {
-    expect(text(partitionedUnderLoad(), 60, 8)).toMatch(/n3 +○ follower +term 2 +commit 3500.*\n.*╳ minority.*\n.*n4 +pre-vote/);
+    expect(text(partitionedUnderLoad(), 60, 8)).toMatch(
+      /n3 +○ follower +term 2 +commit 3500.*\n.*╳ below is the minority.*\n.*n4 +pre-vote/,
+    );
   });
 
   it('show every node of one to nine, within the width and in ASCII', () => {

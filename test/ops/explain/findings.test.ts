@@ -110,6 +110,8 @@ describe('the doctor', () => {
     expect(examine(fakeClusterStatus(3), events.slice(0, -1))).toEqual([]);
     const transfer = { ...won(1_100, 'n2', 3), raft: { type: 'transfer', to: asNodeId('n1'), state: 'sent' } } as const;
     expect(examine(fakeClusterStatus(3), [...events, transfer])).toEqual([]);
+    const { raft: _, ...plain } = won(1_200, 'n2', 3);
+    expect(examine(fakeClusterStatus(3), [...events, { ...plain, kind: 'fault', text: 'kill n2', fault: 1 }])).toEqual([]);
   });
 
   it('does not count the first election, whatever its term', () => {

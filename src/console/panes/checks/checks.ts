@@ -87,7 +87,7 @@ function promisesAndTraffic(
     ]),
     ...(checks.promises.length === 0
       ? [textRow(' This engine does not show its logs, so no invariant is checked.', 'dim')]
-      : table(shown, columnsOf(width, glyphs), width, glyphs)),
+      : table(shown, columnsOf(shown, width, glyphs), width, glyphs)),
     // Separates two panels by an empty row, except during a torture run, whose progress takes the space.
     ...(torture === null ? [EMPTY_ROW] : []),
     ...(debug === null
@@ -113,7 +113,8 @@ function coverageWords({ from, to, behind, skipped }: ComparedLogRange): Row {
   return [span(`entries ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...late, ...gone];
 }
 
-const columnsOf = (width: number, glyphs: Glyphs): Columns<InvariantCheckResult> => [
+/** The meanings are shown whole or not at all, and the report has them all. A violation is always shown. */
+const columnsOf = (shown: readonly InvariantCheckResult[], width: number, glyphs: Glyphs): Columns<InvariantCheckResult> => [
   column('   INVARIANT', 100, ({ id, state }) => [
     span(` ${glyphOf(state, glyphs)} `, STYLES[state]),
     span(id.replaceAll('-', ' '), state === 'broken' ? 'bad' : 'plain'),
@@ -124,7 +125,7 @@ const columnsOf = (width: number, glyphs: Glyphs): Columns<InvariantCheckResult>
     'MEANS',
     70,
     ({ promise, detail }) => (detail === null ? promise : textRow(sanitizeUntrustedText(detail, width), 'bad')),
-    { style: 'dim', shrinkTo: 20 },
+    shown.some(({ detail }) => detail !== null) ? { ...DIM, shrinkTo: 20 } : DIM,
   ),
   column('SOURCE', 50, ({ source }) => source, DIM),
 ];

@@ -1,5 +1,6 @@
 /** Draws the first view: the nodes, their logs, the timeline, and keys beside events. */
 import { formatWithCommas } from '../../../base/text/wording.ts';
+import type { ClusterEvent } from '../../../ops/cluster/driver.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
@@ -12,8 +13,8 @@ import { lateAfterMs } from '../../state/liveness.ts';
 import { memoize } from '../../state/memoize.ts';
 import { loadSlack } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
-import { beside, framePanel } from '../../widgets/box.ts';
-import { NO_EVENTS, renderEventRow } from '../../widgets/event-row.ts';
+import { beside, framePanel, joinFrames } from '../../widgets/box.ts';
+import { NO_EVENTS, renderEvent } from '../../widgets/event-row.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../../widgets/findings.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { drawLogs } from '../../widgets/log-panel.ts';
@@ -29,6 +30,10 @@ type Rows = readonly Row[];
 /** From this width on, the keys have room beside the events. */
 const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
+/** The timeline without its axis. */
+const SHORT_TIMELINE_ROWS = 3;
+/** A list of events with fewer rows has only the main ones, each on one row. */
+const FULL_EVENTS_ROWS = 6;
 
 export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   if (sizeClass(state.size) !== 'L') return drawCluster(state, width, height, glyphs);
@@ -57,8 +62,8 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
     { least: Math.min(cards.least, height), most: isTall ? cards.most : cards.least },
     fixed(problems.length && problems.length + 1),
     hasLogs ? { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) } : fixed(count + 3),
-    { least: problems.length > 0 || count > 5 ? 3 : 4, most: isTall ? 4 : 5 },
-    { least: timelineRows, most: timelineRows === 2 ? 3 : timelineRows },
+    { least: problems.length > 0 || count > 5 ? 3 : 4, most: 4 },
+    { least: timelineRows, most: timelineRows === 2 ? SHORT_TIMELINE_ROWS : timelineRows },
   ]);
   const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
   const selected = marked.length === 0 ? [] : [span(`${marked.length} selected`, 'key')];
@@ -72,10 +77,14 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
   const upper = [
     ...fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), slack: loadSlack(state) }, width, top), top),
     ...framePanel(problems, width, troubles, glyphs),
-    ...framePanel(middle, width, logs, glyphs),
-    ...drawTimePanel(state, Math.floor(state.wall / 1_000), width, time, glyphs),
   ];
-  return lists === 0 ? upper : [...upper, ...drawLists(state, width, height - upper.length, glyphs)];
+  const logPanel = framePanel(middle, width, logs, glyphs);
+  const listPanel = lists === 0 ? [] : drawLists(state, width, height - upper.length - logs - time, glyphs);
+  const second = Math.floor(state.wall / 1_000);
+  // A short timeline has no rows for a frame of its own, so it shares the lines of its neighbours.
+  if (time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && lists > 0)
+    return [...upper, ...joinFrames([logPanel, drawTimePanel(state, second, width, time + 2, glyphs), listPanel], glyphs)];
+  return [...upper, ...logPanel, ...drawTimePanel(state, second, width, time, glyphs), ...listPanel];
 }
 
 function drawLists(state: State, width: number, height: number, glyphs: Glyphs): Rows {
@@ -100,7 +109,7 @@ const drawTimePanel = memoize(
       end: Math.max(second, moment === null ? 0 : (metrics.open?.second ?? 0)) * 1_000 + 999,
       cursor: moment?.wall ?? null,
     };
-    if (height <= 3) return drawTimeline(timeline, width, height, glyphs);
+    if (height <= SHORT_TIMELINE_ROWS) return drawTimeline(timeline, width, height, glyphs);
     const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
     const { acknowledged, refused, unknown } = traffic.totals;
     const remark =
@@ -117,7 +126,16 @@ const drawTimePanel = memoize(
 );
 
 const renderRecentEvents = memoize(['events'], ({ events }, width: number, height: number, glyphs: Glyphs): Rows => {
-  const shown = foldEvents(events.items).slice(1 - height);
-  const rows = shown.map((event) => renderEventRow(event, shown, width - 1, glyphs, false));
-  return [panelTitle('EVENTS', width, glyphs), ...(rows.length === 0 ? [[dim(NO_EVENTS)]] : rows)];
+  const wraps = height > FULL_EVENTS_ROWS;
+  const shown = foldEvents(events.items)
+    .filter((event) => wraps || !isMinor(event))
+    .slice(1 - height);
+  const blocks = shown.map((event) => renderEvent(event, { shown, width, wraps }, glyphs));
+  while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
+  return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];
 });
+
+/** The cards show which nodes ask for pre-votes, and a prediction that held is no news. */
+const isMinor = ({ raft, kind, severity, fault }: ClusterEvent): boolean =>
+  ((raft?.type === 'election' || raft?.type === 'vote-received') && raft.preVote) ||
+  (kind === 'note' && fault !== null && severity === 'info');

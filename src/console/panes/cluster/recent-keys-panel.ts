@@ -12,7 +12,7 @@ import { keyFor } from '../../input/keymap.ts';
 import { readOnlyReason, type State } from '../../state/state.ts';
 import { findKeySource, recentKeys } from './recent-keys.ts';
 
-/** The keys of the console's own traffic share one row, so that the user's keys stay in sight. */
+/** The keys of the console's own traffic share one row, and only get it if the user's keys leave room. */
 const TRAFFIC_KEY = /^traffic\/[0-9a-f]+\/k\d$/;
 
 export function renderRecentKeys(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
@@ -41,7 +41,8 @@ export function renderRecentKeys(state: State, width: number, height: number, gl
     ].slice(0, height);
   }
   const traffic = rows.filter(({ key }) => TRAFFIC_KEY.test(key));
-  const shown = rows.filter((row) => !traffic.includes(row, 1)).slice(0, height - 1);
+  const hasRoom = rows.length - traffic.length < height - 1;
+  const shown = rows.filter((row) => !traffic.includes(row, hasRoom ? 1 : 0)).slice(0, height - 1);
   const [, ...lines] = table(shown, columnsOf(width, traffic), width - 1, glyphs);
   return [
     problem !== null || count === undefined

@@ -16,7 +16,7 @@ import { visibleEvents } from '../../state/events.ts';
 import type { Overlay } from '../../state/pane.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
 import { outcomeOfFault } from '../../state/trial-reports.ts';
-import { renderEventRow } from '../../widgets/event-row.ts';
+import { renderEvent } from '../../widgets/event-row.ts';
 
 const findEvent = (state: State, seq: number): EventRow | undefined => visibleEvents(state).find((each) => each.seq === seq);
 
@@ -58,7 +58,9 @@ function eventRows(state: State, seq: number, { width, height }: Area, glyphs: G
   return [
     ...rows.slice(0, Math.max(0, height - kept.size - 1)),
     panelTitle('VOTES', width, glyphs, textRow(remark, 'dim')),
-    ...event.steps.filter((step) => kept.has(step)).map((step) => renderEventRow(step, [...kept], width, glyphs, false)),
+    ...event.steps
+      .filter((step) => kept.has(step))
+      .flatMap((step) => renderEvent(step, { shown: [...kept], width, wraps: false }, glyphs)),
   ];
 }
 /** Describes the forecast of a fault and its observed effects, as lines below its event. */

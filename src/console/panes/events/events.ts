@@ -13,10 +13,11 @@ import { keyFor } from '../../input/keymap.ts';
 import type { EventRow } from '../../state/event-runs.ts';
 import { visibleEvents } from '../../state/events.ts';
 import { filterOf, wordFilter } from '../../state/filter.ts';
+import { memoize } from '../../state/memoize.ts';
 import { show, type View } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { isRewound, notify, type State } from '../../state/state.ts';
-import { NO_EVENTS, renderEventRow } from '../../widgets/event-row.ts';
+import { NO_EVENTS, renderEvent } from '../../widgets/event-row.ts';
 
 /** The number of the selected event; null follows the newest. */
 const selection = slot<{ readonly seq: number | null }>({ seq: null });
@@ -78,9 +79,6 @@ export const eventsView: View = {
 
 function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const [all, filter, { items, dropped }] = [visibleEvents(state), filterOf(state, 'events'), state.events];
-  const [room, at] = [Math.max(1, height - 1), cursorIn(state, all)];
-  const top = Math.max(0, Math.min(all.length - room, at - Math.floor(room / 2)));
-  const shown = all.slice(top, top + room);
   const title = panelTitle(
     `EVENTS ${formatWithCommas(all.length)}${filter === '' ? '' : ` of ${formatWithCommas(items.length)}`}`,
     width,
@@ -92,12 +90,27 @@ function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly
     ],
   );
   if (all.length === 0) return [title, textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim')];
-  const rows = shown.map((event, i) => {
-    const line = renderEventRow(event, shown, width, glyphs);
-    return top + i === at ? highlight([span(glyphs.cursor, 'key'), ...trimmed(line)], width, glyphs.ellipsis) : line;
-  });
-  return [title, ...rows];
+  return [title, ...renderList(state, all, cursorIn(state, all), width, Math.max(1, height - 1), glyphs)];
 }
+
+/** Keeps the event at `cursor` in the middle of the rows, or further down at the end of the list. */
+const renderList = memoize(
+  [],
+  (_, all: readonly EventRow[], cursor: number, width: number, height: number, glyphs: Glyphs): readonly Row[] => {
+    const first = Math.max(0, Math.min(all.length - height, cursor - (height >> 1)));
+    const shown = all.slice(first, first + height);
+    const blocks = shown.map((event, i) => {
+      const rows = renderEvent(event, { shown, width, wraps: true, hasDetails: true }, glyphs);
+      if (first + i !== cursor) return rows;
+      return rows.map((row, y) =>
+        highlight(y === 0 ? [span(glyphs.cursor, 'key'), ...trimmed(row)] : row, width, glyphs.ellipsis),
+      );
+    });
+    const [rows, above] = [blocks.flat(), blocks.slice(0, cursor - first).flat().length];
+    const top = Math.max(0, Math.min(rows.length - height, above - ((height - 1) >> 1)));
+    return rows.slice(top, top + height);
+  },
+);
 
 /** Removes the leading space of an event's row to make room for the cursor. */
 function trimmed(line: Row): Row {

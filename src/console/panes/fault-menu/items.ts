@@ -164,7 +164,7 @@ function memberChoices({ capabilities, status }: MenuState, node: NodeId): reado
     opens('+', 'add node', 'member add'),
     opens('-', 'remove', `member remove ${node}`),
     ...(isLearner ? [opens('^', 'promote', `member promote ${node}`)] : []),
-    opens('>', 'move', `member update ${node}${addressPrompt}`),
+    opens('>', 'new address', `member update ${node}${addressPrompt}`),
   ];
 }
 

@@ -97,11 +97,10 @@ function nothingBroken(state: State): readonly Row[] {
 
 const howToBreak = (keymap: Keymap): readonly Row[] => [
   [
-    dim(' To inject one: move to a node in the first view, or select several with '),
+    span(` ${keyFor(keymap, 'fault-menu')}`, 'key'),
+    dim(' injects one. In the first view, '),
     span(keyFor(keymap, 'mark'), 'key'),
-    dim(' and press '),
-    span(keyFor(keymap, 'fault-menu'), 'key'),
-    dim('.'),
+    dim(' selects several nodes for it.'),
   ],
   [
     span(' '),

@@ -11,7 +11,7 @@ import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
-import { dim, type Row, span } from '../../drawing/rows.ts';
+import { dim, type Row, rowWidth, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf, NODE_FILTER, nodeList } from '../../state/filter.ts';
@@ -124,7 +124,7 @@ function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs):
     ]),
     ...linkMatrix(state, width, glyphs, columnOf(state)),
     [],
-    ...chosenLink(state, glyphs),
+    ...chosenLink(state, width, glyphs),
   ];
   const keys = [[], editKeys(state)];
   const below = rows.length + keys.length + 2 <= height ? [...keys, [], legend] : keys;
@@ -146,7 +146,7 @@ function editKeys({ keymap, capabilities }: State): Row {
 }
 
 /** Describes the network link under the cursor in words. */
-function chosenLink(state: State, glyphs: Glyphs): readonly Row[] {
+function chosenLink(state: State, width: number, glyphs: Glyphs): readonly Row[] {
   const [from, to] = [state.nodeCursor, columnOf(state)];
   if (from === null || to === null) return [];
   if (from === to)
@@ -170,12 +170,14 @@ function chosenLink(state: State, glyphs: Glyphs): readonly Row[] {
     unknown: 'is unknown',
   };
   const facts = [
-    link?.rttMs == null ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
+    link?.rttMs == null || (link.state !== 'ok' && link.state !== 'impaired') ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
     link === undefined || link.queuedBytes === 0 ? '' : `${formatByteSize(link.queuedBytes)} queued`,
     back === undefined ? '' : `the other direction ${words[back.state].split(/[:,]/)[0]}`,
   ].filter((part) => part !== '');
+  const said = [span(` ${from} ${glyphs.arrow} ${to} `, 'bold'), span(words[link?.state ?? 'unknown'])];
+  const whole = [...said, dim(`   ${facts.join(', ')}`)];
   return [
-    [span(` ${from} ${glyphs.arrow} ${to} `, 'bold'), span(words[link?.state ?? 'unknown']), dim(`   ${facts.join(', ')}`)],
+    ...(rowWidth(whole) <= width ? [whole] : [said, [dim(` ${facts.join(', ')}`)]]),
     ...(link?.state === 'lost' && link.failure !== null ? [[span(` ${sanitizeUntrustedText(link.failure, 200)}`, 'warn')]] : []),
     ...setOnLink(state, from, to, glyphs),
   ];

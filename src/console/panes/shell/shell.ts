@@ -24,6 +24,7 @@ import { keyName } from '../../input/key-input.ts';
 import { type Drawing, homeOf, type List, type View, viewArea } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { goTo, type State } from '../../state/state.ts';
+import { blanks } from '../../widgets/box.ts';
 import { renderCandidates, renderPromptLine } from '../../widgets/prompt.ts';
 import { renderTranscript, transcriptHeight } from './transcript.ts';
 
@@ -43,7 +44,7 @@ const fieldOf = (state: State): PromptField => ({
 function list(state: State): List {
   const { width, height } = viewArea(state);
   const room = transcriptHeight(height, 0);
-  const most = Math.max(0, renderTranscript(state, width, UTF8_GLYPHS).length - room);
+  const most = Math.max(0, renderTranscript(state, width - 1, UTF8_GLYPHS).length - room);
   const cursor = Math.max(0, most - shell.get(state).back);
   return { cursor, count: most + 1, page: room - 1, select: (top) => shell.set(state, { back: most - top }) };
 }
@@ -89,7 +90,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   const menu = renderCandidates(prompt, width, Math.max(0, Math.min(8, height - 4)), glyphs);
   const note = previewRow(prompt, width, glyphs);
   const room = transcriptHeight(height, menu.length + note.length);
-  const all = state.transcript.length === 0 ? welcome(glyphs) : renderTranscript(state, width, glyphs);
+  const all = state.transcript.length === 0 ? welcome(glyphs) : renderTranscript(state, width - 1, glyphs);
   const back = Math.min(scrolled, Math.max(0, all.length - room));
   const shown = all.slice(Math.max(0, all.length - room - back), all.length - back);
   const remark: Row = back > 0 ? [span(`${back} lines below, PgDn`, 'key')] : [];
@@ -97,19 +98,19 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   const { row, x } = renderPromptLine(
     escapeForTerminal(promptText(state)),
     prompt.line,
-    width,
+    width - 1,
     glyphs,
     suggestFromHistory(prompt.line.text, state.history),
   );
-  const rows = [title, ...shown, row, ...note, ...menu];
-  return { rows, cursor: { x, y: 1 + shown.length } };
+  const rows = [title, ...[...shown, row].map((each) => [blanks(1), ...each]), ...note, ...menu];
+  return { rows, cursor: { x: x + 1, y: 1 + shown.length } };
 }
 
 function welcome(glyphs: Glyphs): readonly Row[] {
   return [
-    [span(' put greeting "hello"', 'key'), dim(`   get greeting   range --prefix user:   kill leader   status`)],
+    [span('put greeting "hello"', 'key'), dim(`   get greeting   range --prefix user:   kill leader   status`)],
     [
-      dim(' Tab completes, '),
+      dim('Tab completes, '),
       span('help', 'key'),
       dim(` lists every command ${glyphs.dot} `),
       span('Esc', 'key'),

@@ -17,7 +17,7 @@ const REFUSALS: Readonly<Record<VoteRefusalReason, string>> = {
   'older-term': 'it knows a newer term',
   'leader-is-alive': 'leader is alive',
   'lease-may-hold': 'a lease may still hold',
-  'already-voted': 'it voted for another candidate',
+  'already-voted': 'it had already voted',
   repairing: 'it is repairing its log',
   'log-behind': 'its log is newer',
   'storage-stalled': 'its disk is stalled',

@@ -53,7 +53,7 @@ export function summarizeHealth(
   const [one, other] = [describeFinding(first), second?.severity === 'warn' ? describeFinding(second) : ''];
   return {
     severity: first.severity,
-    texts: [line(one, other, margin.text), line(one, margin.text), line(one, margin.short), line(first.text, margin.short)],
+    texts: [line(one, other, margin.text), line(one, margin.text), line(first.text, margin.text), line(first.text, margin.short)],
   };
 }
 
@@ -78,6 +78,8 @@ export function countSpareNodes(cluster: ClusterStatus): number | null {
   return cluster.leader !== null && cluster.nodes.some(hasBlockedDisk) ? 0 : spare;
 }
 
+const STILL_WORKS = 'Writes work.';
+
 function describeMargin(cluster: ClusterStatus, hasProblem: boolean): { readonly text: string; readonly short: string } {
   const both = (text: string) => ({ text, short: text });
   if (cluster.nodes.length === 1)
@@ -87,11 +89,11 @@ function describeMargin(cluster: ClusterStatus, hasProblem: boolean): { readonly
   const hasUnknown = cluster.nodes.some(({ unknown }) => unknown !== undefined);
   if (spare > 0) {
     const least = hasUnknown ? 'at least ' : '';
-    return { text: `Writes survive ${least}${formatCountWithNoun(spare, 'more failure')}.`, short: `${spare} more may fail.` };
+    return { text: `Writes survive ${least}${formatCountWithNoun(spare, 'more failure')}.`, short: STILL_WORKS };
   }
   if (hasUnknown) return both('One more failure may stop writes.');
   const critical = listCriticalNodes(observeMargin(cluster));
-  if (critical.length === 0) return { text: 'Writes survive 1 more failure.', short: '1 more may fail.' };
+  if (critical.length === 0) return { text: 'Writes survive 1 more failure.', short: STILL_WORKS };
   const text = `If ${critical.length === cluster.nodes.length ? 'any node' : list(critical, 'or')} fails, writes stop.`;
-  return { text, short: hasProblem ? 'No node to spare.' : text };
+  return { text, short: hasProblem ? STILL_WORKS : text };
 }

@@ -15,6 +15,7 @@ export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'e
 
 const BUSY_LOOP_MS = 200;
 const FLAP_WINDOW_MS = 600_000;
+const PROVOKED_MS = 10_000;
 const TRANSFER_MS = 2_000;
 const FLAPPING_LEADERS = 3;
 const DAY_MS = 86_400_000;
@@ -53,18 +54,20 @@ function findBusyNodes(context: DiagnosisContext, nodes: readonly ReportingNode[
     }));
 }
 
-/** The first election and transfers are not counted. */
+/** The first election, transfers, and elections right after an injected fault are not counted. */
 function findFlappingLeader({ status, events, wall }: DiagnosisContext): readonly Finding[] {
   const transfers = events.filter((event) => isRaftEventOfType(event, 'transfer'));
   const wasTransferred = (to: string, at: number): boolean =>
     transfers.some(({ raft, time }) => raft.to === to && Math.abs(at - time) < TRANSFER_MS);
+  const faults = events.filter(({ fault, kind }) => fault !== null && kind !== 'note');
+  const wasProvoked = (at: number): boolean => faults.some(({ time }) => at - time > -1_000 && at - time < PROVOKED_MS);
   const roles = events.filter((event) => isRaftEventOfType(event, 'role'));
   // The first election may take several terms. On etcd, only a change of the leader is a Raft event.
   const ledTerms = roles.flatMap(({ raft }) => (raft.leader === null ? [] : raft.term));
   const firstTerm = status.polling === undefined ? Math.min(...ledTerms) : 1;
   const wins = roles
     .filter(({ raft, time }) => raft.role === 'leader' && wall - time < FLAP_WINDOW_MS)
-    .filter(({ node, raft, time }) => raft.term > firstTerm && !wasTransferred(node, time));
+    .filter(({ node, raft, time }) => raft.term > firstTerm && !wasTransferred(node, time) && !wasProvoked(time));
   if (wins.length < FLAPPING_LEADERS) return [];
   const nodes = [...new Set(wins.map(({ node }) => node))];
   const text = `The leader changed ${wins.length} times in the last ten minutes.`;

@@ -29,7 +29,7 @@ describe.each([
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });
     driver.emit({ node: asNodeId('n2'), severity: 'error', text: 'alarm NOSPACE: the cluster refuses writes' });
     const overview = await bench.output.until(
-      has('LEADER', '32,427', 'WRITES STOPPED', 'compact; defragment all; disarm', 'read-only', 'alarm NOSPACE: t'),
+      has('LEADER', '32,427', 'WRITES STOPPED', 'compact; defragment all; disarm', 'read-only', 'n2 alarm NOSPACE'),
     );
     expectGolden(overview, golden(`databases-${columns}x${rows}`));
     const replication = await bench.type('2', has('REPLICATION from n1', 'IN FLIGHT'));

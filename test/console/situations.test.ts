@@ -1,0 +1,98 @@
+/** What the console tells about simulated nodes in trouble: on the smallest usual screen, in ASCII, and to a screen reader. */
+
+import { describe, expect, it } from 'vitest';
+import { plainText } from '../../src/console/drawing/rows.ts';
+import { ASCII_GLYPHS } from '../../src/console/drawing/theme.ts';
+import { renderFrame } from '../../src/console/frame/frame.ts';
+import { ScreenReaderAnnouncer } from '../../src/console/launch/spoken-console.ts';
+import { NO_TRAFFIC } from '../../src/console/state/traffic-generator.ts';
+import { SimulatedConsole } from '../support/simulated-console.ts';
+
+/** n2 leads. The fault follows five seconds of traffic, and has lasted for `ms`. */
+async function play(fault: string, ms = 7_000): Promise<SimulatedConsole> {
+  const cluster = await SimulatedConsole.open({ columns: 80, rows: 24 });
+  let count = 0;
+  const write = (): void => {
+    for (const value of [++count, ++count])
+      cluster.driver.kv.put(`traffic/1fce/k${(value % 6) + 1}`, `${value}`, { deadlineMs: 1_000 }).catch(() => {});
+  };
+  for (const key of ['a', 'b']) await cluster.type(`put own/${key} 1`);
+  expect(await cluster.pass(5_000, write)).toContain('n2 leads term 1');
+  await cluster.type(fault);
+  await cluster.pass(ms, write);
+  return cluster;
+}
+
+function firstAnnouncement({ driver }: SimulatedConsole): string {
+  const sentences: string[] = [];
+  const announcer = new ScreenReaderAnnouncer(driver, (text) => sentences.push(text));
+  announcer.start();
+  announcer.stop();
+  return sentences[0] ?? '';
+}
+
+describe.each([
+  {
+    fault: 'partition n2,n5 / n1,n3,n4',
+    shown: [
+      /n\d leads term 2 .*linearizable +1 fault/,
+      /faults .*partition/,
+      /won term 2 with 3 of 5 votes/,
+      /fails, writes stop/,
+    ],
+    spoken: /^n\d leads term 2\. n2 and n5 are cut off .* writes stop\.$/,
+  },
+  {
+    fault: 'kill n3,n4,n5',
+    shown: [/WRITES STOPPED for \ds.* {2}1 fault/, /pre-vote.*down/, /2\/3/, /n3, n4 and n5 are down/, /n2 steps down/],
+    spoken: /^Writes are stopped: .* n3, n4 and n5 are down\. Next: heal 1$/,
+  },
+  {
+    fault: 'cut n2 n1',
+    shown: [/from n2 .* to n1/, /faults .*cut/, /n1 gets no messages from n2\. Writes survive/],
+    spoken: /^n2 leads term 1\. n1 gets no messages from n2 \(fault 1: cut n2 n1\)\. Writes survive/,
+  },
+])('after $fault', ({ fault, shown, spoken }) => {
+  it('tells the leader, whether writes work and what is broken, and cuts no sentence', async () => {
+    const cluster = await play(fault);
+    const { session } = cluster;
+    const totals = { acknowledged: 1_200, refused: 100, unknown: 10 };
+    await session.send({ type: 'traffic', report: { ...NO_TRAFFIC, isRunning: true, totals } });
+    const ascii = renderFrame(session.state, ASCII_GLYPHS).rows.map(plainText).join('\n');
+    for (const fact of [...shown, /1,200 acknowledged +x 100 refused +\? 10 unknown/, /own\/a/, /own\/b/])
+      for (const text of [session.text, ascii]) expect(text).toMatch(fact);
+    expect(firstAnnouncement(cluster)).toMatch(spoken);
+    // A long key in a block of the log loses its prefix.
+    for (const view of '135679') expect((await cluster.press(view)).replaceAll(/…\/|│ … /g, '')).not.toMatch(/…|--drop/);
+  });
+});
+
+it('keeps the sides of a partition together, and counts all committed entries that the minority lacks', async () => {
+  const cluster = await play('partition n2,n5 / n1,n3,n4');
+  const text = await cluster.session.send({ type: 'resize', size: { columns: 200, rows: 60 } });
+  expect([...text.matchAll(/^│ (n\d) +term 1/gm)].map(([, id]) => id)).toEqual(['n1', 'n3', 'n4', 'n2', 'n5']);
+  const commits = cluster.driver.status().nodes.map(({ status }) => status?.commitIndex ?? 0);
+  expect(text).toContain(`; ${Math.max(...commits) - Math.min(...commits)} behind`);
+  expect(text).toMatch(/as predicted: n\d leads term 2 after \d+ ms, longest gap/);
+});
+
+it('gives the refused pre-votes of a node one row, and a cut link no round-trip time', async () => {
+  const cluster = await play('cut n2 n1');
+  expect((await cluster.press('5')).match(/pre-vote|no leader/g)).toHaveLength(1);
+  expect(await cluster.press('3', 'j', 'h')).toMatch(/n2 → n1 is cut: every message is dropped +the other direction works/);
+});
+
+it('shows no old latency as the present one, and counts only the attempts since the last leader', async () => {
+  const cluster = await play('kill n3,n4,n5', 9_000);
+  expect(await cluster.press('6')).toMatch(/COMMIT LATENCY \(EST\) ─/);
+  const { events } = cluster.session.state;
+  const since = cluster.driver.status().faults[0]?.since ?? 0;
+  const attempts = events.items.filter(({ node, raft, time }) => node === 'n2' && raft?.type === 'election' && time > since);
+  expect(await cluster.type('why n2')).toContain(`(${attempts.length}th recorded attempt)`);
+});
+
+it('reports a long fault without a panel that would hide its effects', async () => {
+  const cluster = await SimulatedConsole.open({ columns: 80, rows: 24 });
+  expect(await cluster.type('link n1 n2 --delay 80ms..120ms --drop 0.25 --duplicate 0.25 --both')).toContain('EVENTS');
+  expect(cluster.session.state.overlay).toBeNull();
+});

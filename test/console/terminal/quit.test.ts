@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { ConsoleBench, has } from '../../support/console-bench.ts';
+import { FakeDriver } from '../../support/fake-driver.ts';
+import { fakeClusterStatus, fakeFault } from '../../support/fake-picture.ts';
+
+it('names the faults that end with the console, and not those of others', async () => {
+  const driver = new FakeDriver(fakeClusterStatus(5));
+  driver.ownsNodes = false;
+  driver.act = async () => {
+    driver.setClusterStatus({ ...driver.status(), faults: [fakeFault(1, 'kill n5'), fakeFault(2, 'isolate n2')] });
+    return { text: 'isolated n2', fault: 2 };
+  };
+  const bench = new ConsoleBench(driver, 120, 40, { writable: true });
+  await bench.output.until(has('LEADER'));
+  await bench.type(':isolate n2\r', has('2 faults', '> isolate n2', 'isolated n2'));
+  bench.input.write('q');
+  expect(await bench.ended).toEqual({ exitCode: 0, reason: 'The faults of this console end with it: isolate n2.' });
+});

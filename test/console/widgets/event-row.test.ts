@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { plainText } from '../../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import { renderEvent } from '../../../src/console/widgets/event-row.ts';
+import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
+import { consoleState, press, screenText } from '../../support/console-state.ts';
+import { fakeEvent } from '../../support/fake-picture.ts';
+
+/** The text has 30 cells. */
+function draw(text: string, wraps: boolean, kind: ClusterEvent['kind'] = 'note'): readonly string[] {
+  const event = fakeEvent(1, text, { node: null, kind });
+  return renderEvent(event, { shown: [event], width: 41, wraps }, UTF8_GLYPHS).map((row) => plainText(row).slice(10));
+}
+
+it.each([
+  ['won term 12 with 3 of 5 votes in 85 ms', 'won term 12 with 3 of 5 votes'],
+  ['steps down in term 1 (silent in 500 ms, then gone)', 'steps down in term 1'],
+  ['lost; refused by n1, n2, n3, n4 and n5', 'lost'],
+])('shortens "%s" to a sentence that is still true', (text, short) => {
+  expect(draw(text, false)).toEqual([short]);
+  expect(draw(text, true).join(' ')).toBe(text);
+});
+
+it('never shortens a command', () => {
+  const line = 'put note "dear Ann, see you in 2 days"';
+  expect(draw(line, false, 'command')).toEqual([`> ${line}`]);
+});
+
+it('keeps the selected event whole on the screen among wrapped ones', () => {
+  const items = Array.from({ length: 30 }, (_, i) => fakeEvent(i + 1, `start${i}x ${'word '.repeat(8 * (i % 4))}end${i}x`));
+  let state = press({ ...consoleState(), events: { items, dropped: 0 } }, ['5']).state;
+  for (let i = items.length - 1; i >= 0; i -= 1) {
+    expect(screenText(state)).toMatch(new RegExp(`▸.*start${i}x[^▸]*end${i}x`));
+    state = press(state, ['k']).state;
+  }
+});
