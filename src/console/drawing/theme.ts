@@ -153,9 +153,9 @@ const SGRS = new WeakMap<Theme, Map<Style, string[]>>();
 function sgrOf(each: Span, theme: Theme): string {
   const { style, strong, selected, inverse } = each;
   const ofStyle = sgrsOf(theme, style);
-  const place = (strong ? 1 : 0) + (selected ? 2 : 0) + (inverse ? 4 : 0);
-  ofStyle[place] ??= sgrText(each, theme);
-  return ofStyle[place];
+  const index = (strong ? 1 : 0) + (selected ? 2 : 0) + (inverse ? 4 : 0);
+  ofStyle[index] ??= sgrText(each, theme);
+  return ofStyle[index];
 }
 
 function sgrsOf(theme: Theme, style: Style): string[] {

@@ -18,11 +18,11 @@ export async function runLessonInConsole(
   const driver = createDriverWithReplacedMethods(world.driver, { capabilities });
   let say: (text: string | null) => void = () => {};
   const onOver = ({ title }: Lesson, error: Error | null): void => {
-    const over = bilingual(
+    const endText = bilingual(
       `The lesson "${title.en}" has ended. Next: :lesson for the list, :lesson NAME to start one, q to quit.`,
       `「${title.zh}」结束。:lesson 名字 开始另一课，:lesson 列出全部，q 退出。`,
     );
-    say(error === null ? over[language] : error.message);
+    say(error === null ? endText[language] : error.message);
   };
   const controller = new ConsoleLessonController(invocation, driver, { onOver });
   try {

@@ -82,8 +82,8 @@ function entryRows(
   glyphs: Glyphs,
 ): readonly Row[] {
   const parts = wrapTextByWord(right, Math.max(1, width - nameWidth - 5), glyphs.ellipsis);
-  return (parts.length === 0 ? [''] : parts).map((part, place) => {
-    const row = helpRow(isChosen && place === 0 ? ` ${glyphs.cursor} ` : '   ', place === 0 ? left : '', nameWidth, part);
+  return (parts.length === 0 ? [''] : parts).map((part, index) => {
+    const row = helpRow(isChosen && index === 0 ? ` ${glyphs.cursor} ` : '   ', index === 0 ? left : '', nameWidth, part);
     return isChosen ? highlight(row, width, glyphs.ellipsis) : row;
   });
 }

@@ -82,9 +82,9 @@ function renderLeasesView(state: State, { width, height }: Area, glyphs: Glyphs)
     matchesWords(`${name} ${claims.map(({ lease }) => lease).join(' ')}`, filterOf(state, 'leases')),
   );
   const locks = names.length === 0 ? [] : nameRows(state, names, width, glyphs);
-  const most = Math.floor(height / 2);
-  const more = textRow(`  ${glyphs.ellipsis} and ${locks.length - most + 1} more: the command locks lists all`, 'dim');
-  const upper = locks.length <= most ? locks : [...locks.slice(0, most - 1), more];
+  const max = Math.floor(height / 2);
+  const more = textRow(`  ${glyphs.ellipsis} and ${locks.length - max + 1} more: the command locks lists all`, 'dim');
+  const upper = locks.length <= max ? locks : [...locks.slice(0, max - 1), more];
   return [...upper, ...leaseRows(state, overview, { width, height: height - upper.length }, glyphs)];
 }
 

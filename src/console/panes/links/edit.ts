@@ -91,11 +91,11 @@ export const moreLoss = ({ drop }: LinkImpairment): Partial<LinkImpairment> => (
 });
 
 /** Increases or decreases the injected delay of a network link, in steps that grow with its value. */
-export function shifted([least, most]: LinkImpairment['delayMs'], direction: 1 | -1): LinkImpairment['delayMs'] {
-  const at = direction > 0 ? most : most - 1;
+export function shifted([min, max]: LinkImpairment['delayMs'], direction: 1 | -1): LinkImpairment['delayMs'] {
+  const at = direction > 0 ? max : max - 1;
   const step = at < 100 ? 10 : at < 1_000 ? 50 : 500;
-  const moved = (ms: number): number => Math.max(0, Math.min(MAX_DELAY_MS, ms + direction * step));
-  return [moved(least), moved(most)];
+  const shift = (ms: number): number => Math.max(0, Math.min(MAX_DELAY_MS, ms + direction * step));
+  return [shift(min), shift(max)];
 }
 
 export function sendDraft(state: State): State {
@@ -106,12 +106,12 @@ export function sendDraft(state: State): State {
   const fault = findNewestLinkFault(state.status, from, to);
   const text = formatLinkImpairment(rule);
   if (text === (fault === null ? '' : formatLinkImpairment(fault.action))) return dropDraft(state);
-  if (text === '' && fault !== null) return healed(sent, fault.id);
+  if (text === '' && fault !== null) return healFault(sent, fault.id);
   // A fault in both directions keeps the order in which its command names the nodes.
   const ends: Link = rule.bothWays && fault?.action.from === to ? { from: to, to: from } : { from, to };
   const forMs = fault?.until == null ? null : Math.max(1_000, Math.round((fault.until - state.wall) / 1_000) * 1_000);
-  const lasting = forMs === null ? '' : ` --for ${formatDuration(forMs)}`;
-  return actBehindOverlay(sent, `link ${ends.from} ${ends.to} ${text} --instead${lasting}`, {
+  const durationFlag = forMs === null ? '' : ` --for ${formatDuration(forMs)}`;
+  return actBehindOverlay(sent, `link ${ends.from} ${ends.to} ${text} --instead${durationFlag}`, {
     ...rule,
     ...ends,
     type: 'link',
@@ -126,16 +126,16 @@ function actBehindOverlay(state: State, line: string, action: ClusterAction): St
   return state.overlay === null ? next : withOverlay(next, state.overlay);
 }
 
-const healed = (state: State, fault: number): State => actBehindOverlay(state, `heal ${fault}`, { type: 'heal', fault });
+const healFault = (state: State, fault: number): State => actBehindOverlay(state, `heal ${fault}`, { type: 'heal', fault });
 
 export function resetLink(state: State, { from, to }: Link): State {
   const fault = findNewestLinkFault(state.status, from, to);
-  return fault === null ? notify(state, `The link from ${from} to ${to} has no faults.`) : healed(state, fault.id);
+  return fault === null ? notify(state, `The link from ${from} to ${to} has no faults.`) : healFault(state, fault.id);
 }
 
 export function toggleCut(state: State, link: Link): State {
   const fault = findNewestLinkFault(state.status, link.from, link.to);
-  if (fault !== null) return healed(state, fault.id);
+  if (fault !== null) return healFault(state, fault.id);
   const cut: ClusterAction = { type: 'link', ...link, bothWays: false, drop: 1, delayMs: [0, 0], duplicate: 0, forMs: null };
   return act(state, `cut ${link.from} ${link.to}`, cut);
 }
