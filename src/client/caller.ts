@@ -43,9 +43,9 @@ export function toAbortError(error: RpcError): RpcError {
 }
 
 /** Milliseconds that a client waits for a response before it asks the other nodes for a newer leader. */
-const PATIENCE_MS = 500;
+const FIRST_SURVEY_MS = 500;
 /** Interval in milliseconds at which the client repeats the search for a newer leader while a call has no response. */
-const LOOK_AROUND_MS = 100;
+const SURVEY_EVERY_MS = 100;
 /** The client starts no further attempt with less than this many milliseconds left, since timers may fire slightly early. */
 const TIMER_TOLERANCE_MS = 2;
 const FIRST_PAUSE_MS = 10;
@@ -122,13 +122,13 @@ export class RetryingCallExecutor {
       // A timer may fire slightly before the call's deadline; the time left is too short for another attempt.
       if (call.deadline.remainingMs < TIMER_TOLERANCE_MS) break;
     }
-    throw attempts().outOfTime(this.#pool.closed);
+    throw attempts().timeoutError(this.#pool.closed);
   }
 
   async #choose(call: ClientCall, attempts: Attempts): Promise<NodeEndpoint | null> {
     if (call.to === 'leader') return attempts.leader();
     if (call.to === 'each-in-turn') return attempts.nextInTurn((endpoint) => this.#turns.avoids(endpoint));
-    if (call.to === 'anyone') return attempts.anyone((endpoint) => this.#pool.current(endpoint) !== null);
+    if (call.to === 'anyone') return attempts.anyNode((endpoint) => this.#pool.current(endpoint) !== null);
     const endpoint = await this.#finder.byId(call.to.node, call.deadline);
     if (endpoint === null && call.deadline.remainingMs > 0) {
       throw new RpcError('INVALID_PARAMS', { detail: `There is no node '${call.to.node}' among those in reach.` });
@@ -138,7 +138,7 @@ export class RetryingCallExecutor {
 
   async #connect(endpoint: NodeEndpoint, call: ClientCall): Promise<Outcome> {
     try {
-      const connection = await call.deadline.within(this.#pool.connect(endpoint), PATIENCE_MS);
+      const connection = await call.deadline.within(this.#pool.connect(endpoint), FIRST_SURVEY_MS);
       return connection === DEADLINE_PASSED_RESULT
         ? unreachable(endpoint, 'no connection in time')
         : this.#ask(endpoint, connection, call);
@@ -156,15 +156,15 @@ export class RetryingCallExecutor {
     const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };
     const request = connection.request(call.method, params, remainingMs);
     try {
-      for (let patienceMs = PATIENCE_MS; ; patienceMs = LOOK_AROUND_MS) {
-        const answer = await deadline.within(request, patienceMs);
+      for (let waitMs = FIRST_SURVEY_MS; ; waitMs = SURVEY_EVERY_MS) {
+        const answer = await deadline.within(request, waitMs);
         if (answer !== DEADLINE_PASSED_RESULT) return { type: 'answer', value: answer };
         if (deadline.remainingMs === 0) return { type: 'silent' };
         // The silent node is given up: the call is a read, which can safely be repeated on another node that may respond sooner.
         if (call.to === 'each-in-turn') return { type: 'silent' };
         // The client keeps waiting for a slow leader, since a repeated call would double its load. Only a new leader
         // ends the wait.
-        if (call.to === 'leader' && (await this.#finder.hasRival(endpoint, deadline))) return { type: 'silent' };
+        if (call.to === 'leader' && (await this.#finder.findsNewerLeader(endpoint, deadline))) return { type: 'silent' };
       }
     } catch (error) {
       if (error instanceof RpcError) return { type: 'error', error };
@@ -217,9 +217,9 @@ class Attempts {
       if (authErrorKindOf(outcome.error) !== null || isClientLimit(outcome.error)) this.#refusedBy.add(endpoint);
       // A single node that rejects the client's token may be another program on an old port. If all nodes reject it, the token is
       // wrong. If all are at their limit of connections, more attempts would only add to their load.
-      const hopeless = this.#refusedBy.size >= this.#finder.endpoints.length;
-      if (hopeless || this.#call.once) throw this.#final(outcome.error);
-      return this.#askAround(endpoint);
+      const isRefusedByAll = this.#refusedBy.size >= this.#finder.endpoints.length;
+      if (isRefusedByAll || this.#call.once) throw this.#final(outcome.error);
+      return this.#prepareRetry(endpoint);
     }
     const { error } = outcome;
     if (isUnknownToNode(this.#call, error.kind)) {
@@ -242,12 +242,12 @@ class Attempts {
       case 'unknown':
         if (this.#call.once && this.#call.changes) throw error;
         this.#maybeApplied = true;
-        return this.#askAround(endpoint);
+        return this.#prepareRetry(endpoint);
     }
   }
 
   /** Prefers the presumed leader, then a node with an open connection. */
-  async anyone(isOpen: (endpoint: NodeEndpoint) => boolean): Promise<NodeEndpoint | null> {
+  async anyNode(isOpen: (endpoint: NodeEndpoint) => boolean): Promise<NodeEndpoint | null> {
     const fresh = (): readonly NodeEndpoint[] => this.#finder.endpoints.filter((endpoint) => !this.#tried.has(endpoint));
     if (fresh().length === 0) await this.#pause();
     const left = fresh();
@@ -271,16 +271,16 @@ class Attempts {
     }
   }
 
-  outOfTime(closed: boolean): RpcError {
-    const error = this.#outOfTime(closed);
+  timeoutError(closed: boolean): RpcError {
+    const error = this.#timeoutError(closed);
     return this.#call.deadline.cancelled ? toAbortError(error) : error;
   }
 
-  #outOfTime(closed: boolean): RpcError {
+  #timeoutError(closed: boolean): RpcError {
     const end = this.#call.deadline.cancelled ? 'Cancelled' : closed ? 'The client was closed' : 'Timed out';
     // UNKNOWN_OUTCOME as the last error is not quoted: it only says that no response arrived, which the message reports anyway.
     const last = this.#last?.kind === 'UNKNOWN_OUTCOME' ? undefined : this.#last?.message;
-    const found = this.#finder.troubles.join('; ');
+    const found = this.#finder.failures.join('; ');
     // The NOT_LEADER error of a single node explains less than the result of asking all nodes for the leader.
     const trouble = this.#last?.kind === 'NOT_LEADER' && found !== '' ? `${found}.` : (last ?? found);
     const detail = trouble === '' ? '' : ` Last error: ${trouble}`;
@@ -319,7 +319,7 @@ class Attempts {
   }
 
   /** The first retry has no pause: a closed connection usually means that a new leader is being elected. */
-  async #askAround(endpoint: NodeEndpoint): Promise<void> {
+  async #prepareRetry(endpoint: NodeEndpoint): Promise<void> {
     this.#finder.lost(endpoint);
     // A call that any node can answer continues with the next node, and pauses only after all were tried.
     if (this.#call.to === 'anyone' || this.#call.to === 'each-in-turn') return;

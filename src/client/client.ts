@@ -113,7 +113,7 @@ export class ClusterClient extends KvClient {
     this.#finder = new LeaderFinder(this.#pool, options.endpoints.map(toEndpoint));
     this.#watches = new Watches(this, this.#pool, this.#finder);
     this.#caller = new RetryingCallExecutor(this.#pool, this.#finder);
-    this.#writer = new ExactlyOnceWriter(this.#caller, () => this.#finder.troubles);
+    this.#writer = new ExactlyOnceWriter(this.#caller, () => this.#finder.failures);
     this.#defaultDeadlineMs = options.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
     this.#readFrom = options.readFrom ?? 'leader';
   }

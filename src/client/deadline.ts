@@ -33,17 +33,17 @@ export class ClientCallDeadline {
    */
   within<T>(promise: Promise<T>, atMostMs = Number.POSITIVE_INFINITY): Promise<T | typeof DEADLINE_PASSED_RESULT> {
     return new Promise((resolve, reject) => {
-      const others = this.#signal === null ? null : endedBy(this.#signal);
+      const listeners = this.#signal === null ? null : listenersOf(this.#signal);
       const end = (): void => {
         cancelTimer();
-        others?.delete(pass);
+        listeners?.delete(expire);
       };
-      const pass = (): void => {
+      const expire = (): void => {
         end();
         resolve(DEADLINE_PASSED_RESULT);
       };
-      const cancelTimer = setLongTimeout(pass, Math.ceil(Math.min(atMostMs, this.remainingMs)));
-      others?.add(pass);
+      const cancelTimer = setLongTimeout(expire, Math.ceil(Math.min(atMostMs, this.remainingMs)));
+      listeners?.add(expire);
       promise.then(
         (value) => {
           end();
@@ -73,7 +73,7 @@ export function checkDuration(name: string, ms: number): number {
 
 /** Calls `run` when `signal` aborts, or at once if it has. Returns the function that stops listening. */
 export function onAbort(signal: AbortSignal | undefined, run: () => void): () => void {
-  const all = signal ? endedBy(signal).add(run) : null;
+  const all = signal ? listenersOf(signal).add(run) : null;
   if (signal?.aborted) run();
   return () => void all?.delete(run);
 }
@@ -81,14 +81,14 @@ export function onAbort(signal: AbortSignal | undefined, run: () => void): () =>
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
 /** The callbacks of a signal share one listener: adding a listener scans all others, and many calls may share a signal. */
-function endedBy(signal: AbortSignal): Set<() => void> {
+function listenersOf(signal: AbortSignal): Set<() => void> {
   const known = waiting.get(signal);
   if (known !== undefined) return known;
   const all = new Set<() => void>();
   waiting.set(signal, all);
-  const passAll = (): void => {
-    for (const pass of [...all]) pass();
+  const notifyAll = (): void => {
+    for (const expire of [...all]) expire();
   };
-  signal.addEventListener('abort', passAll, { once: true });
+  signal.addEventListener('abort', notifyAll, { once: true });
   return all;
 }

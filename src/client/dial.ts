@@ -14,11 +14,15 @@ export async function dialNode(request: NodeDialOptions): Promise<NodeConnection
   const { url, token, ca, timeoutMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isTold } = await dialWebSocket({ url, token, tls, timeoutMs }, (open) => ({
+  const {
+    socket,
+    clusterId,
+    isTold: isAnnounced,
+  } = await dialWebSocket({ url, token, tls, timeoutMs }, (open) => ({
     ...connectionFeatures(open),
     socket: new RpcSocket(open, { role: 'server', handlers, log: SILENT, onClose: () => onClose() }),
   }));
-  return new OpenConnection(socket, clusterId ?? (isTold ? await askClusterId(socket, request) : undefined));
+  return new OpenConnection(socket, clusterId ?? (isAnnounced ? await askClusterId(socket, request) : undefined));
 }
 
 /** For the operator's commands: a node that has no room for more clients still admits the admin token. */

@@ -146,12 +146,12 @@ export class LeaseRenewer {
     const shortest = Math.min(...leases.map(({ ttlMs }) => ttlMs));
     try {
       const deadlineMs = Math.max(MIN_RETRY_MS, Math.ceil(shortest * RENEWAL_SHARE));
-      const left = await this.#client.keepLeasesAlive(
+      const remaining = await this.#client.keepLeasesAlive(
         leases.map(({ id }) => id),
         { deadlineMs },
       );
       leases.forEach((lease, at) => {
-        if (left[at] !== null) lease.renewed(sentAt);
+        if (remaining[at] !== null) lease.renewed(sentAt);
         else if (this.#leases.delete(lease)) lease.end(`lease ${lease.id} has expired or was revoked`);
       });
     } catch {

@@ -96,7 +96,7 @@ export class LeaderFinder {
   }
 
   /** Reasons why the client's last search found no leader; empty if it found one. */
-  get troubles(): readonly string[] {
+  get failures(): readonly string[] {
     return this.#troubles;
   }
 
@@ -167,7 +167,7 @@ export class LeaderFinder {
   }
 
   /** Asks all nodes while the presumed leader `silent` does not respond. If another node leads, turns to it. */
-  async hasRival(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
+  async findsNewerLeader(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
     const survey = await deadline.within(this.#ask(silent));
     return survey !== DEADLINE_PASSED_RESULT && survey.leader !== null && survey.leader !== silent;
   }

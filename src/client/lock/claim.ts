@@ -74,9 +74,9 @@ export async function findPrevious(
   signal: AbortSignal,
 ): Promise<{ readonly claim: Claim; readonly revision: number } | null> {
   const { claims, revision } = await listClaims(kv, name, { keysOnly: true, signal });
-  const place = claims.findIndex((each) => isIntact(claim, each));
-  if (place < 0) throw new LeaseLostError(lossOf(claim));
-  const previous = claims[place - 1];
+  const index = claims.findIndex((each) => isIntact(claim, each));
+  if (index < 0) throw new LeaseLostError(lossOf(claim));
+  const previous = claims[index - 1];
   return previous === undefined ? null : { claim: previous, revision };
 }
 
@@ -85,9 +85,9 @@ export function lossOf({ key }: Claim): string {
 }
 
 /** Resolves when a claim that was intact at `revision` is deleted or detached from its lease. */
-export function untilGone(kv: KvClient, claim: Claim, revision: number, signal: AbortSignal): Promise<void> {
+export function waitUntilGone(kv: KvClient, claim: Claim, revision: number, signal: AbortSignal): Promise<void> {
   const { key } = claim;
-  return persist(signal, async (isRetry) => {
+  return retryUntilAborted(signal, async (isRetry) => {
     // A watch that failed may have missed the change.
     const known = isRetry ? await kv.get(key, { signal }) : { kv: claim, revision };
     if (!isIntact(claim, known.kv)) return;
@@ -101,7 +101,7 @@ export function untilGone(kv: KvClient, claim: Claim, revision: number, signal: 
 }
 
 /** Repeats `attempt` through outages and compactions, until `signal` aborts. */
-export async function persist<T>(signal: AbortSignal, attempt: (isRetry: boolean) => Promise<T>): Promise<T> {
+export async function retryUntilAborted<T>(signal: AbortSignal, attempt: (isRetry: boolean) => Promise<T>): Promise<T> {
   for (let isRetry = false; ; isRetry = true) {
     signal.throwIfAborted();
     try {

@@ -7,7 +7,7 @@ import { type KeptLease, LeaseRenewer } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
 import { withoutArguments } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
-import { type Claim, findPrevious, lossOf, persist, putClaim, untilGone } from './claim.ts';
+import { type Claim, findPrevious, lossOf, putClaim, retryUntilAborted, waitUntilGone } from './claim.ts';
 
 const DEFAULT_LOCK_TTL_MS = 10_000;
 
@@ -99,11 +99,11 @@ export class Locks {
     }
     return this.#claim(name, value, options, async (claim, lease, signal, onQueued) => {
       for (;;) {
-        const previous = await persist(signal, () => findPrevious(this.#kv, name, claim, signal));
+        const previous = await retryUntilAborted(signal, () => findPrevious(this.#kv, name, claim, signal));
         signal.throwIfAborted();
         if (previous === null) return new OwnedName(claim, lease);
         onQueued();
-        await untilGone(this.#kv, previous.claim, previous.revision, signal);
+        await waitUntilGone(this.#kv, previous.claim, previous.revision, signal);
       }
     });
   }
@@ -157,7 +157,7 @@ export class Locks {
   ): Promise<T | 'occupied'> {
     let result: T | null = null;
     try {
-      const claim = await persist(signal, () => putClaim(this.#kv, name, value, lease, signal));
+      const claim = await retryUntilAborted(signal, () => putClaim(this.#kv, name, value, lease, signal));
       if (claim === null) return 'occupied';
       void this.#guard(claim, lease);
       result = await turn(claim);
@@ -174,7 +174,7 @@ export class Locks {
 
   /** Tells the holder or waiter when its claim is gone, or cannot be observed. */
   async #guard(claim: Claim, lease: KeptLease): Promise<void> {
-    const reason = await untilGone(this.#kv, claim, claim.createRevision, lease.signal).then(
+    const reason = await waitUntilGone(this.#kv, claim, claim.createRevision, lease.signal).then(
       () => lossOf(claim),
       (error: unknown) => `the claim ${claim.key} cannot be watched: ${errorMessageOf(error)}`,
     );

@@ -79,8 +79,8 @@ export class ClientWriteSession {
       this.#waiting.push(resolve);
     });
     if ((await deadline.within(room)) !== DEADLINE_PASSED_RESULT) return;
-    const place = this.#waiting.indexOf(wake);
-    if (place >= 0) this.#waiting.splice(place, 1);
+    const index = this.#waiting.indexOf(wake);
+    if (index >= 0) this.#waiting.splice(index, 1);
     // The write was woken just as it timed out, so its free sequence number goes to the next waiting write.
     else this.#wake();
   }
