@@ -40,11 +40,11 @@ export interface ClientSessionTableSnapshot extends Disposable {
   records(): IterableIterator<ClientSessionRecord>;
 }
 
-interface OpenCut {
+interface OpenSnapshot {
   readonly ids: readonly number[];
   /** The highest client session id in the snapshot. A session with a higher id was opened later and is not part of it. */
   readonly newest: number;
-  readonly touched: Map<number, ClientSessionRecord>;
+  readonly copies: Map<number, ClientSessionRecord>;
 }
 
 /** Table of client sessions. Eviction depends only on the log, so all replicas keep the same sessions and responses. */
@@ -53,7 +53,7 @@ export class ClientSessionTable {
   /** Client sessions by id, least recently used first. */
   readonly #sessions = new Map<number, Session>();
   readonly #sum: StateHashSum;
-  readonly #cuts = new Set<OpenCut>();
+  readonly #snapshots = new Set<OpenSnapshot>();
   #replyUnits = 0;
 
   /** Keeps the hashes of all sessions and replies in `sum`, the hash of the store's state. */
@@ -84,7 +84,7 @@ export class ClientSessionTable {
   once(index: number, request: SessionRequestId, apply: () => KvCommandReply): KvCommandReply {
     const session = this.#sessions.get(request.session);
     if (session === undefined) return EXPIRED;
-    this.#keepForCuts(session);
+    this.#copyForSnapshots(session);
     this.#sum.remove(hashClientSession(session.id, session.usedAt, session.forgotten));
     session.usedAt = index;
     this.#sessions.delete(session.id);
@@ -103,12 +103,12 @@ export class ClientSessionTable {
   /** Copies only the session ids at first, and later each session that changes before the snapshot is disposed of. */
   cut(): ClientSessionTableSnapshot {
     const ids = [...this.#sessions.keys()];
-    const cut: OpenCut = { ids, newest: ids.reduce((most, id) => Math.max(most, id), 0), touched: new Map() };
-    this.#cuts.add(cut);
+    const cut: OpenSnapshot = { ids, newest: ids.reduce((most, id) => Math.max(most, id), 0), copies: new Map() };
+    this.#snapshots.add(cut);
     return {
       size: cut.ids.length,
       records: () => this.#recordsOf(cut),
-      [Symbol.dispose]: () => void this.#cuts.delete(cut),
+      [Symbol.dispose]: () => void this.#snapshots.delete(cut),
     };
   }
 
@@ -130,24 +130,24 @@ export class ClientSessionTable {
   }
 
   #drop(session: Session): void {
-    this.#keepForCuts(session);
+    this.#copyForSnapshots(session);
     for (const sequence of session.replies.keys()) this.#forget(session, sequence);
     this.#sum.remove(hashClientSession(session.id, session.usedAt, session.forgotten));
     this.#sessions.delete(session.id);
   }
 
-  *#recordsOf({ ids, touched }: OpenCut): IterableIterator<ClientSessionRecord> {
+  *#recordsOf({ ids, copies }: OpenSnapshot): IterableIterator<ClientSessionRecord> {
     for (const id of ids) {
       const session = this.#sessions.get(id);
-      const record = touched.get(id) ?? (session === undefined ? null : recordOf(session));
+      const record = copies.get(id) ?? (session === undefined ? null : recordOf(session));
       if (record !== null) yield record;
     }
   }
 
-  #keepForCuts(session: Session): void {
+  #copyForSnapshots(session: Session): void {
     const { id } = session;
-    for (const { newest, touched } of this.#cuts) {
-      if (!touched.has(id) && id <= newest) touched.set(id, recordOf(session));
+    for (const { newest, copies } of this.#snapshots) {
+      if (!copies.has(id) && id <= newest) copies.set(id, recordOf(session));
     }
   }
 

@@ -160,7 +160,7 @@ export class VersionedKeyStore {
   inOrder(keys: ReadonlySet<string>): string[] {
     const list = this.#newest;
     const sorted: string[] = [];
-    let place = list.seek([...keys].reduce<string | null>(lesser, null) ?? '');
+    let place = list.seek([...keys].reduce<string | null>(minBound, null) ?? '');
     for (let left = 2 * keys.size; left > 0 && place !== 0 && sorted.length < keys.size; left -= 1) {
       if (keys.has(list.keyAt(place))) sorted.push(list.keyAt(place));
       place = list.next(place);
@@ -302,7 +302,7 @@ export class VersionedKeyStore {
       for (let steps = 0; steps < MAX_PASSED; steps += 1) {
         newest.move(from);
         past.move(from);
-        const key = lesser(newest.key, past.key);
+        const key = minBound(newest.key, past.key);
         if (key === null || (end !== null && compareKeys(key, end) >= 0)) return null;
         const slot = newest.key === key ? newest.slot : null;
         if (slot !== null && this.#values.modRevision(slot) <= pin.revision) return ofNewest(slot, key);
@@ -382,7 +382,7 @@ function versionAt(versions: readonly PastVersion[] | null, at: Revision): Store
   return versions?.find(({ kv, until }) => kv.modRevision <= at && at < until)?.kv ?? null;
 }
 
-function lesser(a: string | null, b: string | null): string | null {
+function minBound(a: string | null, b: string | null): string | null {
   if (a === null) return b;
   if (b === null) return a;
   return compareKeys(a, b) <= 0 ? a : b;
