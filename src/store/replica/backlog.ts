@@ -43,10 +43,10 @@ export class UnappliedEntryQueue {
     return entry;
   }
 
-  /** Applies at most `most` of the oldest committed entries, and stops earlier if that takes too long. */
-  slice(most: number, clock: Pick<ReplicaClock, 'now'>, apply: (entry: LogEntry) => void): void {
+  /** Applies at most `max` of the oldest committed entries, and stops earlier if that takes too long. */
+  slice(max: number, clock: Pick<ReplicaClock, 'now'>, apply: (entry: LogEntry) => void): void {
     const startedAt = clock.now();
-    for (let left = most; left > 0; left -= 1) {
+    for (let left = max; left > 0; left -= 1) {
       const entry = this.shift();
       if (entry === null) break;
       apply(entry);

@@ -24,7 +24,7 @@ interface FullDiskParts {
 }
 
 export class FullDiskHandler {
-  readonly #parts: FullDiskParts;
+  readonly #options: FullDiskParts;
   /** True while this member's newest log entries do not fit on its disk. Later entries would have to wait for them. */
   #lacksRoom = false;
   /** Nodes to which this leader has transferred the leadership since its disk became full, so that each is tried once. */
@@ -35,17 +35,17 @@ export class FullDiskHandler {
   #cancelRetry: CancelFunction | null = null;
   #cancelPoll: CancelFunction | null = null;
 
-  constructor(parts: FullDiskParts) {
-    this.#parts = parts;
+  constructor(options: FullDiskParts) {
+    this.#options = options;
   }
 
   /** Whether a write must be refused because of full disks. Deletes are accepted as long as the log has any room. */
   refuses(growsStore: boolean): boolean {
-    return this.#lacksRoom || (growsStore && (this.#parts.logStore.isFull || this.neededFullPeers.length > 0));
+    return this.#lacksRoom || (growsStore && (this.#options.logStore.isFull || this.neededFullPeers.length > 0));
   }
 
   get room(): DiskRoom {
-    const { isFull, takesDeletes } = this.#parts.logStore;
+    const { isFull, takesDeletes } = this.#options.logStore;
     if (!isFull) return 'free';
     return this.#lacksRoom && takesDeletes === true ? 'deletes-only' : 'full';
   }
@@ -58,8 +58,8 @@ export class FullDiskHandler {
   /** On a leader, the voters with full disks, if the others that it hears are not a majority. Otherwise none. */
   get neededFullPeers(): readonly NodeId[] {
     if (this.#fullPeers.size === 0) return NO_PEERS;
-    const { configuration, id, peers, role } = this.#parts.status();
-    const heard = peers.filter(({ heardAgoMs }) => (heardAgoMs ?? 0) < this.#parts.electionMs).map((peer) => peer.id);
+    const { configuration, id, peers, role } = this.#options.status();
+    const heard = peers.filter(({ heardAgoMs }) => (heardAgoMs ?? 0) < this.#options.electionMs).map((peer) => peer.id);
     const withRoom = new Set([id, ...heard.filter((peer) => !this.#fullPeers.has(peer))]);
     if (role !== 'leader' || tallyVotes(configuration, withRoom, new Set()) === 'won') return NO_PEERS;
     return [...this.#fullPeers.keys()].filter((peer) => isVoter(configuration, peer)).toSorted();
@@ -75,7 +75,7 @@ export class FullDiskHandler {
    * memory and continues: it can vote, lead and answer reads without them.
    */
   foundNoRoom(seq: number): void {
-    const { accept, clock } = this.#parts;
+    const { accept, clock } = this.#options;
     this.#lacksRoom = true;
     accept({ type: 'no-room', seq });
     this.#cancelRetry ??= clock.after(TRY_ROOM_EVERY_MS, () => {
@@ -90,7 +90,7 @@ export class FullDiskHandler {
    * deletes.
    */
   lead(): void {
-    this.#cancelPoll ??= this.#parts.clock.after(this.#pauseMs, () => this.#poll());
+    this.#cancelPoll ??= this.#options.clock.after(this.#pauseMs, () => this.#poll());
   }
 
   stop(): void {
@@ -100,11 +100,11 @@ export class FullDiskHandler {
 
   /** The wait before a transfer of leadership: long enough for a new leader to notice that its own disk is full. */
   get #pauseMs(): Millis {
-    return asMillis(2 * this.#parts.electionMs);
+    return asMillis(2 * this.#options.electionMs);
   }
 
   #poll(): void {
-    const { accept, electionMs, logStore, status } = this.#parts;
+    const { accept, electionMs, logStore, status } = this.#options;
     this.#cancelPoll = null;
     if (!logStore.isFull) this.#tried.clear();
     const { commitIndex, configuration, lastIndex, peers, role } = status();

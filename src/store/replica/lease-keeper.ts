@@ -23,7 +23,7 @@ export interface LeaseKeeperOptions {
   /** Calls `done` once a majority has confirmed this leader, and all that was committed before is applied. */
   readonly confirmLeadership: (deadline: Millis, done: (outcome: LinearizableReadOutcome) => void) => void;
   /** Proposes to end an expired lease. Calls `done` with true once the lease has ended, or with false if it may still exist. */
-  readonly revoke: (lease: number, done: (hasEnded: boolean) => void) => void;
+  readonly revoke: (lease: number, done: (isRevoked: boolean) => void) => void;
 }
 
 /** Maximum number of proposed but not yet applied revocations of expired leases. Further expired leases wait. */
@@ -40,25 +40,25 @@ const MAX_OLD_TIMES = 1_000;
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
 export class LeaseExpiryScheduler {
-  readonly #ports: LeaseKeeperOptions;
+  readonly #options: LeaseKeeperOptions;
   /** The term in which this node leads, and so tracks the expiry of leases; null if it does not lead. */
   #term: Term | null = null;
   #isCounting = false;
-  readonly #endsAt = new Map<number, Millis>();
+  readonly #expiresAt = new Map<number, Millis>();
   /**
-   * When to check next whether each lease has expired; `order` is the lease id. A keep-alive changes only `#endsAt`, so a check
-   * may find that the lease lives longer.
+   * When to check next whether each lease has expired; `order` is the lease id. A keep-alive changes only `#expiresAt`, so a
+   * check may find that the lease lives longer.
    */
   readonly #checks = new TimeOrderedHeap();
   /** Leases that had expired when last checked and must be revoked. A keep-alive may have extended them since. */
   #due: number[] = [];
   /** Expired leases whose revocation was proposed. A keep-alive cannot extend them. */
-  readonly #ending = new Set<number>();
+  readonly #revoking = new Set<number>();
   #revocations = 0;
   #pausedUntil: Millis = asMillis(0);
 
-  constructor(ports: LeaseKeeperOptions) {
-    this.#ports = ports;
+  constructor(options: LeaseKeeperOptions) {
+    this.#options = options;
   }
 
   /** Whether this node tracks lease expiry: it leads and has applied an entry of its own term. */
@@ -77,7 +77,7 @@ export class LeaseExpiryScheduler {
     if (term === this.#term) return;
     this.#term = term;
     this.#isCounting = false;
-    this.#ending.clear();
+    this.#revoking.clear();
     this.#revocations = 0;
     this.#pausedUntil = asMillis(0);
     this.#forgetTimes();
@@ -86,9 +86,9 @@ export class LeaseExpiryScheduler {
   /** The entry may have granted a lease. `reply` is null for entries that Raft itself appended. */
   applied(term: Term, reply: KvCommandReply | null): void {
     if (this.#isCounting) {
-      if (reply?.type !== 'lease' || this.#endsAt.has(reply.lease)) return;
-      this.#start(reply.lease, this.#ports.now());
-      if (this.#endsAt.size > 2 * this.#ports.leases().size + MAX_OLD_TIMES) this.#dropOldTimes();
+      if (reply?.type !== 'lease' || this.#expiresAt.has(reply.lease)) return;
+      this.#start(reply.lease, this.#options.now());
+      if (this.#expiresAt.size > 2 * this.#options.leases().size + MAX_OLD_TIMES) this.#dropOldTimes();
     } else if (term === this.#term) {
       this.#isCounting = true;
       this.#startAll();
@@ -101,7 +101,7 @@ export class LeaseExpiryScheduler {
    */
   keepAlive(leases: readonly number[], deadline: Millis, done: (outcome: LeaseKeepAliveOutcome) => void): void {
     if (this.#isCounting) for (const id of leases) this.#extend(id);
-    this.#ports.confirmLeadership(deadline, (outcome) => {
+    this.#options.confirmLeadership(deadline, (outcome) => {
       if (!outcome.ok) done(outcome);
       else if (!this.#isCounting) done({ ok: false, error: 'NOT_LEADER' });
       else done({ ok: true, leases: leases.map((lease) => ({ lease, ttlMs: this.#ttlOf(lease) })) });
@@ -109,32 +109,32 @@ export class LeaseExpiryScheduler {
   }
 
   #extend(id: number): void {
-    const lease = this.#ports.leases().get(id);
-    if (lease !== undefined) this.#endsAt.set(id, asMillis(this.#ports.now() + lease.ttlMs));
+    const lease = this.#options.leases().get(id);
+    if (lease !== undefined) this.#expiresAt.set(id, asMillis(this.#options.now() + lease.ttlMs));
   }
 
   #ttlOf(id: number): Millis | null {
-    return this.remainingMs(id) === null ? null : asMillis(this.#ports.leases().get(id)?.ttlMs ?? 0);
+    return this.remainingMs(id) === null ? null : asMillis(this.#options.leases().get(id)?.ttlMs ?? 0);
   }
 
   /** Milliseconds until a lease expires; null if it has ended or is about to. */
   remainingMs(lease: number): Millis | null {
-    const endsAt = this.#endsAt.get(lease);
-    if (endsAt === undefined || this.#ending.has(lease) || !this.#ports.leases().has(lease)) return null;
-    return asMillis(Math.max(0, endsAt - this.#ports.now()));
+    const expiresAt = this.#expiresAt.get(lease);
+    if (expiresAt === undefined || this.#revoking.has(lease) || !this.#options.leases().has(lease)) return null;
+    return asMillis(Math.max(0, expiresAt - this.#options.now()));
   }
 
   /** Proposes to revoke the leases that have expired at `now`. */
   turn(now: Millis): void {
     if (now < this.deadline) return;
     this.#findDue(now);
-    while (this.#due.length > 0 && this.#revocations < MAX_REVOCATIONS && now >= this.#pausedUntil) this.#endNext(now);
+    while (this.#due.length > 0 && this.#revocations < MAX_REVOCATIONS && now >= this.#pausedUntil) this.#revokeNext(now);
   }
 
   #findDue(now: Millis): void {
     for (let next = this.#checks.first; next !== undefined && next.at <= now; next = this.#checks.first) {
-      const endsAt = this.#endsAt.get(next.order) ?? now;
-      if (endsAt < now - STALL_MS) {
+      const expiresAt = this.#expiresAt.get(next.order) ?? now;
+      if (expiresAt < now - STALL_MS) {
         this.#startAll();
         return;
       }
@@ -143,65 +143,65 @@ export class LeaseExpiryScheduler {
     }
   }
 
-  #endNext(now: Millis): void {
+  #revokeNext(now: Millis): void {
     const id = this.#due.pop();
     if (id === undefined) return;
-    const endsAt = this.#endsAt.get(id) ?? now;
-    if (!this.#ports.leases().has(id)) {
+    const expiresAt = this.#expiresAt.get(id) ?? now;
+    if (!this.#options.leases().has(id)) {
       this.#forget(id);
-    } else if (endsAt > now && !this.#ending.has(id)) {
-      this.#checks.push({ at: endsAt, order: id });
+    } else if (expiresAt > now && !this.#revoking.has(id)) {
+      this.#checks.push({ at: expiresAt, order: id });
     } else {
       const term = this.#term;
-      this.#ending.add(id);
+      this.#revoking.add(id);
       this.#revocations += 1;
-      this.#ports.revoke(id, (hasEnded) => {
-        if (term === this.#term) this.#revoked(id, hasEnded);
+      this.#options.revoke(id, (isRevoked) => {
+        if (term === this.#term) this.#revoked(id, isRevoked);
       });
     }
   }
 
-  #revoked(id: number, hasEnded: boolean): void {
+  #revoked(id: number, isRevoked: boolean): void {
     this.#revocations -= 1;
-    if (hasEnded) {
+    if (isRevoked) {
       this.#forget(id);
       return;
     }
     this.#due.push(id);
-    this.#pausedUntil = asMillis(this.#ports.now() + RETRY_MS);
+    this.#pausedUntil = asMillis(this.#options.now() + RETRY_MS);
   }
 
   #startAll(): void {
     this.#forgetTimes();
-    const now = this.#ports.now();
-    for (const id of this.#ports.leases().keys()) this.#start(id, now);
+    const now = this.#options.now();
+    for (const id of this.#options.leases().keys()) this.#start(id, now);
   }
 
   #start(id: number, now: Millis): void {
-    const lease = this.#ports.leases().get(id);
+    const lease = this.#options.leases().get(id);
     if (lease === undefined) return;
-    const endsAt = asMillis(now + lease.ttlMs);
-    this.#endsAt.set(id, endsAt);
-    this.#checks.push({ at: endsAt, order: id });
+    const expiresAt = asMillis(now + lease.ttlMs);
+    this.#expiresAt.set(id, expiresAt);
+    this.#checks.push({ at: expiresAt, order: id });
   }
 
   /** Removes the expiry times of leases that clients revoked; they may be up to a year ahead. */
   #dropOldTimes(): void {
-    const found = new Set([...this.#due, ...this.#ending]);
+    const queued = new Set([...this.#due, ...this.#revoking]);
     this.#checks.clear();
-    for (const [id, endsAt] of this.#endsAt) {
-      if (!this.#ports.leases().has(id)) this.#endsAt.delete(id);
-      else if (!found.has(id)) this.#checks.push({ at: endsAt, order: id });
+    for (const [id, expiresAt] of this.#expiresAt) {
+      if (!this.#options.leases().has(id)) this.#expiresAt.delete(id);
+      else if (!queued.has(id)) this.#checks.push({ at: expiresAt, order: id });
     }
   }
 
   #forget(id: number): void {
-    this.#endsAt.delete(id);
-    this.#ending.delete(id);
+    this.#expiresAt.delete(id);
+    this.#revoking.delete(id);
   }
 
   #forgetTimes(): void {
-    this.#endsAt.clear();
+    this.#expiresAt.clear();
     this.#checks.clear();
     this.#due = [];
   }
