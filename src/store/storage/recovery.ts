@@ -160,8 +160,8 @@ function withoutGap(
  */
 function holdsEndOf({ last }: StoredSnapshot, { entries, offset }: RaftLogScanResult): boolean {
   if (last.index === offset.index) return last.term === offset.term;
-  const place = last.index - offset.index - 1;
-  return place >= 0 && place < entries.length && entries.packed.termAt(place) === last.term;
+  const position = last.index - offset.index - 1;
+  return position >= 0 && position < entries.length && entries.packed.termAt(position) === last.term;
 }
 
 function scanFound(

@@ -78,16 +78,16 @@ export class CrashableMemoryDisk implements Disk {
   /** Carries out all queued operations of the simulated disk, or those before its crash. */
   run(): void {
     while (this.#queue.length > 0 && !this.crashed) {
-      const place = this.#order === null ? 0 : this.#order.integer(0, this.#queue.length);
-      const step = this.#queue[place];
+      const position = this.#order === null ? 0 : this.#order.integer(0, this.#queue.length);
+      const step = this.#queue[position];
       if (step !== undefined) this.carryOut(step);
     }
   }
 
   carryOut(step: PendingSimDiskOperation): void {
-    const place = this.#queue.indexOf(step);
-    if (place < 0) return;
-    this.#queue.splice(place, 1);
+    const position = this.#queue.indexOf(step);
+    if (position < 0) return;
+    this.#queue.splice(position, 1);
     this.steps += 1;
     step.run();
   }

@@ -58,8 +58,8 @@ export function scanLogSegments(
   keepFrom = 0,
 ): RaftLogScanResult | StorageError {
   const scan = new Scan(known, keepFrom);
-  for (const [place, segment] of segments.entries()) {
-    const failure = scan.segment(segment, segments[place + 1] ?? null, identity, (segments[0]?.segment ?? 1) + place);
+  for (const [position, segment] of segments.entries()) {
+    const failure = scan.segment(segment, segments[position + 1] ?? null, identity, (segments[0]?.segment ?? 1) + position);
     if (failure?.kind === 'foreign' || failure?.kind === 'version') return failure;
     if (failure !== null) return scan.damaged(failure);
   }
@@ -161,7 +161,7 @@ class Scan {
     const { bytes } = this.#file;
     for (;;) {
       const header = readLogRecordHeader(bytes, this.#end, this.#seed);
-      const objection = header === null ? null : this.#objection(header);
+      const objection = header === null ? null : this.#findProblem(header);
       const time = header === null || objection !== null ? -1 : readVerifiedEntryTime(bytes, this.#end, header, this.#seed);
       if (header === null || time < 0) {
         if (findEndOfNonZeroBytes(bytes) <= this.#end) return this.#cleanEnd(isLast);
@@ -175,7 +175,7 @@ class Scan {
    * Returns why a valid record header is wrong at this position of the log: it is stale, misplaced or repeated. Null if it is
    * right.
    */
-  #objection(header: LogRecordHeader): string | null {
+  #findProblem(header: LogRecordHeader): string | null {
     const { index, term: inTerm, batch } = header;
     const starts = (header.flags & FIRST_IN_BATCH) !== 0;
     if (header.previous !== this.#chain) return 'the record does not continue the one before it';
@@ -191,7 +191,7 @@ class Scan {
   }
 
   #accept(header: LogRecordHeader, time: number): void {
-    const place = header.index - this.#entries.offset.index - 1;
+    const position = header.index - this.#entries.offset.index - 1;
     this.#open ??= {
       at: this.#end,
       chain: this.#chain,
@@ -199,7 +199,7 @@ class Scan {
       offset: this.#entries.offset,
       undo: [{ length: this.#entries.length, removed: [] }],
     };
-    const kept = Math.max(0, place);
+    const kept = Math.max(0, position);
     if (kept < this.#entries.length) {
       this.#open.undo.push({ length: kept, removed: this.#entries.from(kept) });
       this.#entries.cut(kept);
@@ -207,7 +207,7 @@ class Scan {
     const index = asLogIndex(header.index);
     // If the previous log entry was in a removed segment, its term is unknown. This entry then only marks the start of the kept
     // log.
-    if (place < 0) this.#entries.offset = { index, term: asTerm(header.term) };
+    if (position < 0) this.#entries.offset = { index, term: asTerm(header.term) };
     else appendRecordTo(this.#view, this.#end, header, time, this.#entries.packed, index >= this.#keepFrom);
     const extent = this.#extents.at(-1);
     if (extent !== undefined && extent.highest < index) extent.highest = index;

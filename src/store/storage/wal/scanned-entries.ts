@@ -39,10 +39,10 @@ export class ScannedLogEntries {
     this.packed.cut(count);
   }
 
-  /** Returns copies of the log entries from position `place` on. */
-  from(place: number): readonly LogEntry[] {
+  /** Returns copies of the log entries from position `position` on. */
+  from(position: number): readonly LogEntry[] {
     const index = (at: number): LogIndex => asLogIndex(this.offset.index + 1 + at);
-    return Array.from({ length: this.length - place }, (_, i) => this.packed.get(place + i, index(place + i)));
+    return Array.from({ length: this.length - position }, (_, i) => this.packed.get(position + i, index(position + i)));
   }
 
   /** Removes the log entries before `index`, which a snapshot replaces. */

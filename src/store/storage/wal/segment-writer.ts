@@ -67,7 +67,7 @@ interface Group {
  * next.
  */
 export class LogSegmentWriter {
-  readonly #parts: SegmentWriterOptions;
+  readonly #options: SegmentWriterOptions;
   #file: DiskFile;
   #segment: number;
   #seed: number;
@@ -89,16 +89,16 @@ export class LogSegmentWriter {
   #takesSmall = false;
   #extents: readonly LogSegmentHighestIndex[];
 
-  constructor(parts: SegmentWriterOptions) {
-    this.#parts = parts;
-    this.#file = parts.opened.file;
-    this.#seed = parts.opened.seed;
-    this.#allocated = parts.opened.allocatedBytes;
-    this.#segment = parts.segment;
-    this.#chain = parts.chain;
-    this.#end = parts.endBytes;
-    this.#extents = parts.extents;
-    parts.room.watch(() => this.#lookAhead());
+  constructor(options: SegmentWriterOptions) {
+    this.#options = options;
+    this.#file = options.opened.file;
+    this.#seed = options.opened.seed;
+    this.#allocated = options.opened.allocatedBytes;
+    this.#segment = options.segment;
+    this.#chain = options.chain;
+    this.#end = options.endBytes;
+    this.#extents = options.extents;
+    options.room.watch(() => this.#lookAhead());
   }
 
   get path(): string {
@@ -128,7 +128,7 @@ export class LogSegmentWriter {
   }
 
   #pathOf(segment: number): string {
-    return `${this.#parts.walDir}/${logSegmentFileName(segment)}`;
+    return `${this.#options.walDir}/${logSegmentFileName(segment)}`;
   }
 
   get seed(): number {
@@ -145,7 +145,7 @@ export class LogSegmentWriter {
    * whose disk blocks are already allocated, so most file systems need no further space.
    */
   makeRoom(bytes: number, end: DurableLogEnd, done: ErrorFirstCallback): void {
-    const { segmentBytes } = this.#parts.sizes;
+    const { segmentBytes } = this.#options.sizes;
     const isFull = this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes;
     // Zeros that are being written ahead of the log's end must not overwrite records, so the append waits for them before it
     // continues.
@@ -160,7 +160,7 @@ export class LogSegmentWriter {
    */
   #unlessSmall(bytes: number, done: ErrorFirstCallback): ErrorFirstCallback {
     return (error) => {
-      if (!this.#parts.room.isLacking(error)) done(error);
+      if (!this.#options.room.isLacking(error)) done(error);
       else if (this.#isSmall(bytes)) done(null);
       else this.#probe(() => done(error));
     };
@@ -168,7 +168,7 @@ export class LogSegmentWriter {
 
   /** Overwrites zeros with zeros. That fails where the room that the log has kept is not real, as with copy on write. */
   #probe(done: () => void): void {
-    if (!this.#parts.probesRoom || this.#end + PROBE_BYTES > this.#allocated) {
+    if (!this.#options.probesRoom || this.#end + PROBE_BYTES > this.#allocated) {
       this.#takesSmall = false;
       done();
       return;
@@ -180,11 +180,11 @@ export class LogSegmentWriter {
   }
 
   #isSmall(bytes: number): boolean {
-    return bytes <= this.#parts.sizes.aheadBytes * SMALL_SHARE;
+    return bytes <= this.#options.sizes.aheadBytes * SMALL_SHARE;
   }
 
   #fits(bytes: number): boolean {
-    const { aheadBytes } = this.#parts.sizes;
+    const { aheadBytes } = this.#options.sizes;
     const kept = this.#isSmall(bytes) ? 0 : aheadBytes * KEPT_SHARE;
     return aheadBytes === 0 || this.#end + bytes + kept <= this.#allocated;
   }
@@ -205,7 +205,7 @@ export class LogSegmentWriter {
   }
 
   #grow(done: ErrorFirstCallback): void {
-    const { aheadBytes } = this.#parts.sizes;
+    const { aheadBytes } = this.#options.sizes;
     const from = this.#allocated;
     this.#zeros ??= Buffer.alloc(aheadBytes);
     this.#file.write(this.#zeros, from, (error) => {
@@ -223,7 +223,7 @@ export class LogSegmentWriter {
 
   /** Records whether the log's file could be extended. If the disk is full, further attempts follow until there is space. */
   #noteRoom(error: Error | null): void {
-    const { room } = this.#parts;
+    const { room } = this.#options;
     room.logGrew(error);
     if (!room.isLacking(error) || this.#lack !== null) return;
     this.#lack = error;
@@ -235,7 +235,7 @@ export class LogSegmentWriter {
    * need.
    */
   #lookForRoom(looks = 1): void {
-    const { disk, room, sizes, walDir } = this.#parts;
+    const { disk, room, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
       const seemsFull = error === null && freeBytes < 2 * sizes.aheadBytes;
       if (seemsFull && looks % LOOKS_PER_TRY !== 0) return room.later(() => this.#lookForRoom(looks + 1));
@@ -249,7 +249,7 @@ export class LogSegmentWriter {
    * the same time.
    */
   #lookAhead(): void {
-    const { disk, sizes, walDir } = this.#parts;
+    const { disk, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
       const isShort = this.#allocated - this.#end < 3 * sizes.aheadBytes;
       if (error === null && freeBytes < sizes.aheadBytes && isShort && this.#lack === null) this.#fillAhead(true);
@@ -263,7 +263,7 @@ export class LogSegmentWriter {
   reset(end: DurableLogEnd, done: ErrorFirstCallback): void {
     const begin = (next: ErrorFirstCallback): void => this.#rotate(end, true, next);
     this.#filled(() =>
-      this.#parts.room.attempt(begin, (error) => {
+      this.#options.room.attempt(begin, (error) => {
         if (error !== null) return done(error);
         // Old log segments that cannot be removed are no error, since the next start ignores them.
         this.remove(end.last.index, () => {});
@@ -287,7 +287,7 @@ export class LogSegmentWriter {
       return;
     }
     this.#extents = this.#extents.slice(until);
-    const { disk, walDir } = this.#parts;
+    const { disk, walDir } = this.#options;
     const unlink = removed.map(
       ({ segment }) =>
         (next: ErrorFirstCallback) =>
@@ -306,8 +306,8 @@ export class LogSegmentWriter {
       extent.segment === this.#segment && extent.highest < highest ? { segment: extent.segment, highest } : extent,
     );
     assert(this.#end >= LOG_SEGMENT_HEADER_BYTES, 'records follow the header of their segment');
-    const { reserve, room, syncTimes } = this.#parts;
-    const write = withSyncDurationRecording(this.#parts.disk, syncTimes, (written) =>
+    const { reserve, room, syncTimes } = this.#options;
+    const write = withSyncDurationRecording(this.#options.disk, syncTimes, (written) =>
       file.writeDurably(bytes, this.#end, written),
     );
     const attempt = (next: ErrorFirstCallback): void =>
@@ -346,7 +346,7 @@ export class LogSegmentWriter {
       done(this.#lack);
       return;
     }
-    const { disk, walDir } = this.#parts;
+    const { disk, walDir } = this.#options;
     const header = { segment: this.#segment + 1, previous: this.#chain, batchesBefore: batch, last, isReset };
     const failed = (error: Error): void => {
       this.#noteRoom(error);
@@ -354,7 +354,7 @@ export class LogSegmentWriter {
       disk.unlink(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, () => done(error));
     };
     run(
-      createSegment(this.#parts, header),
+      createSegment(this.#options, header),
       onResult(failed, (created) => {
         this.#noteRoom(null);
         const old = this.#file;
@@ -377,7 +377,7 @@ export class LogSegmentWriter {
 
   /** Writes zeros ahead of the log's end, in the background. The log's next sync makes them durable. */
   #fillAhead(isEarly = false): void {
-    const { room, sizes } = this.#parts;
+    const { room, sizes } = this.#options;
     const isDue = this.#allocated - this.#end < sizes.aheadBytes / 2 && this.#allocated < sizes.segmentBytes;
     const isNeeded = isEarly || isDue || room.isFull;
     if (!isNeeded || sizes.aheadBytes === 0 || this.#filling || this.#fillOff || this.#isClosed) return;

@@ -44,12 +44,12 @@ export interface WriteAheadLogOptions {
  * all earlier batches are durable.
  */
 export class WriteAheadLog implements RaftLogStore {
-  readonly #parts: WriteAheadLogOptions;
+  readonly #options: WriteAheadLogOptions;
   #buffer: GroupCommitEncoder;
   #pending: Pending[] = [];
   #working = false;
   /** True after log entries did not fit on the disk. Later ones are refused too, since they would leave a gap. */
-  #refuses = false;
+  #refusesEntries = false;
   #failure: StorageError | null = null;
   #closing: ErrorFirstCallback | null = null;
   #lastBatch: number;
@@ -61,14 +61,14 @@ export class WriteAheadLog implements RaftLogStore {
   /** The newest known commit index, but not beyond the last log entry on the disk. */
   #storedHint: number;
 
-  constructor(parts: WriteAheadLogOptions) {
-    this.#parts = parts;
-    this.#lastBatch = parts.lastBatch;
-    this.#last = parts.last;
-    this.#lastIndex = parts.last.index;
-    this.#commitHint = parts.commitHint;
-    this.#storedHint = parts.commitHint;
-    this.#buffer = new GroupCommitEncoder(parts.commitHint);
+  constructor(options: WriteAheadLogOptions) {
+    this.#options = options;
+    this.#lastBatch = options.lastBatch;
+    this.#last = options.last;
+    this.#lastIndex = options.last.index;
+    this.#commitHint = options.commitHint;
+    this.#storedHint = options.commitHint;
+    this.#buffer = new GroupCommitEncoder(options.commitHint);
   }
 
   /**
@@ -76,39 +76,39 @@ export class WriteAheadLog implements RaftLogStore {
    * write.
    */
   append(batch: RaftPersistBatch, done: LogAppendCallback): void {
-    const refusal = this.#failure ?? (this.#closing === null ? null : closedError(this.#parts.dir));
+    const refusal = this.#failure ?? (this.#closing === null ? null : closedError(this.#options.dir));
     if (refusal !== null) {
       done(refusal);
       return;
     }
-    if (!this.#refuses) this.#checkContinues(batch);
+    if (!this.#refusesEntries) this.#checkContinues(batch);
     this.#pending.push({ batch, done });
-    if (!this.#working) this.#work();
+    if (!this.#working) this.#writeNextGroup();
   }
 
   get isFull(): boolean {
-    return this.#parts.room.isFull;
+    return this.#options.room.isFull;
   }
 
   get takesDeletes(): boolean {
-    return this.#parts.segment.takesSmall;
+    return this.#options.segment.takesSmall;
   }
 
   /** Removes log segments whose entries a snapshot up to `upTo` has replaced. */
   compact(upTo: LogIndex, done: ErrorFirstCallback): void {
     if (this.#failure !== null || this.#closing !== null) done(null);
-    else this.#parts.segment.remove(upTo, done);
+    else this.#options.segment.remove(upTo, done);
   }
 
   syncTimes(): ReturnType<RaftLogStore['syncTimes']> {
-    return this.#parts.syncTimes.summary();
+    return this.#options.syncTimes.summary();
   }
 
   /** Closes the log after the earlier appends have ended. Appends that wait for space on a full disk fail. */
   close(done: ErrorFirstCallback): void {
     assert(this.#closing === null, 'a log is closed once');
     this.#closing = done;
-    this.#parts.room.giveUp();
+    this.#options.room.giveUp();
     if (!this.#working) this.#finish(done);
   }
 
@@ -117,7 +117,7 @@ export class WriteAheadLog implements RaftLogStore {
    * synced batch's number.
    */
   readonly fail = (error: Error): void => {
-    this.#failure ??= toStorageError(error, this.#parts.dir);
+    this.#failure ??= toStorageError(error, this.#options.dir);
   };
 
   #checkContinues({ entries, commit, reset }: RaftPersistBatch): void {
@@ -141,10 +141,10 @@ export class WriteAheadLog implements RaftLogStore {
     this.#commitHint = Math.min(this.#lastIndex, Math.max(this.#commitHint, commit));
   }
 
-  #work(): void {
+  #writeNextGroup(): void {
     const group = this.#takeGroup();
     if (group.length === 0) {
-      this.#refuses = false;
+      this.#refusesEntries = false;
       if (this.#closing !== null) this.#finish(this.#closing);
       return;
     }
@@ -153,19 +153,19 @@ export class WriteAheadLog implements RaftLogStore {
       if (error !== null) this.fail(error);
       // After a group that begins the log anew, entries are accepted again: a snapshot replaces those that were refused on a full
       // disk, so they leave no gap.
-      if (group[0]?.batch.reset !== undefined) this.#refuses = false;
-      if (error !== null || this.#refuses) return this.#answer(group);
+      if (group[0]?.batch.reset !== undefined) this.#refusesEntries = false;
+      if (error !== null || this.#refusesEntries) return this.#complete(group);
       runInSequence([(next) => this.#reset(group, next), (next) => this.#writeEntries(group, next)], (failed) => {
-        if (this.#parts.room.isLacking(failed)) this.#refuse();
+        if (this.#options.room.isLacking(failed)) this.#refuse();
         else if (failed !== null) this.fail(failed);
-        this.#answer(group);
+        this.#complete(group);
       });
     });
   }
 
   /** Refuses the log entries that wait for a full disk. The log continues after the last durable entry. */
   #refuse(): void {
-    this.#refuses = true;
+    this.#refusesEntries = true;
     this.#lastIndex = this.#last.index;
     this.#commitHint = this.#storedHint;
     this.#buffer = new GroupCommitEncoder(this.#storedHint);
@@ -189,13 +189,13 @@ export class WriteAheadLog implements RaftLogStore {
   #writeHardState(group: readonly Pending[], done: ErrorFirstCallback): void {
     let newest: HardState | null = null;
     for (const { batch } of group) newest = batch.hardState ?? newest;
-    if (newest === null || this.#parts.hardState.isCurrent(newest)) {
+    if (newest === null || this.#options.hardState.isCurrent(newest)) {
       done(null);
       return;
     }
     const hardState = newest;
-    const write = (next: ErrorFirstCallback): void => this.#parts.hardState.write(hardState, this.#lastBatch, next);
-    this.#parts.room.attempt((next) => this.#parts.reserve.attempt(write, next), done);
+    const write = (next: ErrorFirstCallback): void => this.#options.hardState.write(hardState, this.#lastBatch, next);
+    this.#options.room.attempt((next) => this.#options.reserve.attempt(write, next), done);
   }
 
   #reset(group: readonly Pending[], done: ErrorFirstCallback): void {
@@ -205,7 +205,7 @@ export class WriteAheadLog implements RaftLogStore {
       return;
     }
     const { index, term } = reset.last;
-    this.#parts.segment.reset({ batch: this.#lastBatch, last: { index, term } }, (error) => {
+    this.#options.segment.reset({ batch: this.#lastBatch, last: { index, term } }, (error) => {
       if (error === null) {
         this.#last = { index, term };
         this.#storedHint = index;
@@ -215,7 +215,7 @@ export class WriteAheadLog implements RaftLogStore {
   }
 
   #writeEntries(group: readonly Pending[], done: ErrorFirstCallback): void {
-    const { segment } = this.#parts;
+    const { segment } = this.#options;
     const batches = group.map((each) => each.batch).filter(({ entries }) => entries.length > 0);
     if (batches.length === 0) {
       done(null);
@@ -247,11 +247,11 @@ export class WriteAheadLog implements RaftLogStore {
     });
   }
 
-  #answer(group: readonly Pending[]): void {
-    if (this.#failure === null && this.#pending.length === 0) this.#parts.mark.set(this.#lastBatch);
-    for (const { batch, done } of group) done(this.#failure, this.#refuses && batch.entries.length > 0);
+  #complete(group: readonly Pending[]): void {
+    if (this.#failure === null && this.#pending.length === 0) this.#options.mark.set(this.#lastBatch);
+    for (const { batch, done } of group) done(this.#failure, this.#refusesEntries && batch.entries.length > 0);
     this.#working = false;
-    if (this.#failure === null) this.#work();
+    if (this.#failure === null) this.#writeNextGroup();
     else this.#failPending();
   }
 
@@ -264,7 +264,7 @@ export class WriteAheadLog implements RaftLogStore {
 
   /** Closes all files of the log, even after a failure; the first error is reported. */
   #finish(done: ErrorFirstCallback): void {
-    const { mark, segment, hardState, reserve } = this.#parts;
+    const { mark, segment, hardState, reserve } = this.#options;
     const all = [mark, segment, hardState, reserve].map((part) => (next: ErrorFirstCallback) => part.close(next));
     const steps = all.map((close) => (next: ErrorFirstCallback) => {
       close((error) => {
