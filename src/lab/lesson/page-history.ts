@@ -8,7 +8,7 @@ export class LessonPageHistory {
   readonly #onShown: (shown: LessonPage) => void;
   readonly #pages: LessonPage[] = [];
   /** Index of the earlier lesson page that the learner reads again; null if the newest page is shown. */
-  #polling: number | null = null;
+  #viewedIndex: number | null = null;
   #count = 0;
 
   constructor(onShown: (shown: LessonPage) => void) {
@@ -16,8 +16,8 @@ export class LessonPageHistory {
   }
 
   get shown(): LessonPage | null {
-    if (this.#polling === null) return this.#pages.at(-1) ?? null;
-    const page = this.#pages[this.#polling];
+    if (this.#viewedIndex === null) return this.#pages.at(-1) ?? null;
+    const page = this.#pages[this.#viewedIndex];
     return page === undefined ? null : { ...page, past: true, repeats: false };
   }
 
@@ -25,7 +25,7 @@ export class LessonPageHistory {
     this.#count += 1;
     this.#pages.push({ ...page, page: this.#count });
     if (this.#pages.length > MAX_PAGES) this.#pages.shift();
-    this.#polling = null;
+    this.#viewedIndex = null;
     this.#notify();
   }
 
@@ -33,16 +33,16 @@ export class LessonPageHistory {
     const last = this.#pages.at(-1);
     if (last === undefined) return;
     this.#pages[this.#pages.length - 1] = { ...last, ...change };
-    if (this.#polling === null) this.#notify();
+    if (this.#viewedIndex === null) this.#notify();
   }
 
   /** Handles a learner's input that turns to a page shown before. Returns false if the input is meant for the newest page. */
-  leaf({ type }: LessonUserInput): boolean {
+  turnBack({ type }: LessonUserInput): boolean {
     const last = this.#pages.length - 1;
     if (type === 'back') {
-      this.#polling = Math.max(0, (this.#polling ?? last) - 1);
-    } else if (this.#polling !== null) {
-      if (type === 'next') this.#polling = this.#polling + 1 >= last ? null : this.#polling + 1;
+      this.#viewedIndex = Math.max(0, (this.#viewedIndex ?? last) - 1);
+    } else if (this.#viewedIndex !== null) {
+      if (type === 'next') this.#viewedIndex = this.#viewedIndex + 1 >= last ? null : this.#viewedIndex + 1;
     } else {
       return false;
     }

@@ -46,7 +46,7 @@ export class LessonRun {
   #runner: LessonPartRunner;
   #part = 0;
   #step = 0;
-  #isBegun = false;
+  #hasBegun = false;
   #isDone: boolean;
   #take: ((input: LessonUserInput) => void) | null = null;
   #skipsPauses = false;
@@ -67,7 +67,7 @@ export class LessonRun {
   }
 
   input(input: LessonUserInput): void {
-    if (this.#book.leaf(input)) return;
+    if (this.#book.turnBack(input)) return;
     if (this.#take !== null) this.#take(input);
     else if (input.type === 'next') this.#skipsPauses = true;
   }
@@ -96,16 +96,16 @@ export class LessonRun {
     return restoreClusterAfterLesson(this.#start.world, this.#start.lesson);
   }
 
-  async #carryOut(place: number, first: number): Promise<void> {
+  async #carryOut(index: number, first: number): Promise<void> {
     const { lesson } = this.#start;
-    const part = lesson.parts[place];
+    const part = lesson.parts[index];
     if (part === undefined) return;
-    this.#part = place;
+    this.#part = index;
     this.#step = first;
     this.#turn({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
     this.#runner.close();
     this.#runner = new LessonPartRunner(this.#start.world, lesson);
-    this.#isBegun = false;
+    this.#hasBegun = false;
     await this.#prepare();
     for (const step of part.steps.slice(0, first)) await this.#replay(step);
     for (const [i, step] of part.steps.entries()) {
@@ -121,19 +121,19 @@ export class LessonRun {
     const part = this.#start.lesson.parts[this.#part];
     const problem = part === undefined ? null : await this.#runner.prepare(part);
     this.#start.signal.throwIfAborted();
-    if (problem !== null) await this.#trouble(problem);
+    if (problem !== null) await this.#showProblem(problem);
   }
 
   /** Prepares the cluster again if it has changed, as it may while the learner reads the first pages. */
   async #begin(): Promise<void> {
-    if (this.#isBegun) return;
-    this.#isBegun = true;
+    if (this.#hasBegun) return;
+    this.#hasBegun = true;
     if (!this.#runner.isAsPrepared) await this.#prepare();
   }
 
   /** Repeats the commands of an earlier step without pauses, so that a resumed lesson finds the right state. */
   async #replay(step: LessonStep): Promise<void> {
-    this.#isBegun ||= step.type === 'do';
+    this.#hasBegun ||= step.type === 'do';
     if (step.type === 'do') await this.#statements(step.statements);
     else if (step.type === 'observe') await this.#await(step);
     else if (step.type === 'watch') {
@@ -191,23 +191,23 @@ export class LessonRun {
     this.#book.write({ kind: 'busy' });
     await this.#begin();
     await this.#statements(step.statements, statements);
-    if (this.#goesOnByItself()) return;
+    if (this.#continuesByItself()) return;
     this.#book.write({ kind: 'done' });
     await this.#enter();
   }
 
   /** Steps that wait for the cluster or compare a prediction start without the learner's input. */
-  #goesOnByItself(): boolean {
+  #continuesByItself(): boolean {
     const next = this.#start.lesson.parts[this.#part]?.steps[this.#step + 1];
     return next?.type === 'observe' || next?.type === 'compare';
   }
 
   async #statements(statements: readonly string[], shown: readonly PageStatement[] | null = null): Promise<void> {
     const list = [...(shown ?? [])];
-    const mark = (place: number, change: Partial<PageStatement>): void => {
-      const statement = list[place];
+    const mark = (index: number, change: Partial<PageStatement>): void => {
+      const statement = list[index];
       if (statement === undefined) return;
-      list[place] = { ...statement, ...change };
+      list[index] = { ...statement, ...change };
       this.#book.write({ statements: [...list] });
     };
     for (const [i, statement] of statements.entries()) {
@@ -217,20 +217,20 @@ export class LessonRun {
       // Shows the command as done, with its output. The output of `show` is left out, because the console's log view already
       // shows it.
       mark(i, { state: 'done', lines: statement.startsWith('show ') ? [] : lines });
-      if (problem !== null) await this.#trouble(problem);
+      if (problem !== null) await this.#showProblem(problem);
     }
   }
 
   async #await(step: LessonWaitStep): Promise<void> {
     const { until } = step;
     if (typeof until === 'function') {
-      if (!(await this.#runner.until(until, TIMEOUT_MS))) await this.#trouble(null);
+      if (!(await this.#runner.until(until, TIMEOUT_MS))) await this.#showProblem(null);
     } else {
       for (const condition of until) {
         this.#book.write({ waiting: condition });
         const { problem } = await this.#runner.play(`wait until ${condition}`);
         this.#start.signal.throwIfAborted();
-        if (problem !== null) await this.#trouble(null);
+        if (problem !== null) await this.#showProblem(null);
       }
     }
     await this.#statements(step.statements ?? []);
@@ -293,7 +293,7 @@ export class LessonRun {
   }
 
   /** After this, the learner can only repeat the part. `problem` is null if an awaited condition timed out. */
-  async #trouble(problem: string | null): Promise<never> {
+  async #showProblem(problem: string | null): Promise<never> {
     const { failed, notYet, repeat } = LESSON_INTERFACE_TEXTS;
     const words =
       problem === null ? notYet : bilingual(`${failed.en}: ${problem}. ${repeat.en}`, `${failed.zh}（${problem}）。${repeat.zh}`);

@@ -5,12 +5,12 @@ import { bilingual, formatBilingualNameList, resultInChinese } from '../text.ts'
 const loseEntries = (from: string, ...to: string[]): string[] => to.map((each) => `link ${from} ${each} --drop 1 --only append`);
 
 /** State (b) of figure 8 in the Raft paper: x=1 is on n1 and n2, x=2 only on n5, and both leaders have crashed. */
-const A: readonly string[] = [
+const STEP_A: readonly string[] = [
   ...loseEntries('n1', 'n3', 'n4', 'n5'),
   'begin a: at n1 put lesson:x 1',
   'wait until n2 has 1 entry',
 ];
-const B: readonly string[] = [
+const STEP_B: readonly string[] = [
   'isolate n2',
   'cut n3 n4 --both',
   ...loseEntries('n5', 'n3', 'n4'),
@@ -47,7 +47,7 @@ const LOST: LessonPart = {
         '(a) The leader n1 appends x=1, but the entry reaches only n2. It is on two of five nodes.',
         '(a) 领导者 n1 追加 x=1，但条目只到达 n2。五个节点中有两个存有它。',
       ),
-      statements: A,
+      statements: STEP_A,
     },
     {
       type: 'explain',
@@ -64,7 +64,7 @@ const LOST: LessonPart = {
         '(b) n1 crashes. n5 wins the next term, appends x=2 and crashes too.',
         '(b) n1 崩溃。n5 赢得下一个任期，追加 x=2，然后也崩溃。',
       ),
-      statements: B,
+      statements: STEP_B,
     },
     {
       type: 'do',
@@ -144,7 +144,7 @@ const LOST: LessonPart = {
         const after = holders(facts, 'show log of n2,n4,n5', '1');
         const b = holders(facts, 'show log of n2,n4,n5', '2');
         if (before === null || after === null || b === null) return null;
-        const cut = formatBilingualNameList(facts.truncated('isolate n3'));
+        const truncated = formatBilingualNameList(facts.truncated('isolate n3'));
         const had = formatBilingualNameList(['n1', ...before]);
         const has = formatBilingualNameList(b);
         return {
@@ -152,8 +152,8 @@ const LOST: LessonPart = {
           text:
             after.length === 0
               ? bilingual(
-                  `x=1 was on ${had.en}. Now ${has.en} have x=2 instead${cut.en === '' ? '' : `, and ${cut.en} deleted x=1`}. So a majority of copies was not enough. If n1 had committed x=1 in step (c), an acknowledged write would now be lost. That is why a leader counts copies only for entries of its own term.`,
-                  `x=1 曾在 ${had.zh} 上；现在 ${has.zh} 上换成了 x=2${cut.zh === '' ? '' : `，${cut.zh} 删除了 x=1`}。可见多数派的副本还不够。如果 n1 在 (c) 里就提交 x=1，现在就丢失了一次已确认的写入。所以领导者只对自己任期的条目数副本。`,
+                  `x=1 was on ${had.en}. Now ${has.en} have x=2 instead${truncated.en === '' ? '' : `, and ${truncated.en} deleted x=1`}. So a majority of copies was not enough. If n1 had committed x=1 in step (c), an acknowledged write would now be lost. That is why a leader counts copies only for entries of its own term.`,
+                  `x=1 曾在 ${had.zh} 上；现在 ${has.zh} 上换成了 x=2${truncated.zh === '' ? '' : `，${truncated.zh} 删除了 x=1`}。可见多数派的副本还不够。如果 n1 在 (c) 里就提交 x=1，现在就丢失了一次已确认的写入。所以领导者只对自己任期的条目数副本。`,
                 )
               : bilingual(
                   `x=1 is still on ${formatBilingualNameList(after).en}, because a node other than n5 was elected.`,
@@ -228,7 +228,7 @@ const SAFE: LessonPart = {
         'We repeat steps (a) and (b): x=1 is on n1 and n2, x=2 is on n5 alone, and both n1 and n5 are down.',
         '重复 (a) 和 (b)：x=1 在 n1、n2 上，x=2 只在 n5 上，n1 和 n5 都已崩溃。',
       ),
-      statements: [...A, ...B],
+      statements: [...STEP_A, ...STEP_B],
     },
     {
       type: 'do',
@@ -291,14 +291,14 @@ const SAFE: LessonPart = {
       scene: 'events',
       text: bilingual('The winner', '谁当选了'),
       outcome: (facts) => {
-        const led = facts.leaderAfter('restart n5');
+        const elected = facts.leaderAfter('restart n5');
         const x = facts.answer('get lesson:x');
-        if (led === null || x === null) return null;
+        if (elected === null || x === null) return null;
         return {
-          choice: led.node === 'n5' ? 'yes' : 'no',
+          choice: elected.node === 'n5' ? 'yes' : 'no',
           text: bilingual(
-            `${led.node} won term ${led.term}, and x is ${x}. When a majority had an entry of the new term of n1, that entry was committed, together with all entries before it, including x=1. This is why every new leader begins its term with an empty entry.`,
-            `${led.node} 成为任期 ${led.term} 的领导者，x 是 ${x}。n1 新任期的条目到达多数派时就提交了，排在它前面的条目（包括 x=1）也随之提交。所以每个新领导者上任时都先写一个空条目。`,
+            `${elected.node} won term ${elected.term}, and x is ${x}. When a majority had an entry of the new term of n1, that entry was committed, together with all entries before it, including x=1. This is why every new leader begins its term with an empty entry.`,
+            `${elected.node} 成为任期 ${elected.term} 的领导者，x 是 ${x}。n1 新任期的条目到达多数派时就提交了，排在它前面的条目（包括 x=1）也随之提交。所以每个新领导者上任时都先写一个空条目。`,
           ),
         };
       },

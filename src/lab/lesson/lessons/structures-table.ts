@@ -37,7 +37,7 @@ function loaded(kind: StructureKind, { sorted }: SampleKeys): StructureAdapter {
 }
 
 /** Runs a measurement of a data structure step by step. Between the steps, other tasks of the event loop run. */
-async function taken(work: Generator<void, MeanTimes>, signal: AbortSignal): Promise<MeanTimes> {
+async function runMeasurement(work: Generator<void, MeanTimes>, signal: AbortSignal): Promise<MeanTimes> {
   let step = work.next();
   for (; step.done !== true; step = work.next()) {
     await otherWork();
@@ -67,7 +67,8 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
   });
   // Measures every data structure once without using the result, because V8 first has to compile the code. Otherwise the first
   // structure would appear slower.
-  for (const kind of STRUCTURE_KINDS) await taken(measureStructure(loaded(kind, warming), warming, BUDGET_MS / 2), signal);
+  for (const kind of STRUCTURE_KINDS)
+    await runMeasurement(measureStructure(loaded(kind, warming), warming, BUDGET_MS / 2), signal);
   for (const [i, kind] of STRUCTURE_KINDS.entries()) {
     const name = STRUCTURE_NAMES[kind];
     yield figure(
@@ -80,7 +81,7 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
     const made = loaded(kind, sample);
     let best: MeanTimes | null = null;
     for (let round = 0; round < ROUNDS; round += 1) {
-      const found = await taken(measureStructure(made, sample, BUDGET_MS), signal);
+      const found = await runMeasurement(measureStructure(made, sample, BUDGET_MS), signal);
       best = best === null ? found : quicker(best, found);
     }
     if (best === null) continue;

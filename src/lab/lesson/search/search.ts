@@ -21,7 +21,7 @@ export class SkipListDrawing {
   constructor(keys: readonly string[]) {
     this.#list = new SkipList(createSeededRandom(SEED), (key, level) => this.#seen.push({ key, level }));
     for (const key of keys) this.#list.set(key, {});
-    this.#keys = [...this.#places()].map((place) => this.#list.keyAt(place));
+    this.#keys = [...this.#places()].map((index) => this.#list.keyAt(index));
   }
 
   get keys(): readonly string[] {
@@ -44,7 +44,7 @@ export class SkipListDrawing {
     target: string | null = null,
     isOver = false,
   ): readonly (readonly DrawingSpan[])[] {
-    const heights = new Map([...this.#places()].map((place) => [this.#list.keyAt(place), this.#list.heightAt(place)]));
+    const heights = new Map([...this.#places()].map((index) => [this.#list.keyAt(index), this.#list.heightAt(index)]));
     const levels = Array.from({ length: this.height }, (_, i) => this.height - 1 - i);
     return levels.map((level) => [
       drawingSpan(`L${level} `, 'head'),
@@ -59,7 +59,7 @@ export class SkipListDrawing {
   }
 
   *#places(): Generator<number> {
-    for (let place = this.#list.first; place !== 0; place = this.#list.next(place)) yield place;
+    for (let index = this.#list.first; index !== 0; index = this.#list.next(index)) yield index;
   }
 }
 

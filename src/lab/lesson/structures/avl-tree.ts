@@ -69,7 +69,7 @@ function inserted<T>(node: Branch<T>, key: string, value: T): Node<T> {
   if (key === node.key) node.value = value;
   else if (key < node.key) node.left = inserted(node.left, key, value);
   else node.right = inserted(node.right, key, value);
-  return balanced(node);
+  return rebalance(node);
 }
 
 function without<T>(node: Branch<T>, key: string): Branch<T> {
@@ -83,13 +83,13 @@ function without<T>(node: Branch<T>, key: string): Branch<T> {
     let next = node.right;
     while (next.left !== null) next = next.left;
     const right = without(node.right, next.key);
-    return balanced({ key: next.key, value: next.value, left: node.left, right, height: 0 });
+    return rebalance({ key: next.key, value: next.value, left: node.left, right, height: 0 });
   }
-  return balanced(node);
+  return rebalance(node);
 }
 
 /** Balances a tree node whose two subtrees differ in height by at most two. Afterwards they differ by at most one. */
-function balanced<T>(node: Node<T>): Node<T> {
+function rebalance<T>(node: Node<T>): Node<T> {
   const lean = heightOf(node.left) - heightOf(node.right);
   if (lean > 1 && node.left !== null) {
     if (heightOf(node.left.left) < heightOf(node.left.right)) node.left = rotateLeft(node.left);

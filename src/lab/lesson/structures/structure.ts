@@ -28,7 +28,7 @@ export function skipListAdapter(): StructureAdapter {
     delete: (key) => list.delete(key),
     range: (start, rows) => {
       let seen = 0;
-      for (let place = list.seek(start); place !== 0 && seen < rows; place = list.next(place)) seen += 1;
+      for (let index = list.seek(start); index !== 0 && seen < rows; index = list.next(index)) seen += 1;
       return seen;
     },
   };
@@ -77,16 +77,16 @@ export function sortedArrayAdapter(): StructureAdapter {
       values = sorted.map(() => SAMPLE_VALUE);
     },
     insert: (key) => {
-      const place = at(key);
-      keys.splice(place, 0, key);
-      values.splice(place, 0, SAMPLE_VALUE);
+      const index = at(key);
+      keys.splice(index, 0, key);
+      values.splice(index, 0, SAMPLE_VALUE);
     },
     find: (key) => keys[at(key)] === key,
     delete: (key) => {
-      const place = at(key);
-      if (keys[place] !== key) return;
-      keys.splice(place, 1);
-      values.splice(place, 1);
+      const index = at(key);
+      if (keys[index] !== key) return;
+      keys.splice(index, 1);
+      values.splice(index, 1);
     },
     range: (start, rows) => {
       const from = at(start);
