@@ -69,7 +69,7 @@ export interface SimStatistics {
 }
 
 /** Maximum virtual milliseconds until a healed simulated cluster has served every client, and again until all nodes are equal. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 const SUPERVISOR_MS = 500;
 /** An election is acceptable for this long after a new fault. For as long again, there must be none. */
 const SETTLING_MS = 3_000;
@@ -138,7 +138,7 @@ class Simulation {
       note,
       onDown,
       onRole: (id, role) => this.#injector.began(id, role),
-      onTurn: (node, status) => this.#injector.turned(node, status),
+      onTurn: (node, status) => this.#injector.afterTurn(node, status),
       onDiskStep: (node, step) => this.#injector.diskStepped(node, step),
     });
     this.#cluster = cluster;
@@ -150,7 +150,7 @@ class Simulation {
       latency: () => cluster.network.latency(),
       referee: cluster.referee,
       plants: plants ?? {},
-      onOperation: (operation) => note(operation.process, operationWords(operation)),
+      onOperation: (operation) => note(operation.process, describeOperation(operation)),
     });
   }
 
@@ -181,7 +181,7 @@ class Simulation {
     this.#injector.heal();
     this.#cluster.correctNodes();
     this.#workload.calm();
-    this.#bearAilment();
+    this.#injectUnhealedFault();
     if (this.#setting.options.lostDisks === 'majority' && this.#checkHalt()) return;
     const healedAt = this.#cluster.queue.now;
     this.#workload.expectProgress();
@@ -222,7 +222,7 @@ class Simulation {
     const limitMs = Math.max(...leases.values()) + LIMITS.electionMs * this.#slowdown + queueMs;
     // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time counts from the last one.
     const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
-    this.#cluster.until(() => leases.size === 0 || isOver(), PATIENCE_MS);
+    this.#cluster.until(() => leases.size === 0 || isOver(), TIMEOUT_MS);
     assert(leases.size === 0, 'a lease outlives its time by an election and its TTL at most', () => ({
       limitMs,
       leases: [...leases],
@@ -246,13 +246,13 @@ class Simulation {
   }
 
   /** The other nodes must continue, and keep a leader that a majority can reach. */
-  #bearAilment(): void {
+  #injectUnhealedFault(): void {
     const { ailment } = this.#setting.options;
     if (ailment === null) return;
     // A requested removal may leave so few voters that none can fail.
     this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS * this.#slowdown);
-    const cure = injectUnhealedSimFault(this.#cluster, ailment);
-    if (cure === null) return;
+    const heal = injectUnhealedSimFault(this.#cluster, ailment);
+    if (heal === null) return;
     const { queue } = this.#cluster;
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
     const sinceMs = queue.now;
@@ -269,7 +269,7 @@ class Simulation {
       nodes: this.#cluster.standings(),
     }));
     this.#trace.note('sim', 'cured');
-    cure();
+    heal();
   }
 
   #crashLeader(): void {
@@ -280,7 +280,7 @@ class Simulation {
   }
 
   #until(what: string, done: () => boolean): void {
-    const limitMs = PATIENCE_MS * this.#slowdown;
+    const limitMs = TIMEOUT_MS * this.#slowdown;
     assert(this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.standings() }));
   }
 
@@ -347,7 +347,7 @@ class Simulation {
   }
 }
 
-function operationWords({ action, callMs, result }: SimHistoryOperation): string {
+function describeOperation({ action, callMs, result }: SimHistoryOperation): string {
   const key = 'key' in action ? ` ${action.key}` : '';
   const value = 'value' in action ? ` ${action.value.slice(0, 12)}` : '';
   const revision = result.outcome === 'ok' ? ` at revision ${result.revision}` : '';

@@ -35,7 +35,10 @@ import type { SharedSession } from './shared-sessions.ts';
 import type { SimClientObservations } from './store-use.ts';
 
 /** How a simulated client pauses, retries and gives up its operations. */
-type Manner = Pick<SimOptions, 'attemptMs' | 'patienceMs' | 'meekness' | 'strayShare' | 'thinkMs' | 'readsAnywhere' | 'leases'>;
+type Behaviour = Pick<
+  SimOptions,
+  'attemptMs' | 'patienceMs' | 'meekness' | 'strayShare' | 'thinkMs' | 'readsAnywhere' | 'leases'
+>;
 
 export interface SimClientDependencies {
   readonly queue: VirtualTimeQueue;
@@ -46,9 +49,9 @@ export interface SimClientDependencies {
   readonly latency: () => number;
   readonly referee: SimInvariantMonitor;
   readonly session: SharedSession;
-  readonly options: Manner;
-  /** `place` is the number of the operation, `known` what the client has observed so far. */
-  readonly draw: (random: RandomSource, place: number, known: SimClientObservations) => EdgeRequest;
+  readonly options: Behaviour;
+  /** `index` is the number of the operation, `known` what the client has observed so far. */
+  readonly draw: (random: RandomSource, index: number, known: SimClientObservations) => EdgeRequest;
   readonly sequenceBase: number;
   readonly onOperation: (operation: SimHistoryOperation) => void;
   readonly plants: InjectedSimClientBugs;
@@ -62,11 +65,11 @@ const LATE: MillisecondRange = [20, 1_500];
 const SHORT_PAUSE: MillisecondRange = [0, 400];
 /** Two comparisons with a value at the limit would not fit into a log record. */
 const MAX_COMPARED_UNITS = 8_192;
-const CALM = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0, strayShare: 0 };
+const AFTER_HEALING = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0, strayShare: 0 };
 
 export class SimClient {
   readonly #name: string;
-  readonly #parts: SimClientDependencies;
+  readonly #options: SimClientDependencies;
   readonly #known = new Map<string, string | null>();
   #lease: number | null = null;
   #alias: string | undefined;
@@ -75,7 +78,7 @@ export class SimClient {
   #process = 0;
   #current: PendingOperation | null = null;
   #stopped = false;
-  #manner: Manner;
+  #behaviour: Behaviour;
   #cancelPause: () => void = () => {};
   #expectedSince = Number.NEGATIVE_INFINITY;
   /** Virtual time at which the simulated client began its last successful operation; -1 if there is none. */
@@ -83,10 +86,10 @@ export class SimClient {
   /** The same for its last operation that a leader had reason to refuse. */
   excusedFrom = -1;
 
-  constructor(name: string, parts: SimClientDependencies) {
+  constructor(name: string, options: SimClientDependencies) {
     this.#name = name;
-    this.#parts = parts;
-    this.#manner = parts.options;
+    this.#options = options;
+    this.#behaviour = options.options;
     this.#next();
   }
 
@@ -96,13 +99,13 @@ export class SimClient {
 
   /** Called when all faults are healed: the client then waits for full timeouts, and none of its messages is lost. */
   calm(): void {
-    this.#manner = { ...this.#manner, ...CALM };
+    this.#behaviour = { ...this.#behaviour, ...AFTER_HEALING };
   }
 
   /** Makes a client with long pauses begin its next operation soon, since the run waits for its success. */
   expectProgress(): void {
-    if (this.#manner.thinkMs[1] <= SHORT_PAUSE[1]) return;
-    this.#expectedSince = this.#parts.queue.now;
+    if (this.#behaviour.thinkMs[1] <= SHORT_PAUSE[1]) return;
+    this.#expectedSince = this.#options.queue.now;
     if (this.#current !== null) return;
     this.#cancelPause();
     this.#next();
@@ -113,14 +116,14 @@ export class SimClient {
   }
 
   #next(): void {
-    const pause = this.succeededFrom < this.#expectedSince ? SHORT_PAUSE : this.#manner.thinkMs;
-    this.#cancelPause = this.#parts.queue.after(this.#drawn(pause), () => {
+    const pause = this.succeededFrom < this.#expectedSince ? SHORT_PAUSE : this.#behaviour.thinkMs;
+    this.#cancelPause = this.#options.queue.after(this.#drawMs(pause), () => {
       if (!this.#stopped) this.#begin();
     });
   }
 
   #begin(): void {
-    const { queue, random, referee, draw, session } = this.#parts;
+    const { queue, random, referee, draw, session } = this.#options;
     // The simulated client waits while another client opens their shared session, or while the session's oldest unfinished write
     // is too many writes behind.
     if (session.isOpen ? session.room === 0 : session.isOpening) {
@@ -128,12 +131,12 @@ export class SimClient {
       return;
     }
     session.isOpening = !session.isOpen;
-    const action = session.isOpening ? null : draw(random, this.#count, this.#knowledge());
+    const action = session.isOpening ? null : draw(random, this.#count, this.#observations());
     this.#count += 1;
     const writes = action !== null && !isRead(action);
     const ticket = writes ? session.next() : null;
     const path = action === null || writes || action.type === 'keep-alive' ? 'leader' : this.#drawPath();
-    const command = simOperationCommand({ action, ticket }, this.#parts.plants);
+    const command = simOperationCommand({ action, ticket }, this.#options.plants);
     const admitted = command && admit(command);
     const isRefused = admitted instanceof RpcError;
     assert(isRefused === (action?.isLegal === false), 'a node accepts exactly the requests within its limits', () => ({
@@ -155,8 +158,8 @@ export class SimClient {
     else this.#attempt(current);
   }
 
-  #knowledge(): SimClientObservations {
-    const newestRevision = this.#parts.referee.newestRevision;
+  #observations(): SimClientObservations {
+    const newestRevision = this.#options.referee.newestRevision;
     return {
       valueOf: (key) => this.#known.get(key)?.slice(0, MAX_COMPARED_UNITS) ?? null,
       lease: this.#lease,
@@ -166,26 +169,26 @@ export class SimClient {
   }
 
   #attempt(current: PendingOperation): void {
-    const { queue } = this.#parts;
+    const { queue } = this.#options;
     current.attempts += 1;
     let waiting = true;
     const answered = (answer: SimClientAttemptResult): void => {
       if (!waiting) return;
       waiting = false;
-      giveUp();
-      if (this.#current === current) this.#take(current, answer);
+      cancelTimeout();
+      if (this.#current === current) this.#handleResult(current, answer);
     };
-    const giveUp = queue.after(this.#manner.attemptMs, () => answered({ type: 'silence' }));
-    const node = current.path === 'here' ? this.#anyNode(this.#parts.readRandom) : this.#node();
-    this.#travel(() => this.#deliver(node, current, (answer) => this.#travel(() => answered(answer))));
+    const cancelTimeout = queue.after(this.#behaviour.attemptMs, () => answered({ type: 'silence' }));
+    const node = current.path === 'here' ? this.#anyNode(this.#options.readRandom) : this.#node();
+    this.#transmit(() => this.#deliver(node, current, (answer) => this.#transmit(() => answered(answer))));
   }
 
   /** Delivers a message between simulated client and node: sometimes lost, sometimes after the client has given up. */
-  #travel(arrive: () => void): void {
-    const { queue, latency, random } = this.#parts;
-    const { strayShare } = this.#manner;
+  #transmit(arrive: () => void): void {
+    const { queue, latency, random } = this.#options;
+    const { strayShare } = this.#behaviour;
     if (random.next() >= strayShare) queue.after(latency(), arrive);
-    else if (random.next() < 0.7) queue.after(this.#drawn(LATE), arrive);
+    else if (random.next() < 0.7) queue.after(this.#drawMs(LATE), arrive);
   }
 
   #deliver(node: SimNode, current: PendingOperation, answer: (answer: SimClientAttemptResult) => void): void {
@@ -198,7 +201,7 @@ export class SimClient {
       const { replica } = node;
       if (replica === null) return refused();
       const fail = (error: ErrorKind): void => answer({ type: 'error', error, leader: replica.coreStatus().leader });
-      const deadline = simDeadlineFromNow(node.clock, this.#manner.attemptMs);
+      const deadline = simDeadlineFromNow(node.clock, this.#behaviour.attemptMs);
       if (current.action?.type === 'keep-alive') {
         this.#keepAlive(node, replica, current.action.lease, answer, fail);
         return;
@@ -219,7 +222,7 @@ export class SimClient {
       };
       // The refusal of a feature is the right answer while a member has not reported it, so it counts as service.
       const needsFeature = proposal.needsTransactionFeature || proposal.needsWideFeature;
-      if (needsFeature && this.#parts.referee.features.mayRefuse(replica.coreStatus())) this.excusedFrom = current.callMs;
+      if (needsFeature && this.#options.referee.features.mayRefuse(replica.coreStatus())) this.excusedFrom = current.callMs;
       replica.propose(proposal.data, deadline, answered, proposal);
     });
   }
@@ -231,18 +234,18 @@ export class SimClient {
     answer: (answer: SimClientAttemptResult) => void,
     fail: (error: ErrorKind) => void,
   ): void {
-    const { queue, referee } = this.#parts;
+    const { queue, referee } = this.#options;
     const calledAt = queue.now;
     referee.leases.keepAliveArrived(node, lease);
-    replica.leases.keepAlive([lease], simDeadlineFromNow(node.clock, this.#manner.attemptMs), (outcome) => {
+    replica.leases.keepAlive([lease], simDeadlineFromNow(node.clock, this.#behaviour.attemptMs), (outcome) => {
       if (outcome.ok) answer({ type: 'kept-alive', ttlMs: outcome.leases[0]?.ttlMs ?? null, calledAt });
       else fail(outcome.error);
     });
   }
 
-  #take(current: PendingOperation, answer: SimClientAttemptResult): void {
-    const { queue, random } = this.#parts;
-    const { meekness, patienceMs } = this.#manner;
+  #handleResult(current: PendingOperation, answer: SimClientAttemptResult): void {
+    const { queue, random } = this.#options;
+    const { meekness, patienceMs } = this.#behaviour;
     let accepted = false;
     switch (answer.type) {
       case 'written':
@@ -264,7 +267,7 @@ export class SimClient {
         this.#target = answer.error === 'NOT_LEADER' ? answer.leader : null;
     }
     if (!accepted && queue.now - current.callMs < patienceMs) {
-      queue.after(this.#drawn(BACK_OFF), () => this.#current === current && this.#attempt(current));
+      queue.after(this.#drawMs(BACK_OFF), () => this.#current === current && this.#attempt(current));
       return;
     }
     this.#giveUp(current);
@@ -278,10 +281,10 @@ export class SimClient {
   }
 
   #written(current: PendingOperation, { at, reply }: Extract<SimClientAttemptResult, { type: 'written' }>): void {
-    const { referee, session } = this.#parts;
+    const { referee, session } = this.#options;
     const { action } = current;
     referee.acknowledged(at, reply, current.floor);
-    if (reply.type === 'session') session.opened(reply.session, this.#parts.sequenceBase);
+    if (reply.type === 'session') session.opened(reply.session, this.#options.sequenceBase);
     if (reply.type === 'session-expired') {
       session.expired(current.ticket?.request.session ?? 0);
       this.#giveUp(current);
@@ -293,7 +296,7 @@ export class SimClient {
       this.#end(current, { outcome: 'ok', type: 'put', revision: reply.revision });
       return;
     }
-    if (this.#isStoreUse(current, reply)) return;
+    if (this.#handleOtherReply(current, reply)) return;
     if (action === null || (reply.type !== 'put' && reply.type !== 'delete' && reply.type !== 'cas')) {
       this.#end(current, null);
       return;
@@ -308,9 +311,9 @@ export class SimClient {
   }
 
   /** Handles the reply to a transaction, a lease command or a compaction. Returns false for other replies. */
-  #isStoreUse(current: PendingOperation, reply: KvCommandReply): boolean {
+  #handleOtherReply(current: PendingOperation, reply: KvCommandReply): boolean {
     const { action, callMs } = current;
-    const { leases } = this.#parts.referee;
+    const { leases } = this.#options.referee;
     switch (reply.type) {
       case 'transaction':
         if (action?.type === 'transaction') this.#transacted(reply.succeeded ? action.success : action.failure, reply);
@@ -340,10 +343,10 @@ export class SimClient {
   }
 
   #transacted(operations: readonly TransactionOperation[], { revision, results }: TransactionReply): void {
-    for (const [place, operation] of operations.entries()) {
-      const result = results[place];
+    for (const [index, operation] of operations.entries()) {
+      const result = results[index];
       if (operation.type === 'put') {
-        this.#parts.referee.checkHappened(String(operation.value), revision);
+        this.#options.referee.checkHappened(String(operation.value), revision);
         this.#known.set(operation.key, String(operation.value));
       } else if (result?.type === 'range') for (const { key, value } of result.kvs) this.#known.set(key, String(value));
     }
@@ -351,13 +354,13 @@ export class SimClient {
 
   #keptAlive(current: PendingOperation, { calledAt, ttlMs }: Extract<SimClientAttemptResult, { type: 'kept-alive' }>): void {
     const lease = current.action?.type === 'keep-alive' ? current.action.lease : 0;
-    if (ttlMs !== null) this.#parts.referee.leases.renewed(lease, ttlMs, calledAt);
+    if (ttlMs !== null) this.#options.referee.leases.renewed(lease, ttlMs, calledAt);
     else if (this.#lease === lease) this.#lease = null;
     this.#end(current, { outcome: 'ok', type: 'done', revision: null });
   }
 
   #read(current: PendingOperation, { result, range }: Extract<SimClientAttemptResult, { type: 'read' }>): void {
-    const { referee } = this.#parts;
+    const { referee } = this.#options;
     const { action, floor } = current;
     if (range !== null) referee.range(range, floor);
     else if (result.type === 'get' && action?.type === 'get') {
@@ -368,7 +371,7 @@ export class SimClient {
   }
 
   #end({ action, callMs, ticket }: PendingOperation, result: SimOperationResult | null): void {
-    const { queue, onOperation, session } = this.#parts;
+    const { queue, onOperation, session } = this.#options;
     this.#current = null;
     ticket?.settle();
     if (action === null) session.isOpening = false;
@@ -381,7 +384,7 @@ export class SimClient {
   }
 
   #node(): SimNode {
-    const { nodes, random } = this.#parts;
+    const { nodes, random } = this.#options;
     const known = this.#target === null ? undefined : nodes.get(this.#target);
     const node = known ?? this.#anyNode(random);
     this.#target = node.id;
@@ -389,21 +392,21 @@ export class SimClient {
   }
 
   #anyNode(random: RandomSource): SimNode {
-    const all = [...this.#parts.nodes.values()];
+    const all = [...this.#options.nodes.values()];
     const node = all[random.integer(0, all.length)];
     if (node === undefined) throw new Error('a cluster has nodes');
     return node;
   }
 
   #drawPath(): LinearizableReadMode {
-    const { leases, readsAnywhere } = this.#manner;
-    const { readRandom } = this.#parts;
+    const { leases, readsAnywhere } = this.#behaviour;
+    const { readRandom } = this.#options;
     if (readsAnywhere > 0 && readRandom.next() < readsAnywhere) return 'here';
     return leases !== null && readRandom.next() < leases.share ? 'lease' : 'leader';
   }
 
-  #drawn([from, to]: MillisecondRange): number {
-    return from + this.#parts.random.next() * (to - from);
+  #drawMs([from, to]: MillisecondRange): number {
+    return from + this.#options.random.next() * (to - from);
   }
 }
 

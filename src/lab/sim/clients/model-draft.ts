@@ -119,8 +119,8 @@ export class ModelDraft {
 }
 
 function select(rows: readonly KeyValue[], selection: RowSelection | undefined, isReverse: boolean): readonly KeyValue[] {
-  const isIn = (revision: number, [least, most]: RowSelection['created'] = [0, revision]): boolean =>
-    least <= revision && revision <= most;
+  const isIn = (revision: number, [min, max]: RowSelection['created'] = [0, revision]): boolean =>
+    min <= revision && revision <= max;
   const kept = rows.filter((kv) => isIn(kv.createRevision, selection?.created) && isIn(kv.modRevision, selection?.modified));
   const by = selection?.sortBy ?? 'key';
   if (by === 'key') return isReverse ? kept.toReversed() : kept;
@@ -159,8 +159,8 @@ function changesTwice(operations: readonly EtcdOperation[]): boolean {
     (put, at) =>
       put.type === 'put' &&
       operations.some(
-        (other, place) =>
-          place !== at && (other.type === 'put' ? other.key === put.key : other.type === 'delete' && isWithin(put.key, other)),
+        (other, index) =>
+          index !== at && (other.type === 'put' ? other.key === put.key : other.type === 'delete' && isWithin(put.key, other)),
       ),
   );
 }

@@ -28,7 +28,7 @@ export function toRecordedTransaction(
 ): RecordedCall & { readonly op: 'txn' } {
   const answered = (operations: readonly TransactionOperation[], isTaken: boolean): readonly AnsweredStep[] => {
     const read = new Map<string, string | null>();
-    return operations.flatMap((operation, place) => stepsOf(operation, (isTaken && answer?.results[place]) || null, keys, read));
+    return operations.flatMap((operation, index) => stepsOf(operation, (isTaken && answer?.results[index]) || null, keys, read));
   };
   const lists = {
     success: answered(success, answer?.succeeded === true),
@@ -75,8 +75,8 @@ function stepsOf(
       // For a single key, the number of keys that the transaction deleted tells whether the key existed.
       const deleted =
         value === undefined && meant.length === 1 && result?.type === 'delete' ? result.deleted > 0 : value !== null;
-      const isTold = value !== undefined || (meant.length === 1 && result !== null);
-      return { step: { op: 'delete', key }, result: isTold ? { deleted } : {} };
+      const isReported = value !== undefined || (meant.length === 1 && result !== null);
+      return { step: { op: 'delete', key }, result: isReported ? { deleted } : {} };
     });
   }
   const found = result?.type === 'range' ? new Map(result.kvs.map((kv) => [kv.key, String(kv.value)])) : null;

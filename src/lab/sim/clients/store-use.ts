@@ -64,11 +64,11 @@ export function randomTransactionalOperation(draw: OperationOptions, random: Ran
 }
 
 export function randomKeepAlive(
-  { leaseTtlMs: [least, most] }: TransactionLoad,
+  { leaseTtlMs: [min, max] }: TransactionLoad,
   { lease }: Pick<SimClientObservations, 'lease'>,
   random: RandomSource,
 ): SimClientRequest {
-  return lease === null ? { type: 'grant-lease', ttlMs: random.integer(least, most + 1) } : { type: 'keep-alive', lease };
+  return lease === null ? { type: 'grant-lease', ttlMs: random.integer(min, max + 1) } : { type: 'keep-alive', lease };
 }
 
 /** A put or a cas of bytes that are not UTF-8 also needs a transaction, since a plain command cannot carry them. */
@@ -120,13 +120,13 @@ function drawOperations(draw: OperationOptions, firstNumber: number, random: Ran
   if (random.next() < 0.15) return drawRangeDeletion(draw, random);
   const { known, keys } = draw;
   const first = random.integer(0, keys);
-  return Array.from({ length: Math.min(keys, random.integer(1, 4)) }, (_, place): TransactionOperation => {
-    const key = `k${(first + place) % keys}`;
+  return Array.from({ length: Math.min(keys, random.integer(1, 4)) }, (_, index): TransactionOperation => {
+    const key = `k${(first + index) % keys}`;
     const kind = random.next();
     if (kind < 0.15) return { type: 'delete', ...singleKeyRange(key) };
     if (kind < 0.35) return { type: 'range', query: { ...SIM_ALL_KEYS_QUERY, ...singleKeyRange(key) } };
     const lease = random.next() < 0.4 ? known.lease : null;
-    return { type: 'put', key, value: drawValue(draw, firstNumber + place, random), lease };
+    return { type: 'put', key, value: drawValue(draw, firstNumber + index, random), lease };
   });
 }
 

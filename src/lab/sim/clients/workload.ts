@@ -53,17 +53,17 @@ export class SimClientWorkload {
       if (i % options.clientsPerSession === 0) session = new SharedSession();
       const name = `c${i + 1}`;
       const useRandom = random.fork(`${name} transactions`);
-      const draw: SimClientDependencies['draw'] = (from, place, known) => {
-        const action = drawAction(options, from, `${name}.${place}`, known);
+      const draw: SimClientDependencies['draw'] = (from, index, known) => {
+        const action = drawAction(options, from, `${name}.${index}`, known);
         const { keys, transactions: use } = options;
-        if (options.drawsEdges && useRandom.next() < EDGE_SHARE) return this.#drawEdge(`${name}.${place}`, useRandom);
+        if (options.drawsEdges && useRandom.next() < EDGE_SHARE) return this.#drawEdge(`${name}.${index}`, useRandom);
         if (use === null) return withBytes(action);
         // In some seeds the first simulated client does little but keep its lease alive, and so stays connected to an isolated
         // leader.
         if (i === 0 && useRandom.next() < use.keepAlives) return randomKeepAlive(use, known, useRandom);
         if (useRandom.next() >= use.share) return withBytes(action);
-        const drawn = randomTransactionalOperation({ keys, use, name: `${name}.${place}`, known }, useRandom);
-        return use.etcdApi === true ? inEtcdForm(drawn, known, place * options.clients + i, useRandom) : drawn;
+        const drawn = randomTransactionalOperation({ keys, use, name: `${name}.${index}`, known }, useRandom);
+        return use.etcdApi === true ? inEtcdForm(drawn, known, index * options.clients + i, useRandom) : drawn;
       };
       return new SimClient(name, {
         ...parts,

@@ -22,10 +22,10 @@ export function randomFirstStart(seed: number, nodes: number): SimClusterFirstSt
   const isConfirmed = random.next() < 0.4;
   const isTogether = random.next() < 0.3;
   const first = majority(nodes);
-  const delay = (place: number): number => {
+  const delay = (index: number): number => {
     // A majority of the simulated nodes is launched first, as the command `start` does with large stores.
-    if (isTogether || (isConfirmed && place < first)) return random.next() * 20;
+    if (isTogether || (isConfirmed && index < first)) return random.next() * 20;
     return random.next() * LONGEST_DELAY_MS;
   };
-  return { isConfirmed, campaigns: isConfirmed, delaysMs: Array.from({ length: nodes }, (_, place) => delay(place)) };
+  return { isConfirmed, campaigns: isConfirmed, delaysMs: Array.from({ length: nodes }, (_, index) => delay(index)) };
 }

@@ -19,7 +19,7 @@ export interface SimFaultInjectorOptions {
 }
 
 export class SimFaultInjector {
-  readonly #parts: SimFaultInjectorOptions;
+  readonly #options: SimFaultInjectorOptions;
   readonly #links = new Set<readonly LinkFault[]>();
   readonly #counts = new Map<SimFaultKind, number>();
   readonly #context: SimFaultContext;
@@ -31,9 +31,9 @@ export class SimFaultInjector {
   #trigger: SimNode | null = null;
   #healed = false;
 
-  constructor(parts: SimFaultInjectorOptions) {
-    this.#parts = parts;
-    const { cluster, note, random } = parts;
+  constructor(options: SimFaultInjectorOptions) {
+    this.#options = options;
+    const { cluster, note, random } = options;
     this.#context = {
       cluster,
       note,
@@ -60,15 +60,15 @@ export class SimFaultInjector {
   /** Messages arrive, disks work, quotas are lifted, clocks run alike and stopped nodes start. Flipped bits stay. */
   heal(): void {
     this.#healed = true;
-    this.#parts.note('sim', 'heal');
+    this.#options.note('sim', 'heal');
     this.#armed = [];
     this.#links.clear();
     this.#applyLinks();
     this.#context.leaderChurn.heal();
     this.#context.memberChanges.heal();
-    this.#parts.cluster.network.echo = null;
-    this.#parts.cluster.network.losesHandovers = false;
-    for (const node of this.#parts.cluster.nodes.values()) {
+    this.#options.cluster.network.echo = null;
+    this.#options.cluster.network.losesHandovers = false;
+    for (const node of this.#options.cluster.nodes.values()) {
       node.disk.slow(null);
       node.disk.fill(false);
       node.disk.failNext(null);
@@ -90,16 +90,16 @@ export class SimFaultInjector {
     this.#context.leaderChurn.began(id, role);
   }
 
-  turned(node: SimNode, status: RaftStatus): void {
+  afterTurn(node: SimNode, status: RaftStatus): void {
     this.#context.leaderChurn.afterTurn(node);
     const { id, replica } = node;
     if (status.role !== 'leader' || replica === null) {
       this.#inside.delete(node);
       return;
     }
-    const { referee: invariants } = this.#parts.cluster;
-    const hasCommitted = invariants.isCommitted({ index: status.commitIndex, term: status.term });
-    const configurations = invariants.membership.heldBy(id);
+    const { referee } = this.#options.cluster;
+    const hasCommitted = referee.isCommitted({ index: status.commitIndex, term: status.term });
+    const configurations = referee.membership.heldBy(id);
     const inside = windowsOfLeader({ status, replica, configurations, hasCommitted, isQuotaFull: node.isQuotaFull });
     for (const window of inside) if (!this.#inside.get(node)?.includes(window)) this.#entered(node, window);
     this.#inside.set(node, inside);
@@ -119,19 +119,19 @@ export class SimFaultInjector {
     const due = this.#armed.filter(({ atMs, when }) => when === window && atMs === first.atMs);
     this.#armed = this.#armed.filter((fault) => !due.includes(fault));
     this.#later(0, () => {
-      this.#parts.note(node.id, `enters the window ${window}`);
+      this.#options.note(node.id, `enters the window ${window}`);
       this.#trigger = node;
       for (const fault of due) this.#inject(fault);
     });
   }
 
   restartLater(node: SimNode, delayMs: number): void {
-    this.#parts.cluster.queue.after(delayMs, () => node.start());
+    this.#options.cluster.queue.after(delayMs, () => node.start());
   }
 
   #inject(fault: ScheduledSimFault): void {
     this.#counts.set(fault.kind, (this.#counts.get(fault.kind) ?? 0) + 1);
-    this.#parts.note('sim', `fault ${describeSimFault(fault)}`);
+    this.#options.note('sim', `fault ${describeSimFault(fault)}`);
     injectSimFault(fault, this.#context);
   }
 
@@ -145,10 +145,10 @@ export class SimFaultInjector {
   }
 
   #applyLinks(): void {
-    this.#parts.cluster.setLinks([...this.#links].flat());
+    this.#options.cluster.setLinks([...this.#links].flat());
   }
 
   #later(delayMs: number, run: () => void): void {
-    this.#parts.cluster.queue.after(delayMs, () => this.#healed || run());
+    this.#options.cluster.queue.after(delayMs, () => this.#healed || run());
   }
 }

@@ -78,15 +78,15 @@ export class SimLeaderChurnInjector {
     const { life } = leader;
     const reach = this.#random.next() < FULL_TERM_SHARE ? 1 : storm.reach;
     const unreached = [...this.#cluster.nodes.keys()].filter((id) => id !== leader.id && this.#random.next() >= reach);
-    const restore = this.#lasting(unreached.map((id) => this.#cluster.network.sever(leader.id, id)));
-    const awayMs = this.#drawn(storm.awayMs);
+    const restore = this.#undoOnce(unreached.map((id) => this.#cluster.network.sever(leader.id, id)));
+    const awayMs = this.#drawMs(storm.awayMs);
     const end = (): void => {
       if (!restore() || leader.life !== life || this.#storms.size === 0) return;
       if (storm.crash) this.#crash(leader, awayMs);
       else this.#isolate(leader, awayMs);
     };
     if (storm.untilCommit) this.#leaderships.set(leader, { commitIndex: leader.replica?.coreStatus().commitIndex ?? 0, end });
-    this.#cluster.queue.after(this.#drawn(storm.reignMs), end);
+    this.#cluster.queue.after(this.#drawMs(storm.reignMs), end);
   }
 
   #crash(leader: SimNode, awayMs: number): void {
@@ -97,11 +97,11 @@ export class SimLeaderChurnInjector {
   #isolate({ id }: SimNode, awayMs: number): void {
     const { network, nodes, queue } = this.#cluster;
     const others = [...nodes.keys()].filter((other) => other !== id);
-    queue.after(awayMs, this.#lasting(others.flatMap((other) => [network.sever(id, other), network.sever(other, id)])));
+    queue.after(awayMs, this.#undoOnce(others.flatMap((other) => [network.sever(id, other), network.sever(other, id)])));
   }
 
   /** Combines functions that undo parts of a simulated fault into one that runs once; it returns false when called again. */
-  #lasting(undo: readonly (() => void)[]): () => boolean {
+  #undoOnce(undo: readonly (() => void)[]): () => boolean {
     const end = (): boolean => {
       if (!this.#endings.delete(end)) return false;
       for (const each of undo) each();
@@ -111,7 +111,7 @@ export class SimLeaderChurnInjector {
     return end;
   }
 
-  #drawn([from, to]: MillisecondRange): number {
+  #drawMs([from, to]: MillisecondRange): number {
     return from + this.#random.next() * (to - from);
   }
 }

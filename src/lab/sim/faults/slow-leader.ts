@@ -24,5 +24,5 @@ export function isolateSlowLeader(
       { kind: 'isolate', node: timeouts, clockRate: 1, forMs: 1_700, atMs: count * ISOLATE_EVERY_MS + 1_000 },
     ],
   );
-  return [...faults.filter((_, place) => place % 2 === 0), ...isolations.flat()];
+  return [...faults.filter((_, index) => index % 2 === 0), ...isolations.flat()];
 }

@@ -26,7 +26,7 @@ export interface SimDiskOptions {
 }
 
 export class SimDisk {
-  readonly #parts: SimDiskOptions;
+  readonly #options: SimDiskOptions;
   #memory: CrashableMemoryDisk;
   #stuck: PendingSimDiskOperation[] = [];
   #slowMs: MillisecondRange | null = null;
@@ -39,8 +39,8 @@ export class SimDisk {
   /** Whether a bit was flipped on the simulated disk since the node's last start, so that the log may need a repair. */
   rotten = false;
 
-  constructor(parts: SimDiskOptions) {
-    this.#parts = parts;
+  constructor(options: SimDiskOptions) {
+    this.#options = options;
     this.#memory = this.#mounted(new CrashableMemoryDisk());
   }
 
@@ -83,22 +83,22 @@ export class SimDisk {
   }
 
   afterProcessCrash(): void {
-    this.#replace(this.#memory.afterProcessCrash(this.#parts.random));
+    this.#replace(this.#memory.afterProcessCrash(this.#options.random));
   }
 
   afterPowerLoss(): void {
-    this.#replace(this.#memory.afterPowerLoss(this.#parts.random));
+    this.#replace(this.#memory.afterPowerLoss(this.#options.random));
   }
 
   renew(): void {
     this.#replace(new CrashableMemoryDisk());
   }
 
-  /** `place` in [0, 1) is the position in the content of all matching files. Returns a description; null if empty. */
-  rot(which: RegExp, place: number, bit: number): string | null {
+  /** `index` in [0, 1) is the position in the content of all matching files. Returns a description; null if empty. */
+  rot(which: RegExp, index: number, bit: number): string | null {
     const paths = this.paths(which);
     const sizes = paths.map((path) => endOfUse(this.#memory.peek(path)));
-    let at = Math.floor(place * sizes.reduce((sum, size) => sum + size, 0));
+    let at = Math.floor(index * sizes.reduce((sum, size) => sum + size, 0));
     const found = sizes.findIndex((size) => {
       if (at < size) return true;
       at -= size;
@@ -130,8 +130,8 @@ export class SimDisk {
 
   #schedule(step: PendingSimDiskOperation): void {
     const memory = this.#memory;
-    this.#parts.queue.after(this.#duration(step.operation), () => {
-      if (memory === this.#memory) this.#parts.enter(() => this.#due(memory, step));
+    this.#options.queue.after(this.#duration(step.operation), () => {
+      if (memory === this.#memory) this.#options.enter(() => this.#due(memory, step));
     });
   }
 
@@ -144,22 +144,22 @@ export class SimDisk {
     const point = this.#crashPoint;
     if (point?.files.test(step.path) === true) {
       if (point.left === 0) {
-        this.#parts.onCrashPoint();
+        this.#options.onCrashPoint();
         return;
       }
       point.left -= 1;
     }
-    this.#parts.onStep?.(step);
+    this.#options.onStep?.(step);
     memory.carryOut(step);
   }
 
   #duration(operation: SimDiskOperationKind): number {
-    const span = operation === 'sync' || operation === 'syncDir' ? this.#parts.syncMs : QUICK;
+    const span = operation === 'sync' || operation === 'syncDir' ? this.#options.syncMs : QUICK;
     return this.#draw(span) + (this.#slowMs === null || operation === 'close' ? 0 : this.#draw(this.#slowMs));
   }
 
   #draw([from, to]: MillisecondRange): number {
-    return from + this.#parts.random.next() * (to - from);
+    return from + this.#options.random.next() * (to - from);
   }
 
   #fault(operation: SimDiskOperationKind, grows: boolean): Error | null {

@@ -40,7 +40,7 @@ export function drawDistances(seed: number, isDistant: boolean | undefined): Dis
     oneWayMs[from]?.splice(to, 1, thereMs);
     oneWayMs[to]?.splice(from, 1, totalMs - thereMs);
   }
-  const regions = Array.from({ length: 9 }, (_, place) => (place < 2 ? place : random.integer(0, REGIONS.length)));
+  const regions = Array.from({ length: 9 }, (_, index) => (index < 2 ? index : random.integer(0, REGIONS.length)));
   return { roundTripMs, oneWayMs, regions, bytesPerMs: CAPACITIES[random.integer(0, CAPACITIES.length)] ?? null };
 }
 

@@ -12,7 +12,7 @@ import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/po
 const UNKNOWN = asTerm(0);
 
 /** A written entry, or with `isReset` the end of a snapshot after which the log restarted. */
-type Given = LogEntryId & { readonly isReset: boolean };
+type WrittenEntry = LogEntryId & { readonly isReset: boolean };
 type Found = Pick<RecoveredNodeState, 'entries' | 'offset'>;
 
 const NOTHING: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
@@ -24,7 +24,7 @@ export class SimDiskDurabilityChecker {
   #hardState: HardState = NOTHING;
   #pending: RaftPersistBatch[] = [];
   /** All written entries that were not lost. Replaced ones stay in the files, and damage can bring them back. */
-  readonly #history: Given[] = [];
+  readonly #history: WrittenEntry[] = [];
 
   constructor(node: string) {
     this.#node = node;
@@ -64,7 +64,7 @@ export class SimDiskDurabilityChecker {
       this.#checkRepairing(recovered);
     }
     if (entries.length === 0 && offset.index > 0) this.#history.push({ ...offset, isReset: true });
-    this.#terms = [...begun(offset), ...Array.from(entries, (entry) => entry.term)];
+    this.#terms = [...termsAfterSnapshot(offset), ...Array.from(entries, (entry) => entry.term)];
     this.#hardState = hardState;
     this.#pending = [];
   }
@@ -83,7 +83,7 @@ export class SimDiskDurabilityChecker {
       votedFor,
       repairFrom,
     }));
-    const given = whenItWas(this.#history, recovered);
+    const given = lastMatchingWrite(this.#history, recovered);
     assert(given !== null, 'what a damaged log still has was once its whole', () => ({
       node: this.#node,
       recovered: endOf(recovered),
@@ -96,7 +96,7 @@ export class SimDiskDurabilityChecker {
     const { hardState, snapshot } = recovered;
     const last = snapshot?.snapshot.last ?? null;
     const fits = (log: readonly Term[]): boolean =>
-      isEqual(recovered, last === null || (log[last.index - 1] ?? -1) === last.term ? log : begun(last)) ||
+      isEqual(recovered, last === null || (log[last.index - 1] ?? -1) === last.term ? log : termsAfterSnapshot(last)) ||
       isEqual(recovered, log);
     let expected: readonly Term[] = this.#terms;
     let found = fits(expected);
@@ -134,7 +134,7 @@ export class SimDiskDurabilityChecker {
     const batch = this.#pending.shift();
     if (batch === undefined) return;
     this.#hardState = batch.hardState ?? this.#hardState;
-    if (batch.reset !== undefined) this.#terms = begun(batch.reset.last);
+    if (batch.reset !== undefined) this.#terms = termsAfterSnapshot(batch.reset.last);
     const first = batch.entries[0];
     if (first === undefined || lacksRoom) return;
     this.#terms.length = Math.min(this.#terms.length, first.index - 1);
@@ -143,14 +143,14 @@ export class SimDiskDurabilityChecker {
 }
 
 /** Terms of a log that begins after a snapshot: only the term of the snapshot's last entry is known. */
-function begun({ index, term: last }: LogEntryId): Term[] {
+function termsAfterSnapshot({ index, term: last }: LogEntryId): Term[] {
   return index === 0 ? [] : [...Array.from({ length: index - 1 }, () => UNKNOWN), last];
 }
 
 const endOf = ({ entries, offset }: Found): number => offset.index + entries.length;
 
 function appended(before: readonly Term[], { entries, reset }: RaftPersistBatch): readonly Term[] {
-  const terms = reset === undefined ? before : begun(reset.last);
+  const terms = reset === undefined ? before : termsAfterSnapshot(reset.last);
   const first = entries[0];
   return first === undefined ? terms : [...terms.slice(0, first.index - 1), ...entries.map((entry) => entry.term)];
 }
@@ -162,12 +162,12 @@ function isEqual({ entries, offset }: Found, log: readonly Term[]): boolean {
 }
 
 /** Number of log writes after which the simulated node's log was last equal to the recovered one; null: never. */
-function whenItWas(history: readonly Given[], found: Found): number | null {
+function lastMatchingWrite(history: readonly WrittenEntry[], found: Found): number | null {
   let log: Term[] = [];
   // A recovered log without entries is only a snapshot. Its entries may never have been in this node's log.
   let last = found.entries.length === 0 ? 0 : null;
   for (const [at, given] of history.entries()) {
-    if (given.isReset) log = begun(given);
+    if (given.isReset) log = termsAfterSnapshot(given);
     else {
       log.length = Math.min(log.length, given.index - 1);
       log.push(given.term);

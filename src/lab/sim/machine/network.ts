@@ -33,7 +33,7 @@ const LARGE_UNITS = 64 * 1_024;
 const NEARBY = { sendMs: 0, delayMs: 0 };
 
 export class SimNetwork {
-  readonly #parts: SimNetworkDependencies;
+  readonly #options: SimNetworkDependencies;
   /** Arrival time of the last message on each link of the simulated network. No later message overtakes it. */
   readonly #busyUntil = new Map<string, number>();
   /** Number of times that the connection between two simulated nodes was reset. Messages sent before a reset are lost. */
@@ -46,8 +46,8 @@ export class SimNetwork {
   flights: SimFlights | null = null;
   sent = 0;
 
-  constructor(parts: SimNetworkDependencies) {
-    this.#parts = parts;
+  constructor(options: SimNetworkDependencies) {
+    this.#options = options;
   }
 
   /** Encodes and decodes every message, so that no two nodes share an object. Some also pass through JSON text. */
@@ -56,19 +56,19 @@ export class SimNetwork {
       if (this.losesHandovers && message.type === 'timeout-now') return;
       const { from, to } = message;
       const receive = encode(message, this.sent % TEXT_EVERY === 0);
-      const deliver = this.#parts.connect(from, to);
-      const life = this.#parts.lifeOf(to);
+      const deliver = this.#options.connect(from, to);
+      const life = this.#options.lifeOf(to);
       const connection = this.#connection(from, to);
       this.sent += 1;
       const isOpen = (): boolean =>
-        this.#parts.lifeOf(to) === life && this.#connection(from, to) === connection && !this.#severed.has(`${from}>${to}`);
+        this.#options.lifeOf(to) === life && this.#connection(from, to) === connection && !this.#severed.has(`${from}>${to}`);
       const arrive = (): void => {
         if (isOpen()) deliver(receive());
       };
-      if (this.flights === null) this.#parts.queue.after(this.#travelMs(message), arrive);
+      if (this.flights === null) this.#options.queue.after(this.#travelMs(message), arrive);
       else this.flights.carry(message, { isOpen, decode: receive, deliver }, this.#travelMs(message));
-      if (this.echo !== null && this.#parts.random.next() < this.echo.probability)
-        this.#parts.queue.after(this.#drawn(this.echo.delayMs), arrive);
+      if (this.echo !== null && this.#options.random.next() < this.echo.probability)
+        this.#options.queue.after(this.#drawMs(this.echo.delayMs), arrive);
     },
   };
 
@@ -89,11 +89,11 @@ export class SimNetwork {
   }
 
   latency(): number {
-    return this.#drawn(this.#parts.latencyMs);
+    return this.#drawMs(this.#options.latencyMs);
   }
 
   #travelMs(message: RaftMessage): number {
-    const { distances, queue } = this.#parts;
+    const { distances, queue } = this.#options;
     const { now } = queue;
     const link = `${message.from}>${message.to}`;
     const { delayMs, sendMs } = distances === null ? NEARBY : transitOf(distances, message);
@@ -102,8 +102,8 @@ export class SimNetwork {
     return arrives - now;
   }
 
-  #drawn([from, to]: MillisecondRange): number {
-    return from + this.#parts.random.next() * (to - from);
+  #drawMs([from, to]: MillisecondRange): number {
+    return from + this.#options.random.next() * (to - from);
   }
 
   #connection(a: NodeId, b: NodeId): number {

@@ -32,7 +32,7 @@ const definePartition = (hasBridge: boolean): SimFaultDescriptor<SimPartitionOpt
     inject: ({ groups, forMs }, { cluster, disturbLinks }) => {
       // Nodes that joined later are dealt out to the groups.
       const joined = [...cluster.nodes.keys()].filter((id) => !groups.flat().includes(id));
-      const all = groups.map((group, place) => [...group, ...joined.filter((_, i) => i % groups.length === place)]);
+      const all = groups.map((group, index) => [...group, ...joined.filter((_, i) => i % groups.length === index)]);
       disturbLinks(createPartitionFaults(all), forMs);
     },
   });
