@@ -78,7 +78,7 @@ export async function describeHostNameResolution(host: string): Promise<string> 
 }
 
 /** Waits until a socket is connected: resolves with it when it emits `event`; rejects on a socket error or after `timeoutMs`. */
-function opened<S extends Socket>(socket: S, event: string, { host, port, timeoutMs }: HostAndPort): Promise<S> {
+function waitForConnection<S extends Socket>(socket: S, event: string, { host, port, timeoutMs }: HostAndPort): Promise<S> {
   return new Promise((resolve, reject) => {
     socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer from ${host}:${port} within ${timeoutMs} ms`)));
     socket.once('error', reject);
@@ -88,7 +88,7 @@ function opened<S extends Socket>(socket: S, event: string, { host, port, timeou
 
 export async function describeTcpReachability(at: HostAndPort): Promise<string> {
   const startedAt = performance.now();
-  const socket = await opened(connectTcp({ host: at.host, port: at.port }), 'connect', at);
+  const socket = await waitForConnection(connectTcp({ host: at.host, port: at.port }), 'connect', at);
   socket.destroy();
   return `${at.host}:${at.port} accepts connections (${(performance.now() - startedAt).toFixed(1)} ms)`;
 }
@@ -101,7 +101,7 @@ export async function describeServerCertificate(
   // This TLS check ignores the name in the node's certificate, which may be the node's name instead of its address. The later
   // step "token" checks the name.
   const options = { host: at.host, port: at.port, ...tls, checkServerIdentity: () => undefined };
-  const socket: TLSSocket = await opened(connectTls(options), 'secureConnect', at);
+  const socket: TLSSocket = await waitForConnection(connectTls(options), 'secureConnect', at);
   const { subjectaltname = 'no names', valid_to } = socket.getPeerCertificate();
   socket.destroy();
   const days = Math.floor((Date.parse(valid_to) - Date.now()) / DAY_MS);

@@ -13,23 +13,28 @@ import { findNodeProcess } from './processes/processes.ts';
 /** Connects only to nodes that serve the data in `dir`, at the first call. The role `admin` may administer. */
 export async function createLocalClusterClient(
   dir: string,
-  file: ClusterConfig,
+  config: ClusterConfig,
   role: 'client' | 'admin',
 ): Promise<ClusterClient> {
-  return new ClusterClient(await loadClientOptions(dir, file, role));
+  return new ClusterClient(await loadClientOptions(dir, config, role));
 }
 
 export async function loadClientOptions(
   dir: string,
-  file: ClusterConfig,
+  config: ClusterConfig,
   role: 'client' | 'admin',
 ): Promise<ClientOptions & { readonly dial: NodeDialer }> {
-  return { endpoints: file.nodes, clusterId: file.clusterId, token: await readAccessToken(dir, role), dial: dialOwn(dir, file) };
+  return {
+    endpoints: config.nodes,
+    clusterId: config.clusterId,
+    token: await readAccessToken(dir, role),
+    dial: dialOwn(dir, config),
+  };
 }
 
 /** Checks that a node serves the data in `dir`: a copy of the cluster has the same ports and tokens. */
-function dialOwn(dir: string, file: ClusterConfig): NodeDialer {
-  const ids = new Map(file.nodes.map(({ id, url }) => [new URL(url).host, id]));
+function dialOwn(dir: string, config: ClusterConfig): NodeDialer {
+  const ids = new Map(config.nodes.map(({ id, url }) => [new URL(url).host, id]));
   return async (request) => {
     const id = ids.get(new URL(request.url).host);
     try {
@@ -38,7 +43,7 @@ function dialOwn(dir: string, file: ClusterConfig): NodeDialer {
       }
       return await dialNode(request);
     } catch (error) {
-      throw (error instanceof RpcError && error.kind === 'NO_QUORUM' && (await explainLoss(dir, file))) || error;
+      throw (error instanceof RpcError && error.kind === 'NO_QUORUM' && (await explainLoss(dir, config))) || error;
     }
   };
 }

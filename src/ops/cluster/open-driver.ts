@@ -163,7 +163,7 @@ function withOthers(found: readonly Identified[]): readonly MemberAddress[] {
   const asked = found.map(({ id, url }) => ({ id, url }));
   const others = found
     .flatMap(({ url, members }) => members.filter((member) => isSafeTokenDestination(member.url, url)))
-    .filter(({ id }, place, all) => asked.every((each) => each.id !== id) && all.findIndex((each) => each.id === id) === place);
+    .filter(({ id }, index, all) => asked.every((each) => each.id !== id) && all.findIndex((each) => each.id === id) === index);
   return [...asked, ...others].sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 }
 

@@ -287,7 +287,7 @@ export class FaultController {
 
   async #states(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, NodeProcessState>> {
     const found = await Promise.all(nodes.map((node) => this.#host.state(node)));
-    return new Map(nodes.map((node, place) => [node, found[place] ?? 'down']));
+    return new Map(nodes.map((node, index) => [node, found[index] ?? 'down']));
   }
 }
 
@@ -307,7 +307,7 @@ function refuseTooMany({ links, disks, clocks }: ActiveFaultRules): void {
 }
 
 function withPids(nodes: readonly NodeId[], pids: readonly (number | null)[]): string {
-  return nodes.map((node, place) => (pids[place] == null ? node : `${node} (pid ${pids[place]})`)).join(', ');
+  return nodes.map((node, index) => (pids[index] == null ? node : `${node} (pid ${pids[index]})`)).join(', ');
 }
 
 function describe(nodes: readonly NodeId[], states: ReadonlyMap<NodeId, NodeProcessState>): string {

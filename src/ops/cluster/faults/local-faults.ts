@@ -48,7 +48,7 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, adm
 export async function withLocalFaults<T>(
   dir: string,
   owner: string,
-  work: (faults: FaultController, file: ClusterConfig) => Promise<T>,
+  work: (faults: FaultController, config: ClusterConfig) => Promise<T>,
 ): Promise<T> {
   const file = await readClusterConfig(dir);
   if (file === null) throw new ClusterError(`There is no cluster in ${dir} any more.`);

@@ -43,16 +43,16 @@ export const clusterFilePaths = {
 } as const;
 
 /** Atomic; throws if the name is taken. The folder survives a power failure only after `fsyncClusterDir`. */
-export async function createClusterDir(home: string, file: ClusterConfig): Promise<string> {
+export async function createClusterDir(home: string, config: ClusterConfig): Promise<string> {
   await ensureClustersHome(home);
-  const dir = clusterDirPath(home, file.name);
-  const draft = join(home, `.new-${file.name}-${randomBytes(6).toString('hex')}`);
+  const dir = clusterDirPath(home, config.name);
+  const draft = join(home, `.new-${config.name}-${randomBytes(6).toString('hex')}`);
   await createPrivateDir(draft);
   try {
     await Promise.all([
       ...ROLES.map((role) => createPrivateFile(clusterFilePaths.token(draft, role), createAccessToken())),
-      createPrivateFile(clusterFilePaths.cluster(draft), textOf(file)),
-      ...file.nodes.map(async ({ id }) => {
+      createPrivateFile(clusterFilePaths.cluster(draft), textOf(config)),
+      ...config.nodes.map(async ({ id }) => {
         await createPrivateDir(clusterFilePaths.node(draft, id));
         await createPrivateDir(clusterFilePaths.data(draft, id));
       }),
@@ -63,7 +63,7 @@ export async function createClusterDir(home: string, file: ClusterConfig): Promi
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
     if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') {
-      throw new ClusterError(`A cluster named '${file.name}' exists already in ${home}.`);
+      throw new ClusterError(`A cluster named '${config.name}' exists already in ${home}.`);
     }
     throw error;
   }
@@ -131,17 +131,17 @@ export async function listNodeFolders(dir: string): Promise<readonly string[] | 
 const byNumber = (one: string, other: string): number => one.localeCompare(other, 'en', { numeric: true });
 
 /** Replaces a cluster's configuration and tokens. This locks out all clients that have the old tokens. */
-export async function replaceClusterIdentity(dir: string, file: ClusterConfig): Promise<void> {
+export async function replaceClusterIdentity(dir: string, config: ClusterConfig): Promise<void> {
   await Promise.all(
     ROLES.map((role) => replacePrivateFile(clusterFilePaths.token(dir, role), createAccessToken(), { durable: true })),
   );
-  await writeClusterConfig(dir, file);
+  await writeClusterConfig(dir, config);
 }
 
-const textOf = (file: ClusterConfig): string => `${JSON.stringify(file, null, 2)}\n`;
+const textOf = (config: ClusterConfig): string => `${JSON.stringify(config, null, 2)}\n`;
 
-export async function writeClusterConfig(dir: string, file: ClusterConfig): Promise<void> {
-  await replacePrivateFile(clusterFilePaths.cluster(dir), textOf(file), { durable: true });
+export async function writeClusterConfig(dir: string, config: ClusterConfig): Promise<void> {
+  await replacePrivateFile(clusterFilePaths.cluster(dir), textOf(config), { durable: true });
 }
 
 /** Throws a ClusterError if the token is missing or invalid. */

@@ -32,25 +32,25 @@ export function etcdApiConfigOf({ options: { etcdApi } }: ClusterConfig, id: str
 
 /**
  * Gives each node a port, and creates the certificates that are missing. With `allDown`, free ports replace those that another
- * program has taken. Returns `file` itself if it stays the same.
+ * program has taken. Returns `config` itself if it stays the same.
  */
-export async function completeEtcdApi(dir: string, file: ClusterConfig, allDown: boolean): Promise<ClusterConfig> {
-  const { etcdApi } = file.options;
-  if (etcdApi === undefined) return file;
-  if (etcdApi.noLogin !== true) await createCertificates(dir, file.name);
-  const free = await findFreePorts(2 * file.nodes.length);
-  const spare = free.filter((port) => file.nodes.every((node) => port !== node.port && port !== etcdApi.ports?.[node.id]));
+export async function completeEtcdApi(dir: string, config: ClusterConfig, allDown: boolean): Promise<ClusterConfig> {
+  const { etcdApi } = config.options;
+  if (etcdApi === undefined) return config;
+  if (etcdApi.noLogin !== true) await createCertificates(dir, config.name);
+  const free = await findFreePorts(2 * config.nodes.length);
+  const spare = free.filter((port) => config.nodes.every((node) => port !== node.port && port !== etcdApi.ports?.[node.id]));
   const ports: Record<string, number> = {};
-  for (const { id } of file.nodes) {
+  for (const { id } of config.nodes) {
     const chosen = etcdApi.port === undefined ? undefined : etcdApi.port + Number(id.slice(1)) - 1;
     const known = chosen ?? etcdApi.ports?.[id];
     const isTaken = known !== undefined && allDown && !(await isPortFree(known));
-    if (chosen !== undefined && (isTaken || file.nodes.some(({ port }) => port === chosen)))
+    if (chosen !== undefined && (isTaken || config.nodes.some(({ port }) => port === chosen)))
       throw new ClusterError(`Port ${chosen} is in use. Choose another --etcd-port.`);
     ports[id] = known === undefined || isTaken ? (spare.pop() ?? 0) : known;
   }
   const isSame = JSON.stringify(ports) === JSON.stringify(etcdApi.ports);
-  return isSame ? file : { ...file, options: { ...file.options, etcdApi: { ...etcdApi, ports } } };
+  return isSame ? config : { ...config, options: { ...config.options, etcdApi: { ...etcdApi, ports } } };
 }
 
 async function createCertificates(dir: string, cluster: string): Promise<void> {

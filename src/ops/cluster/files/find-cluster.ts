@@ -58,6 +58,6 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
 
 export type MemberWithProcess = ClusterConfig['nodes'][number] & ClusterNodeProcess;
 
-export function findMemberProcesses(dir: string, file: ClusterConfig): Promise<readonly MemberWithProcess[]> {
-  return Promise.all(file.nodes.map(async (node) => ({ ...node, ...(await findNodeProcess(dir, node.id)) })));
+export function findMemberProcesses(dir: string, config: ClusterConfig): Promise<readonly MemberWithProcess[]> {
+  return Promise.all(config.nodes.map(async (node) => ({ ...node, ...(await findNodeProcess(dir, node.id)) })));
 }

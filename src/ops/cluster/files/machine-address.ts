@@ -49,5 +49,5 @@ function parseMachineAddress(text: string): MachineAddress | string {
 }
 
 function duplicatesOf(values: readonly string[]): readonly string[] {
-  return [...new Set(values.filter((value, place) => values.indexOf(value) !== place))];
+  return [...new Set(values.filter((value, index) => values.indexOf(value) !== index))];
 }

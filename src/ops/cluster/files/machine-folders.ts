@@ -127,7 +127,7 @@ async function writeSecrets(folder: string, { authority, tokens }: ClusterSecret
 export function nodeConfigOf(machine: MachineAddress, access: ConnectionConfig): NodeConfig {
   const { etcdApi, ...settings } = access.settings;
   // Nodes on one machine get consecutive ports.
-  const place = access.members
+  const index = access.members
     .filter((member) => machineOf(member).host === machine.host)
     .findIndex(({ id }) => id === machine.id);
   return {
@@ -140,7 +140,7 @@ export function nodeConfigOf(machine: MachineAddress, access: ConnectionConfig):
     dataDir: 'data',
     tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
     ...settings,
-    ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? DEFAULT_ETCD_PORT) + Math.max(0, place) } }),
+    ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? DEFAULT_ETCD_PORT) + Math.max(0, index) } }),
   };
 }
 

@@ -11,13 +11,13 @@ export async function withNodeDataLocked<T>(dir: string, ids: readonly string[],
   const processes = await Promise.all(ids.map((id) => findNodeProcess(dir, id)));
   refuseRunning(
     dir,
-    ids.filter((_, place) => processes[place]?.state !== 'down'),
+    ids.filter((_, index) => processes[index]?.state !== 'down'),
   );
   const locks = await Promise.allSettled(ids.map((id) => acquireDataDirLock(clusterFilePaths.data(dir, id))));
   try {
     refuseRunning(
       dir,
-      ids.filter((_, place) => isHeld(locks[place])),
+      ids.filter((_, index) => isHeld(locks[index])),
     );
     return await work();
   } finally {

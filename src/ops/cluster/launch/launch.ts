@@ -49,7 +49,7 @@ export interface StartClusterOptions extends ClusterSelector {
 export interface LocalClusterEngine {
   readonly name: 'etcd';
   /** Waits for a leader after the nodes were launched. Resolves when the cluster has one that serves requests. */
-  readonly waitForLeader: (dir: string, file: ClusterConfig, options: LeaderWaitOptions) => Promise<ClusterLeaderInfo>;
+  readonly waitForLeader: (dir: string, config: ClusterConfig, options: LeaderWaitOptions) => Promise<ClusterLeaderInfo>;
 }
 
 /** What a console needs to take over a cluster that was started for it: `openLocalCluster` receives these values. */
@@ -104,22 +104,22 @@ async function launchMissing(
   onProgress: (progress: ClusterStartProgress) => void,
 ): Promise<ClusterLaunchResult> {
   const { file: found } = await findCluster(options, created);
-  if (created === null) refuseOtherShape(dir, found, options);
+  if (created === null) assertSameSizeAndEngine(dir, found, options);
   onProgress({ type: created === null ? 'resumed' : 'created', dir, nodes: found.nodes.length });
   const processes = await findMemberProcesses(dir, found);
-  refuseUnseen(processes);
+  assertProcessesVisible(processes);
   const missing = processes.filter(({ state }) => state === 'down').map(({ id }) => id);
   const wasDown = missing.length === found.nodes.length;
   const wanted = withEtcdApi(dir, found, options, wasDown);
   if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false };
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
-  const { file: placed, blocked } =
+  const { file: withPorts, blocked } =
     created !== null
       ? { file: found, blocked: [] }
       : await replaceOccupiedNodePorts(dir, wanted, missing, options.basePort ?? null, options.beforeChange);
-  const file = await completeEtcdApi(dir, placed, wasDown);
-  if (file !== placed) await writeClusterConfig(dir, file);
+  const file = await completeEtcdApi(dir, withPorts, wasDown);
+  if (file !== withPorts) await writeClusterConfig(dir, file);
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
   // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it could keep the cluster from
   // starting.
@@ -140,7 +140,7 @@ async function launchMissing(
 /** Returns the nodes that could not be launched. A failure does not affect the others. */
 async function launchNodes(
   dir: string,
-  file: ClusterConfig,
+  config: ClusterConfig,
   ids: readonly string[],
   options: SpawnNodeOptions,
   onProgress: (progress: ClusterStartProgress) => void,
@@ -149,7 +149,7 @@ async function launchNodes(
     ids.map(async (id) => {
       try {
         await refuseUnmounted(clusterFilePaths.node(dir, id));
-        await writeNodeConfigs(dir, file, [id]);
+        await writeNodeConfigs(dir, config, [id]);
         const { pid } = await spawnNodeProcess(dir, id, options);
         onProgress({ type: 'spawned', node: id, pid });
         return null;
@@ -177,7 +177,7 @@ export async function stopNodes(dir: string, ids: readonly string[]): Promise<vo
   await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
 }
 
-function refuseUnseen(processes: readonly MemberWithProcess[]): void {
+function assertProcessesVisible(processes: readonly MemberWithProcess[]): void {
   const unseen = processes.filter(({ state, pid }) => state !== 'down' && pid === null).map(({ id }) => id);
   if (unseen.length === 0) return;
   throw new ClusterError(
@@ -187,28 +187,30 @@ function refuseUnseen(processes: readonly MemberWithProcess[]): void {
 
 function withEtcdApi(
   dir: string,
-  file: ClusterConfig,
+  config: ClusterConfig,
   { etcdApi, beforeChange }: StartClusterOptions,
   isStopped: boolean,
 ): ClusterConfig {
-  const known = file.options.etcdApi;
-  if (etcdApi === undefined) return file;
+  const known = config.options.etcdApi;
+  if (etcdApi === undefined) return config;
   const { port = known?.port, noLogin } = etcdApi;
-  if (known !== undefined && known.port === port && known.noLogin === noLogin) return file;
+  if (known !== undefined && known.port === port && known.noLogin === noLogin) return config;
   if (!isStopped)
-    throw new ClusterError(`'${file.name}' runs with other settings for etcd's API. First: ${cliCommandForCluster(dir, 'stop')}`);
+    throw new ClusterError(
+      `'${config.name}' runs with other settings for etcd's API. First: ${cliCommandForCluster(dir, 'stop')}`,
+    );
   beforeChange?.();
-  return { ...file, options: { ...file.options, etcdApi: { port, noLogin } } };
+  return { ...config, options: { ...config.options, etcdApi: { port, noLogin } } };
 }
 
-function refuseOtherShape(dir: string, file: ClusterConfig, options: StartClusterOptions): void {
-  if (file.engine !== options.engine?.name) {
-    const kind = file.engine === 'etcd' ? 'an etcd cluster' : 'a cluster of this store, not of etcd';
-    throw new ClusterError(`'${file.name}' exists and is ${kind}. Begin another with --cluster NAME.`);
+function assertSameSizeAndEngine(dir: string, config: ClusterConfig, options: StartClusterOptions): void {
+  if (config.engine !== options.engine?.name) {
+    const kind = config.engine === 'etcd' ? 'an etcd cluster' : 'a cluster of this store, not of etcd';
+    throw new ClusterError(`'${config.name}' exists and is ${kind}. Begin another with --cluster NAME.`);
   }
-  if (options.count === undefined || options.count === file.nodes.length) return;
+  if (options.count === undefined || options.count === config.nodes.length) return;
   throw new ClusterError(
-    `'${file.name}' has ${formatCountWithNoun(file.nodes.length, 'node')}, not ${options.count}. Resume it with: ${cliCommandForCluster(dir, `start ${file.nodes.length}`)};` +
+    `'${config.name}' has ${formatCountWithNoun(config.nodes.length, 'node')}, not ${options.count}. Resume it with: ${cliCommandForCluster(dir, `start ${config.nodes.length}`)};` +
       ` or begin another with --cluster NAME; or delete it with: ${cliCommandForCluster(dir, 'rm')}`,
   );
 }

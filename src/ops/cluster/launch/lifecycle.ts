@@ -83,10 +83,10 @@ export async function createClusterFolder(
   const ports = options.basePort === undefined ? await findFreePorts(portCount) : consecutivePorts(options.basePort, portCount);
   const nodes = ports
     .slice(0, count)
-    .map((port, place) =>
+    .map((port, index) =>
       isEtcd
-        ? createEtcdMemberConfig(`n${place + 1}`, port, ports[count + place] ?? 0)
-        : createMemberConfig(`n${place + 1}`, port),
+        ? createEtcdMemberConfig(`n${index + 1}`, port, ports[count + index] ?? 0)
+        : createMemberConfig(`n${index + 1}`, port),
     );
   if (options.basePort !== undefined) assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
   const { heartbeatMs, electionMs, leaseReads, snapshotEntries, historyChanges, operationLog, quotaBytes } = options;
@@ -175,10 +175,10 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
     const ids = (await listNodeFolders(dir)) ?? [];
     const results = await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
     await clearLedger(dir);
-    await Promise.all(ids.map((id, place) => (results[place]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null)));
+    await Promise.all(ids.map((id, index) => (results[index]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null)));
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
-    return ids.filter((_, place) => results[place]?.status === 'fulfilled' && results[place].value);
+    return ids.filter((_, index) => results[index]?.status === 'fulfilled' && results[index].value);
   });
 }
 

@@ -12,22 +12,22 @@ const ASK_MS = 500;
 /** Rejects while nodes of another copy of this cluster run. `processes` are the nodes of the copy in `dir`. */
 export async function assertNoRunningClusterCopy(
   dir: string,
-  file: ClusterConfig,
+  config: ClusterConfig,
   processes: readonly MemberWithProcess[],
 ): Promise<void> {
   const down = processes.filter(({ state }) => state === 'down');
   const recorded = await Promise.all(down.map(async (node) => ((await isNodeRunningFromFolderCopy(dir, node.id)) ? node : null)));
   const [found] = recorded.filter((node) => node !== null);
-  const other = found ?? (await answering(dir, await findNodesWithOccupiedPorts(down)));
+  const other = found ?? (await findAnsweringNode(dir, await findNodesWithOccupiedPorts(down)));
   if (other === null) return;
   throw new ClusterError(
-    `Another copy of '${file.name}' runs: its ${other.id} has port ${other.port}. Both have the same id, ports and tokens, so they must not` +
+    `Another copy of '${config.name}' runs: its ${other.id} has port ${other.port}. Both have the same id, ports and tokens, so they must not` +
       ` run side by side. Stop the other one, or make this one a cluster of its own: ${cliCommandForCluster(dir, 'separate')}`,
   );
 }
 
 /** The first node whose port accepts this cluster's token, and so belongs to a running copy; null if none does. */
-async function answering(dir: string, nodes: readonly MemberWithProcess[]): Promise<MemberWithProcess | null> {
+async function findAnsweringNode(dir: string, nodes: readonly MemberWithProcess[]): Promise<MemberWithProcess | null> {
   if (nodes.length === 0) return null;
   const [token, { dialNode }] = await Promise.all([readAccessToken(dir, 'client'), import('../../../client/dial.ts')]);
   const answers = await Promise.all(

@@ -33,9 +33,9 @@ export interface RefillNodeDependencies {
  * Rejects with a ClusterError. If the other nodes still need this node's data, nothing is changed. After a later
  * failure, the error names the folder with the old data.
  */
-export async function refillNodeFromLeader(parts: RefillNodeDependencies, node: NodeId): Promise<ClusterActionResult> {
-  const { dir } = parts;
-  await waitUntilSpared(parts, node);
+export async function refillNodeFromLeader(options: RefillNodeDependencies, node: NodeId): Promise<ClusterActionResult> {
+  const { dir } = options;
+  await waitForOtherNodes(options, node);
   const kept = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
   await withClusterFolderLock(dir, async () => {
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
@@ -49,19 +49,19 @@ export async function refillNodeFromLeader(parts: RefillNodeDependencies, node: 
     await fsyncDir(clusterFilePaths.node(dir, node));
     await spawnNodeProcess(dir, node);
   });
-  const leader = await waitUntilEqual(parts, node, kept);
+  const leader = await waitUntilEqual(options, node, kept);
   return { text: `filled ${node} again from ${leader}; its old data are in ${kept}`, fault: null };
 }
 
 /** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
-async function waitUntilSpared({ file, client }: RefillNodeDependencies, node: NodeId): Promise<void> {
+async function waitForOtherNodes({ file, client }: RefillNodeDependencies, node: NodeId): Promise<void> {
   const count = file.nodes.length;
   const needed = Math.min(count - 1, majority(count));
   const giveUpAt = performance.now() + OTHERS_READY_TIMEOUT_MS;
   for (;;) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
     const leader = leaderOf(statuses);
-    const level = leader === null ? [] : statuses.filter((status) => status.id !== node && isLevel(status, leader));
+    const level = leader === null ? [] : statuses.filter((status) => status.id !== node && isCaughtUp(status, leader));
     if (level.length >= needed) return;
     if (performance.now() > giveUpAt) {
       const have =
@@ -74,7 +74,7 @@ async function waitUntilSpared({ file, client }: RefillNodeDependencies, node: N
   }
 }
 
-function isLevel({ id, repairing, divergence, halted }: MemberStatus, leader: MemberStatus): boolean {
+function isCaughtUp({ id, repairing, divergence, halted }: MemberStatus, leader: MemberStatus): boolean {
   if (repairing || divergence?.stopped === true || halted !== undefined) return false;
   const match = id === leader.id ? leader.durableIndex : (leader.peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
   return match >= leader.commitIndex;

@@ -37,7 +37,7 @@ export async function assignNewClusterIdentity(which: ClusterSelector): Promise<
         clusterId: randomBytes(16).toString('hex'),
         dataId: former?.dataId ?? former?.clusterId ?? (await clusterOfData(dir, ids)),
         createdAt: former?.createdAt ?? Date.now(),
-        nodes: members.map((id, place) => createMemberConfig(id, ports[place] ?? 0)),
+        nodes: members.map((id, index) => createMemberConfig(id, ports[index] ?? 0)),
         options: { ...former?.options, basePort: null, ...(etcdApi && { etcdApi: { noLogin: etcdApi.noLogin } }) },
       };
       await rm(etcdApiFolder(dir), { recursive: true, force: true });

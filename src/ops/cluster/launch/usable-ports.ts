@@ -27,7 +27,7 @@ export async function replaceOccupiedNodePorts(
   if (moved && !allDown)
     throw new ClusterError(`'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`);
   const nodes = moved
-    ? consecutivePorts(wanted, file.nodes.length).map((port, place) => createMemberConfig(`n${place + 1}`, port))
+    ? consecutivePorts(wanted, file.nodes.length).map((port, index) => createMemberConfig(`n${index + 1}`, port))
     : file.nodes;
   const taken = await findNodesWithOccupiedPorts(nodes.filter(({ id }) => missing.includes(id)));
   if (moved) assertNoOccupiedPorts(taken);
@@ -39,7 +39,7 @@ export async function replaceOccupiedNodePorts(
   if (taken.length === 0 && !moved) return { file, blocked: [] };
   beforeChange?.();
   const fresh = await findFreePorts(taken.length);
-  const replacement = new Map(taken.map(({ id }, place) => [id, fresh[place]]));
+  const replacement = new Map(taken.map(({ id }, index) => [id, fresh[index]]));
   const changed: ClusterConfig = {
     ...file,
     nodes: nodes.map(({ id, port }) => createMemberConfig(id, replacement.get(id) ?? port)),
@@ -53,7 +53,7 @@ type Member = ClusterConfig['nodes'][number];
 
 export async function findNodesWithOccupiedPorts<Node extends Member>(nodes: readonly Node[]): Promise<readonly Node[]> {
   const isFree = await Promise.all(nodes.map(({ port }) => isPortFree(port)));
-  return nodes.filter((_, place) => isFree[place] === false);
+  return nodes.filter((_, index) => isFree[index] === false);
 }
 
 /** Throws a ClusterError that suggests another --base-port if `taken` is not empty. */
@@ -77,7 +77,7 @@ export function consecutivePorts(basePort: number, count: number): readonly numb
       `There are no ${count} ports from ${basePort} on: choose a --base-port between 1024 and ${65_536 - count}.`,
     );
   }
-  return Array.from({ length: count }, (_, place) => basePort + place);
+  return Array.from({ length: count }, (_, index) => basePort + index);
 }
 
 /** Creates the configuration of an etcd member, which needs two ports: one for clients and one for its peers. */

@@ -46,10 +46,10 @@ export interface ClusterLeaderInfo {
  * Resolves when a leader serves and each launched node has responded or ended. Rejects with a ClusterError if too few
  * nodes are left for a majority, or if no node makes progress. If the signal is aborted, rejects with its reason.
  */
-export async function waitForLeader(dir: string, file: ClusterConfig, options: LeaderWaitOptions): Promise<ClusterLeaderInfo> {
+export async function waitForLeader(dir: string, config: ClusterConfig, options: LeaderWaitOptions): Promise<ClusterLeaderInfo> {
   const [client, admin] = await Promise.all([
-    createLocalClusterClient(dir, file, 'client'),
-    createLocalClusterClient(dir, file, 'admin'),
+    createLocalClusterClient(dir, config, 'client'),
+    createLocalClusterClient(dir, config, 'admin'),
   ]);
   const nodes = new StartingNodes(dir, options);
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
@@ -58,17 +58,17 @@ export async function waitForLeader(dir: string, file: ClusterConfig, options: L
   try {
     for (;;) {
       options.signal?.throwIfAborted();
-      const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
+      const statuses = await readNodeStatuses(client, config, STATUS_TIMEOUT_MS);
       const progress = await nodes.update(statuses);
       const leader = statuses.find(isServingLeader);
       if (leader !== undefined) settledAt = Math.min(settledAt, performance.now() + SETTLE_MS);
       if (leader !== undefined && (nodes.silent.length === 0 || performance.now() >= settledAt)) {
         return { leader: leader.id, term: leader.term, problems: nodes.problems };
       }
-      assertMajorityAvailable(file.name, file.nodes.length, nodes.problems);
+      assertMajorityAvailable(config.name, config.nodes.length, nodes.problems);
       deadline.update(progress);
-      if (deadline.hasPassed) throw new ClusterError(await explainMissingLeader(dir, file, statuses, nodes.problems));
-      const candidate = options.startsElection ? findBestElectionCandidate(statuses, file.nodes.length) : null;
+      if (deadline.hasPassed) throw new ClusterError(await explainMissingLeader(dir, config, statuses, nodes.problems));
+      const candidate = options.startsElection ? findBestElectionCandidate(statuses, config.nodes.length) : null;
       if (candidate !== null && performance.now() >= campaignedAt + CAMPAIGN_INTERVAL_MS) {
         campaignedAt = performance.now();
         await admin.admin(candidate, 'cluster.campaign', {}, { deadlineMs: STATUS_TIMEOUT_MS, retry: false }).catch(() => null);

@@ -85,17 +85,17 @@ async function addLocalMember(control: LocalChangeOptions, action: Change<'add-m
  */
 async function join(
   control: LocalChangeOptions,
-  file: ClusterConfig,
+  config: ClusterConfig,
   { force, node, staysLearner }: Change<'add-member'>,
   port: number,
 ): Promise<Member> {
-  const numbers = file.nodes.map(({ id }) => Number(id.slice(1)));
+  const numbers = config.nodes.map(({ id }) => Number(id.slice(1)));
   for (let number = Math.max(...numbers) + 1; ; number += 1) {
     const member = createMemberConfig(node ?? `n${number}`, port);
     try {
       await request(
         control,
-        file.nodes,
+        config.nodes,
         'cluster.addMember',
         { node: asNodeId(member.id), force },
         {
@@ -105,8 +105,8 @@ async function join(
       );
       return member;
     } catch (error) {
-      if (isRefusedAs(error, 'already-member') && !file.nodes.some(({ id }) => id === member.id)) {
-        await request(control, file.nodes, 'cluster.updateMember', { node: asNodeId(member.id), force }, { url: member.url });
+      if (isRefusedAs(error, 'already-member') && !config.nodes.some(({ id }) => id === member.id)) {
+        await request(control, config.nodes, 'cluster.updateMember', { node: asNodeId(member.id), force }, { url: member.url });
         return member;
       }
       if (node !== null || !isRefusedAs(error, 'former-member')) throw error;

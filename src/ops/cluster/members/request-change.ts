@@ -62,7 +62,7 @@ export async function requestMembershipChange(
       if (error.kind === 'METHOD_NOT_FOUND')
         throw new ClusterError(`${leader.id} leads and runs release 0.1.0, which cannot change members: update it first.`);
       if (!wasDone && error.data.reason !== undefined && error.data.reason === REFUSAL_WHEN_DONE[method]) return;
-      if (!mayPass(error)) throw error;
+      if (!isRetryable(error)) throw error;
       mayBeDone ||= error.kind === 'UNKNOWN_OUTCOME';
       if (isLast) throw mayBeDone ? unknownOutcome() : error;
     }
@@ -77,7 +77,7 @@ const unknownOutcome = (): RpcError =>
   });
 
 /** True if the same membership change may succeed shortly: with another leader, or after the membership change in progress. */
-function mayPass({ data, kind }: RpcError): boolean {
+function isRetryable({ data, kind }: RpcError): boolean {
   if (kind === 'MEMBERSHIP_REFUSED') return data.reason === 'change-under-way';
   return kind === 'NOT_LEADER' || kind === 'SHUTTING_DOWN' || kind === 'NO_QUORUM' || kind === 'UNKNOWN_OUTCOME';
 }

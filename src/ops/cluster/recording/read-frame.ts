@@ -118,7 +118,7 @@ export function applyRecordingFrame(
   { cluster, nodes = [], faults }: RecordingFrame,
 ): ClusterStatus {
   const known = new Map<string, ObservedNode>((before?.nodes ?? []).map((node) => [node.id, node]));
-  for (const change of nodes) known.set(change.id, changed(known.get(change.id) ?? null, change));
+  for (const change of nodes) known.set(change.id, applyChange(known.get(change.id) ?? null, change));
   const order = cluster?.order ?? before?.nodes.map(({ id }) => id) ?? [];
   return {
     name: cluster?.name ?? before?.name ?? '',
@@ -133,7 +133,7 @@ export function applyRecordingFrame(
 
 const NO_TERM = raftTermSchema.parse(0);
 
-function changed(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
+function applyChange(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
   const { id, url, pid, state, seen, status } = change;
   const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
   const { exitReason = old?.exitReason, gone = [] } = change;

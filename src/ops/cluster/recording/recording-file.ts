@@ -73,11 +73,11 @@ function readLine(recording: ClusterRecording, line: string, number: number, onS
     const status = recording.read(line);
     onStatus(status, recording.span?.to ?? 0);
   } catch (error) {
-    throw new InvalidRecordingError(`line ${number} is not a frame: ${whatIsWrong(error)}`);
+    throw new InvalidRecordingError(`line ${number} is not a frame: ${describeError(error)}`);
   }
 }
 
-function whatIsWrong(error: unknown): string {
+function describeError(error: unknown): string {
   if (!(error instanceof z.ZodError)) return error instanceof Error ? error.message.slice(0, 200) : String(error);
   const [issue] = error.issues;
   return issue === undefined ? 'it does not fit' : `${issue.path.join('.')}: ${issue.message}`.slice(0, 200);

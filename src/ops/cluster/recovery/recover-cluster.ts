@@ -59,15 +59,15 @@ interface Target {
 }
 
 /** Gives all members of a local cluster one recovered state. Rejects with a ClusterError while one of them runs. */
-export function recoverCluster(dir: string, file: ClusterConfig, confirm: Confirm): Promise<RecoveryResult | null> {
-  const ids = file.nodes.map(({ id }) => id);
+export function recoverCluster(dir: string, config: ClusterConfig, confirm: Confirm): Promise<RecoveryResult | null> {
+  const ids = config.nodes.map(({ id }) => id);
   return recover(confirm, {
     dataDirs: new Map(ids.map((id) => [id, clusterFilePaths.data(dir, id)])),
     oldMembers: ids,
     spared: [],
     whileLocked: (work) => withClusterFolderLock(dir, () => withNodeDataLocked(dir, ids, work)),
     configure: async ({ clusterId }) => {
-      const { dataId: _, ...others } = file;
+      const { dataId: _, ...others } = config;
       const renewed = { ...others, clusterId };
       await writeClusterConfig(dir, renewed);
       await writeNodeConfigs(dir, renewed, ids);

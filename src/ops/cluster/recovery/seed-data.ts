@@ -30,7 +30,7 @@ export interface SeedSource {
 
 /** Creates the initial state of a new cluster, whose indexes and revisions begin above all those of former ones. */
 export function createSeed({ machine, index, time, term }: SeedSource, now: number): RestoredClusterInitialData {
-  const known = [...machine.leases.keys()].reduce((most, id) => Math.max(most, id), Math.max(index, machine.revision));
+  const known = [...machine.leases.keys()].reduce((max, id) => Math.max(max, id), Math.max(index, machine.revision));
   const first = firstNumber(known, time, now);
   return {
     machine: new KvStateMachine({ ...machine.parts(), revision: asRevision(first) }),

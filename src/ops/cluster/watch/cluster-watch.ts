@@ -66,7 +66,7 @@ export class ClusterMonitor {
   start(): void {
     this.#started = true;
     this.#followNodes();
-    if (this.#options.dir !== null) this.#wind();
+    if (this.#options.dir !== null) this.#schedulePoll();
   }
 
   #followNodes(): void {
@@ -155,13 +155,13 @@ export class ClusterMonitor {
     await this.poll();
   }
 
-  #wind(): void {
+  #schedulePoll(): void {
     if (this.#stopped) return;
     const isWatched = this.#folder?.works === true && this.#options.keeper.status.faults.every(({ until }) => until === null);
     const due = async (): Promise<void> => {
       await this.poll();
       this.#options.onPoll();
-      this.#wind();
+      this.#schedulePoll();
     };
     this.#timer = setTimeout(() => void due(), isWatched ? SLOW_POLL_MS : POLL_MS);
   }
@@ -214,7 +214,7 @@ export class ClusterMonitor {
     }
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
-      const word = now.some((each) => takesPlaceOf(each, fault)) ? 'replaced' : 'healed';
+      const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
       this.#emit(null, 'fault', 'info', `${word}: ${fault.command}`, fault.id);
     }
   }
@@ -327,6 +327,6 @@ export class ClusterMonitor {
   }
 }
 
-function takesPlaceOf({ id, action: fresh }: ActiveFault, { id: oldId, action: old }: ActiveFault): boolean {
+function replaces({ id, action: fresh }: ActiveFault, { id: oldId, action: old }: ActiveFault): boolean {
   return id > oldId && fresh.type === 'link' && old.type === 'link' && fresh.from === old.from && fresh.to === old.to;
 }

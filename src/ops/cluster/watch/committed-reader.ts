@@ -118,7 +118,7 @@ export class CommittedReader {
     const rows = (await this.#options.read(asLogIndex(from + 1), limit).catch(() => null)) ?? [];
     this.#reading = false;
     if (this.#stopped || this.#status === null) return;
-    const follows = ({ index }: LogRow, place: number): boolean => index === from + 1 + place;
+    const follows = ({ index }: LogRow, position: number): boolean => index === from + 1 + position;
     const page = rows.length <= limit && rows.every(follows) ? rows : rows.slice(0, limit).filter(follows);
     const last = page.at(-1);
     if (last !== undefined) {

@@ -213,7 +213,7 @@ function tailOf({ tail, lastIndex }: MemberStatus): {
       const start = Math.max(0, from - first);
       return terms
         .slice(start, start + limit)
-        .map((term, place) => ({ index: logIndexAfter(first, start + place), term, kind: null, data: null }));
+        .map((term, index) => ({ index: logIndexAfter(first, start + index), term, kind: null, data: null }));
     },
   };
 }

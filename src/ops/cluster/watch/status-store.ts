@@ -35,7 +35,7 @@ export class ClusterStatusStore {
   /** Replaces the list of the cluster's nodes and keeps the status of those that remain. Returns false if nothing has changed. */
   replaceNodes(nodes: ClusterNameAndNodes['nodes']): boolean {
     const old = this.#status.nodes;
-    if (nodes.length === old.length && nodes.every(({ id, url }, place) => old[place]?.id === id && old[place]?.url === url))
+    if (nodes.length === old.length && nodes.every(({ id, url }, index) => old[index]?.id === id && old[index]?.url === url))
       return false;
     const views = nodes.map(({ id, url }): ObservedNode => ({ ...(this.node(id) ?? unseenNode(id, url)), url }));
     this.#status = { ...this.#status, nodes: views, leader: leaderOf(views) };
@@ -65,10 +65,10 @@ export class ClusterStatusStore {
 
   updateFaults(faults: readonly ActiveFault[]): void {
     const old = this.#status.faults;
-    const unchanged = faults.length === old.length && faults.every(({ id }, place) => id === old[place]?.id);
+    const unchanged = faults.length === old.length && faults.every(({ id }, index) => id === old[index]?.id);
     // The list of active faults is unchanged if ids and commands are equal: only the nodes of an active fault can change, and
     // `command` contains them.
-    if (unchanged && faults.every(({ command }, place) => command === old[place]?.command)) return;
+    if (unchanged && faults.every(({ command }, index) => command === old[index]?.command)) return;
     this.#status = { ...this.#status, faults };
     this.#announce();
   }

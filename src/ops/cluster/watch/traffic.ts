@@ -165,16 +165,20 @@ function now(): number {
 function shortened(request: RecordedOperationRequest): RecordedOperationRequest {
   switch (request.op) {
     case 'put':
-      return { ...request, value: short(request.value) };
+      return { ...request, value: shortenValue(request.value) };
     case 'cas':
-      return { ...request, value: short(request.value), expect: request.expect === null ? null : short(request.expect) };
+      return {
+        ...request,
+        value: shortenValue(request.value),
+        expect: request.expect === null ? null : shortenValue(request.expect),
+      };
     default:
       return request;
   }
 }
 
 function shortAnswer({ value, current, range, ...rest }: RecordedOperationResponse): RecordedOperationResponse {
-  const orNull = (text: string | null): string | null => (text === null ? null : short(text));
+  const orNull = (text: string | null): string | null => (text === null ? null : shortenValue(text));
   return {
     ...rest,
     ...(value === undefined ? {} : { value: orNull(value) }),
@@ -188,12 +192,12 @@ function shortRange({
   count,
   more,
 }: NonNullable<RecordedOperationResponse['range']>): NonNullable<RecordedOperationResponse['range']> {
-  const kept = kvs.slice(0, MAX_ROWS).map(({ key, value }) => ({ key, value: short(value) }));
+  const kept = kvs.slice(0, MAX_ROWS).map(({ key, value }) => ({ key, value: shortenValue(value) }));
   return { kvs: kept, count, more: more === true || kvs.length > MAX_ROWS };
 }
 
 /** Two different values get the same short form only with a probability of 1 in 2^53. */
-function short(value: string): string {
+function shortenValue(value: string): string {
   if (value.length <= SHORT_VALUE) return value;
   const hash = new StateHasher();
   hash.text(value);
