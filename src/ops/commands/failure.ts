@@ -15,7 +15,7 @@ export interface CommandErrorJson {
   };
 }
 
-const NEXT: Partial<Record<ErrorKind, string>> = {
+const ADVICE: Partial<Record<ErrorKind, string>> = {
   NO_QUORUM: 'see doctor; a majority of nodes must run and reach each other',
   NOT_LEADER: 'see status, or try again in a moment',
   OVERLOADED: 'send less at once, or try again in a moment',
@@ -29,7 +29,7 @@ const NEXT: Partial<Record<ErrorKind, string>> = {
 };
 
 /** Advice by the reason of a failure, which takes precedence over that by its kind; null: no advice. */
-const NEXT_BY_REASON: Readonly<Record<string, string | null>> = {
+const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or give the nodes more: quotaBytes in node.json, or memory',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
   'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
@@ -66,7 +66,7 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
   const outcome = changes ? error.outcome : 'definite';
   const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : errorText(error);
   const reason = error.data.reason ?? '';
-  const next = Object.hasOwn(NEXT_BY_REASON, reason) ? (NEXT_BY_REASON[reason] ?? null) : (NEXT[error.kind] ?? null);
+  const next = Object.hasOwn(ADVICE_BY_REASON, reason) ? (ADVICE_BY_REASON[reason] ?? null) : (ADVICE[error.kind] ?? null);
   return failure(
     error.kind,
     outcome,

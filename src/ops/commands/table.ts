@@ -8,7 +8,7 @@ const MAX_CELLS = 60;
 
 export function formatResultTable({ columns, rows }: CommandResultTable): readonly string[] {
   const all = [columns, ...rows].map((row) => row.map((text) => cut(escapeForTerminal(text))));
-  const widths = columns.map((_, i) => all.reduce((most, row) => Math.max(most, stringWidth(row[i] ?? '')), 0));
+  const widths = columns.map((_, i) => all.reduce((max, row) => Math.max(max, stringWidth(row[i] ?? '')), 0));
   const drawn = all.map((row) =>
     row
       .map((text, i) => {

@@ -47,7 +47,7 @@ export const REFILL_NODE_COMMAND = defineCommand({
       own === null ? [`${node} is not running: what only ${node} has cannot be shown.`] : ownLines(node, leader, own);
     const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null };
     const needsFolder = nodes.some((each) => each.id === node && isOutdated(each));
-    if (!driver.capabilities.has('process-faults')) return elsewhere(node, report, json, needsFolder);
+    if (!driver.capabilities.has('process-faults')) return manualSteps(node, report, json, needsFolder);
     return fill(context, node, report, json, args.flags.yes);
   },
 });
@@ -90,7 +90,7 @@ async function reportProgress({ driver, emit }: CommandContext, node: NodeId, do
   }
 }
 
-function elsewhere(node: NodeId, report: readonly string[], json: object, needsFolder: boolean): CommandResult {
+function manualSteps(node: NodeId, report: readonly string[], json: object, needsFolder: boolean): CommandResult {
   const steps = [
     `stop ${node} on its machine`,
     // With its old configuration and no data, an outdated node would lead alone again.

@@ -48,8 +48,8 @@ const history = defineCommand({
   run: async (context, args) => {
     const started = performance.now();
     const key = getRequiredArgument(args, 'key');
-    const most = args.flags.limit ?? DEFAULT_VERSIONS;
-    const { versions, ...last } = await versionsOf(context, args, key, most === 0 ? Number.POSITIVE_INFINITY : most);
+    const max = args.flags.limit ?? DEFAULT_VERSIONS;
+    const { versions, ...last } = await versionsOf(context, args, key, max === 0 ? Number.POSITIVE_INFINITY : max);
     const json = { key, versions: versions.map(keyVersionToJson), ...last };
     const trailer = `rev ${last.revision}  ${reach(last)}  ${formatElapsedTime(performance.now() - started)}`;
     if (versions.length === 0) return { lines: ['(nothing)'], raw: '', json, exit: 3, trailer };
@@ -64,12 +64,12 @@ async function versionsOf(
   context: CommandContext,
   args: CommandArgs<typeof HISTORY_FLAGS>,
   key: string,
-  most: number,
+  max: number,
 ): Promise<KeyHistoryWithOptionalOrigins> {
   const versions: KeyVersionWithOptionalOrigin[] = [];
   let before = args.flags.before;
   for (;;) {
-    const limit = Math.min(most - versions.length, LIMITS.historyRows);
+    const limit = Math.min(max - versions.length, LIMITS.historyRows);
     const page = await context.driver.kv.history(
       key,
       { limit, ...(before === null ? {} : { before }) },
@@ -77,7 +77,7 @@ async function versionsOf(
     );
     versions.push(...page.versions);
     const oldest = page.versions.at(-1);
-    if (!page.more || oldest === undefined || versions.length >= most) return { ...page, versions };
+    if (!page.more || oldest === undefined || versions.length >= max) return { ...page, versions };
     before = oldest.revision;
   }
 }
@@ -133,7 +133,7 @@ const watch = defineCommand({
   run: async (context, args) => {
     const { driver, emit } = context;
     const query = watchQuery(args);
-    const most = args.flags.limit ?? Number.POSITIVE_INFINITY;
+    const max = args.flags.limit ?? Number.POSITIVE_INFINITY;
     let events = 0;
     let last = 0;
     const changes = driver.kv.watch(query, {
@@ -144,7 +144,7 @@ const watch = defineCommand({
       events += 1;
       last = event.revision;
       await emit?.({ lines: [eventLine(event)], raw: `${formatTsvRow(eventFields(event))}\n`, json: watchEventToJson(event) });
-      if (events >= most) break;
+      if (events >= max) break;
     }
     return { lines: [], raw: '', json: null, exit: 0, trailer: seen(events, last) } satisfies CommandResult;
   },

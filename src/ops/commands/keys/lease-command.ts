@@ -146,8 +146,8 @@ async function showLease(store: KvClient, id: number, context: CommandContext, a
 
 async function listLeases(context: CommandContext, args: Args): Promise<CommandResult> {
   const wanted = args.flags.limit ?? DEFAULT_ROWS;
-  const most = wanted === 0 ? Number.POSITIVE_INFINITY : wanted;
-  const found = await fetchClusterLeases(context.driver, most, callOptions(context, args));
+  const max = wanted === 0 ? Number.POSITIVE_INFINITY : wanted;
+  const found = await fetchClusterLeases(context.driver, max, callOptions(context, args));
   if (found === null) throw new UsageError('this cluster has no leases');
   const { count, leases } = found;
   const rows = leases.map(({ id, keyCount, keys = [], remainingMs, ttlMs }) => [
