@@ -309,7 +309,7 @@ function ofCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
   return { level: 0, text: `${node} asks for pre-votes; nodes that follow ${status.leader} refuse` };
 }
 
-const spanText = ([least, most]: readonly [number, number]): string => (least === most ? String(most) : `${least} to ${most}`);
+const spanText = ([min, max]: readonly [number, number]): string => (min === max ? String(max) : `${min} to ${max}`);
 
 function lasting(forMs: number | null): string {
   return forMs === null ? '' : `, for ${formatDuration(forMs)}`;

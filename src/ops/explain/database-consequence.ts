@@ -50,8 +50,8 @@ function ofDefragmentation(
   const order = chosen
     .map(({ id }) => id)
     .toSorted((one, other) => Number(one === status.leader) - Number(other === status.leader));
-  const most = Math.max(0, ...chosen.map(secondsOf));
-  const each = `${order.join(', then ')}: each answers nothing for about ${most < 1 ? 'a second' : `${Math.ceil(most)} s`}`;
+  const max = Math.max(0, ...chosen.map(secondsOf));
+  const each = `${order.join(', then ')}: each answers nothing for about ${max < 1 ? 'a second' : `${Math.ceil(max)} s`}`;
   const { running } = observeMargin(status);
   const voters = listVoters(status);
   const left = voters.filter((id) => running.has(id)).length - 1;

@@ -27,10 +27,10 @@ export function describeLinkFaultAfterUndo({ former, formerAction: rule }: Activ
 }
 
 /** Formats the impairment of a link as command flags: `--delay 20ms --drop 10%`. Empty if there is none. */
-export function formatLinkImpairment({ bothWays, drop, delayMs: [least, most], duplicate, only }: LinkImpairment): string {
+export function formatLinkImpairment({ bothWays, drop, delayMs: [min, max], duplicate, only }: LinkImpairment): string {
   const percent = (share: number): string => `${Math.round(share * 1_000) / 10}%`;
   const parts = [
-    most > 0 ? `--delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}` : '',
+    max > 0 ? `--delay ${min === max ? `${max}ms` : `${min}ms..${max}ms`}` : '',
     drop > 0 ? `--drop ${percent(drop)}` : '',
     duplicate > 0 ? `--duplicate ${percent(duplicate)}` : '',
   ].filter((part) => part !== '');

@@ -47,7 +47,8 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
   const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
   const took = candidacy === null ? '' : `, ${formatTimeBetween(candidacy.time, won.time)} after it started the election`;
   const description = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
-  const cause = candidacy === null ? description : [...endOfLeadership(context, term, candidacy), standLine(context, candidacy)];
+  const cause =
+    candidacy === null ? description : [...endOfLeadership(context, term, candidacy), explainCandidacy(context, candidacy)];
   return [
     ...cause,
     `${leader} won term ${term} ${formatEventTime(context, won.time)}${took}: ${voters}.`,
@@ -56,7 +57,7 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
 }
 
 /** Takes the reason from the first pre-vote for that term, which is more specific than that of the vote. */
-function standLine(context: ExplanationContext, candidacy: ClusterEventOfRaftType<'election'>): string {
+function explainCandidacy(context: ExplanationContext, candidacy: ClusterEventOfRaftType<'election'>): string {
   const asked = context.events.find(
     (event) =>
       isRaftEventOfType(event, 'election') &&

@@ -31,7 +31,7 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
       ...describeOtherEntries(cluster, at, 0),
     ];
   if (own.state === 'compacted') return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
-  if (own.term === 0) return agedLines(cluster, index);
+  if (own.term === 0) return explainOldEntry(cluster, index);
   const { disks, writing } = findNodesWithLogEntry(cluster, index, (node) => at(node).term === own.term);
   const needed = majority(listVoters(cluster).length);
   const where = `on ${joinWithConjunction(disks)}`;
@@ -55,13 +55,13 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
     verdict,
     ...unwritten,
     ...waits,
-    ...lacking(context, leader, index, at),
+    ...explainMissingCopies(context, leader, index, at),
     ...describeOtherEntries(cluster, at, own.term),
   ];
 }
 
 /** For an entry that is too old for the statuses. A committed entry never changes, so its state is still known. */
-function agedLines({ nodes }: ClusterStatus, index: number): readonly string[] {
+function explainOldEntry({ nodes }: ClusterStatus, index: number): readonly string[] {
   const holders = nodes.filter(({ state, status }) => state === 'up' && (status?.commitIndex ?? 0) >= index).map(({ id }) => id);
   return holders.length === 0
     ? [`Entry ${index} exists, but no node reports it now.`]
@@ -98,7 +98,7 @@ export function explainPendingCommit(
   return `Waiting for ${joinWithConjunction([...awaited, ...down], 'or')}.`;
 }
 
-function lacking(
+function explainMissingCopies(
   context: ExplanationContext,
   leader: ObservedNode | null,
   index: number,

@@ -21,10 +21,10 @@ export function explainLeadership(context: ExplanationContext): readonly string[
   const named = findNamedLeader(context.status);
   if (leader === null && named !== null)
     return [`${named} leads term ${context.status.term}, as its followers report. It cannot be asked from here.`];
-  return leader === null ? whyNone(context) : whyThis(context, leader);
+  return leader === null ? explainNoLeader(context) : explainLeader(context, leader);
 }
 
-function whyThis(context: ExplanationContext, leader: ObservedNode): readonly string[] {
+function explainLeader(context: ExplanationContext, leader: ObservedNode): readonly string[] {
   const { status: cluster } = context;
   const election = explainElectionWin(context, leader.id, cluster.term);
   const others = cluster.nodes.filter(({ id }) => id !== leader.id);
@@ -58,7 +58,7 @@ function whyThis(context: ExplanationContext, leader: ObservedNode): readonly st
   ];
 }
 
-function whyNone(context: ExplanationContext): readonly string[] {
+function explainNoLeader(context: ExplanationContext): readonly string[] {
   const { status } = context;
   const quorum = majority(listVoters(status).length);
   const links = observeConnectivity(status);
@@ -76,7 +76,7 @@ function whyNone(context: ExplanationContext): readonly string[] {
   if (reach < quorum) {
     return [
       `There is no leader: ${reach} of ${listVoters(status).length} nodes are connected, and an election needs ${quorum}.`,
-      ...missing(context),
+      ...explainAbsentVoters(context),
       ...before,
     ];
   }
@@ -85,12 +85,12 @@ function whyNone(context: ExplanationContext): readonly string[] {
   if (reach - waiting.length < quorum) return ['There is no leader: too few nodes may vote.', ...before];
   return [
     `There is no leader now, although ${reach} of ${listVoters(status).length} nodes could elect one.`,
-    ...attempts(context),
+    ...explainCandidates(context),
     ...before,
   ];
 }
 
-function missing(context: ExplanationContext): readonly string[] {
+function explainAbsentVoters(context: ExplanationContext): readonly string[] {
   const { status } = context;
   const links = observeConnectivity(status);
   return status.nodes.flatMap((node) => {
@@ -104,12 +104,12 @@ function missing(context: ExplanationContext): readonly string[] {
   });
 }
 
-function attempts(context: ExplanationContext): readonly string[] {
-  const standing = context.status.nodes.filter(
+function explainCandidates(context: ExplanationContext): readonly string[] {
+  const candidates = context.status.nodes.filter(
     ({ state, status }) => state === 'up' && (status?.role === 'candidate' || status?.role === 'pre-candidate'),
   );
-  if (standing.length === 0) return ['The first node whose election timeout expires will start an election.'];
-  return standing.flatMap(({ id, status }) => [
+  if (candidates.length === 0) return ['The first node whose election timeout expires will start an election.'];
+  return candidates.flatMap(({ id, status }) => [
     `${id} ${status?.role === 'candidate' ? `is a candidate in term ${status.term}` : `asks for pre-votes for term ${(status?.term ?? 0) + 1}`}.`,
     ...explainVoteRefusals(findVoteRepliesToCandidate(context, id)),
   ]);
