@@ -99,7 +99,7 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
 
 /** What is being typed at the end of `before`. With `behind`, the last word counts as finished. */
 function placeOf(before: string, among: readonly CommandSpec[], behind = false): Place | null {
-  const words = readable(before);
+  const words = splitUnfinished(before);
   if (words === null) return null;
   const last = words.at(-1);
   const touching = !behind && last !== undefined && last.end === before.length;
@@ -129,7 +129,7 @@ function startsWithCount(words: readonly CommandLineWord[]): boolean {
 }
 
 /** Splits an unfinished command line into words. An open quote counts as closed at the end of the line. */
-function readable(before: string): readonly CommandLineWord[] | null {
+function splitUnfinished(before: string): readonly CommandLineWord[] | null {
   for (const closing of ['', '"', "'"]) {
     try {
       return splitCommandLine(before + closing).map((word) => ({ ...word, end: Math.min(word.end, before.length) }));
@@ -166,7 +166,7 @@ function candidatesAt(
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
   const { spec, typed } = place;
-  if (spec === null) return Promise.resolve(verbs(place, among));
+  if (spec === null) return Promise.resolve(commandCandidates(place, among));
   if (place.flag !== null) {
     const flag = listFlags(spec.flags).find((candidate) => candidate.name === place.flag);
     return valuesOf(flag?.kind ?? 'text', place.flag === FORM ? OUTPUT_FORMATS : flag?.choices, typed, driver);
@@ -200,7 +200,7 @@ async function valuesAt(
 }
 
 /** Aliases, and commands of redis-cli and etcdctl, are offered only if no command name matches. */
-function verbs(place: Place, among: readonly CommandSpec[]): readonly CompletionCandidate[] {
+function commandCandidates(place: Place, among: readonly CommandSpec[]): readonly CompletionCandidate[] {
   if (place.words.length > 0) return [];
   const offered = place.repeated ? among.filter((spec) => spec.action === undefined) : among;
   const commands = offered.map((spec) => ({ text: spec.name, summary: spec.summary }));

@@ -66,8 +66,8 @@ export function applyLineEditorInput(
   history: readonly string[],
 ): LineEditorResult {
   if (state.search !== null) return editSearch(state, state.search, key, history);
-  if (key.type === 'text') return stay(insert(state, printable(key.text)));
-  if (key.type === 'paste') return stay(insert(state, pasted(state, key.text)));
+  if (key.type === 'text') return stay(insert(state, stripControls(key.text)));
+  if (key.type === 'paste') return stay(insert(state, sanitizePaste(state, key.text)));
   const recalled = recallKey(state, key.name, history);
   if (recalled !== null) return stay(recalled);
   const effect = effectOf(state, key.name);
@@ -151,7 +151,7 @@ function wellFormed(text: string): string {
   return text.replace(/\p{Cs}/gu, '\u{fffd}');
 }
 
-function printable(text: string): string {
+function stripControls(text: string): string {
   return wellFormed(text.replace(/\p{Cc}/gu, ''));
 }
 
@@ -159,7 +159,7 @@ function printable(text: string): string {
  * Replaces control characters in text that is pasted into the command line: by escape sequences if the cursor is inside double
  * quotes. Otherwise line ends and tabs become spaces, and others are removed.
  */
-function pasted(state: LineEditorState, text: string): string {
+function sanitizePaste(state: LineEditorState, text: string): string {
   const quoted = insideQuotes(state.text.slice(0, state.cursor));
   const trimmed = wellFormed(text.replace(/[\r\n]+$/, ''));
   return trimmed.replace(/\r\n|\p{Cc}/gu, (control) => {
@@ -196,7 +196,7 @@ function editSearch(
   key: LineEditorInputEvent,
   history: readonly string[],
 ): LineEditorResult {
-  if (key.type !== 'key') return stay(seek(state, search.query + printable(key.text), 0, history));
+  if (key.type !== 'key') return stay(seek(state, search.query + stripControls(key.text), 0, history));
   switch (key.name) {
     case 'ctrl-r':
     case 'up':

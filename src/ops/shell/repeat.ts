@@ -45,7 +45,7 @@ export async function runCommandRepeatedly(
   const spent = (): string => formatElapsedTime(performance.now() - started);
   let exit: CommandResult['exit'] = 0;
   for (let done = 1; ; done += 1) {
-    const result = numbered(await once(), done, times);
+    const result = numberResult(await once(), done, times);
     if (exit === 0) exit = result.exit;
     if (isFailedCommandResult(result)) {
       const left = done < times ? [`  stopped: ${times - done} of ${times} were not tried`] : [];
@@ -66,7 +66,7 @@ function partOf({ lines, json, ...result }: CommandResult): { lines: readonly st
 }
 
 /** `3) OK rev 12 …` on a terminal. Output to a pipe has no numbers, but each result ends with a line break. */
-function numbered({ trailer, ...result }: CommandResult, number: number, of: number): CommandResult {
+function numberResult({ trailer, ...result }: CommandResult, number: number, of: number): CommandResult {
   const label = `${String(number).padStart(String(of).length)}) `;
   const [first = '', ...others] = result.lines;
   const remark = trailer === undefined ? '' : `  ${trailer}`;

@@ -42,7 +42,7 @@ export function parseShellLineToCommand(
     form = typed.form;
     return { ok: true, line: prepareWords(typed, among, context, surface) };
   } catch (error) {
-    const problem = pointAt(line, error);
+    const problem = errorResult(line, error);
     return { ok: false, problem: form === 'json' ? asJsonLine(problem) : problem };
   }
 }
@@ -139,7 +139,7 @@ function inert(result: CommandResult): CommandPreparationResult {
   return { ok: true, line: fixedResult(result) };
 }
 
-function pointAt(line: string, error: unknown): CommandResult {
+function errorResult(line: string, error: unknown): CommandResult {
   const result = commandResultFromError(error, false);
   if (!(error instanceof UsageError) || error.column === null) return result;
   const [first = '', ...others] = result.lines;

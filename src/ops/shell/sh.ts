@@ -28,14 +28,14 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
     const exit = await runScript(invocation, driver, lines);
     const left = driver.status().faults.filter(({ id, until }) => until === null && !before.has(id));
     if (left.length > 0 && !globals.quiet)
-      io.err.write(`${escapeForTerminal(leftBehind(left, formatClusterSelectionFlags(invocation)))}\n`);
+      io.err.write(`${escapeForTerminal(activeFaultsNotice(left, formatClusterSelectionFlags(invocation)))}\n`);
     return exit;
   } finally {
     await driver.close();
   }
 }
 
-function leftBehind(faults: readonly ActiveFault[], flags: string): string {
+function activeFaultsNotice(faults: readonly ActiveFault[], flags: string): string {
   const [only, ...others] = faults;
   const listed = faults.map(({ id, command }) => `${id} (${command})`).join(', ');
   return others.length === 0

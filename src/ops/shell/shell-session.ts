@@ -141,7 +141,7 @@ export class InteractiveShell {
 
   #edit(key: LineEditorInputEvent): void {
     const before = this.#line;
-    const { state, effect } = applyLineEditorInput(this.#acceptGhost(key) ?? before, key, this.#history.lines);
+    const { state, effect } = applyLineEditorInput(this.#acceptSuggestion(key) ?? before, key, this.#history.lines);
     this.#line = state;
     if (effect === 'submit') void this.#submit();
     else if (effect === 'complete') void this.#complete();
@@ -165,7 +165,7 @@ export class InteractiveShell {
   }
 
   /** Accepts the dimmed suggestion on the right arrow or End at the end of the line; otherwise returns null. */
-  #acceptGhost(key: LineEditorInputEvent): LineEditorState | null {
+  #acceptSuggestion(key: LineEditorInputEvent): LineEditorState | null {
     const { text, cursor, search } = this.#line;
     const takes = key.type === 'key' && ['right', 'ctrl-f', 'end', 'ctrl-e'].includes(key.name);
     if (!takes || this.#spoken || search !== null || cursor !== text.length) return null;

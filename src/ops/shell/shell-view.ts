@@ -33,10 +33,10 @@ export function fitLineAroundCursor(
  * Formats the dimmed text after the shell's cursor: the rest of a line from the history, which the right arrow accepts, and the
  * command's remaining parameters, in brackets if both appear, limited to `cells`.
  */
-export function formatInlineSuggestion(line: string, ghost: string, hint: string, cells: number): string {
-  if (ghost === '') return hint === '' || /\s$/.test(line) ? hint : ` ${hint}`;
-  const words = [hint, hint.replace(/ ?\[--.*$/, '')].map((text) => `${ghost}  (${text})`);
-  return words.find((text) => !text.endsWith('()') && stringWidth(escapeForTerminal(text)) <= cells) ?? ghost;
+export function formatInlineSuggestion(line: string, suggestion: string, hint: string, cells: number): string {
+  if (suggestion === '') return hint === '' || /\s$/.test(line) ? hint : ` ${hint}`;
+  const words = [hint, hint.replace(/ ?\[--.*$/, '')].map((text) => `${suggestion}  (${text})`);
+  return words.find((text) => !text.endsWith('()') && stringWidth(escapeForTerminal(text)) <= cells) ?? suggestion;
 }
 
 const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));

@@ -15,16 +15,16 @@ import { respellEtcdctlFlags } from './etcdctl-flags.ts';
 type Translation = (rest: readonly CommandLineWord[], first: CommandLineWord) => readonly CommandLineWord[] | null;
 
 const TRANSLATIONS: Readonly<Record<string, Translation>> = {
-  setnx: (rest, first) => [like(first, 'cas'), ...rest, like(first, '--absent')],
-  dbsize: (rest, first) => (rest.length > 0 ? null : [like(first, 'range'), like(first, '--count')]),
-  info: (rest, first) => (rest.length > 0 ? null : [like(first, 'status')]),
-  ping: (rest, first) => (rest.length > 0 ? null : [like(first, 'status')]),
-  unlink: (rest, first) => [like(first, 'del'), ...rest],
+  setnx: (rest, first) => [replaceWord(first, 'cas'), ...rest, replaceWord(first, '--absent')],
+  dbsize: (rest, first) => (rest.length > 0 ? null : [replaceWord(first, 'range'), replaceWord(first, '--count')]),
+  info: (rest, first) => (rest.length > 0 ? null : [replaceWord(first, 'status')]),
+  ping: (rest, first) => (rest.length > 0 ? null : [replaceWord(first, 'status')]),
+  unlink: (rest, first) => [replaceWord(first, 'del'), ...rest],
   exists: ([key, ...rest], first) => (key === undefined || rest.length > 0 ? null : countOf(key, first)),
   del: delOf,
-  member: (rest, first) => (isOne(rest, 'list') ? [like(first, 'nodes')] : null),
+  member: (rest, first) => (isOne(rest, 'list') ? [replaceWord(first, 'nodes')] : null),
   endpoint: endpointOf,
-  'move-leader': (rest, first) => [like(first, 'transfer'), ...rest],
+  'move-leader': (rest, first) => [replaceWord(first, 'transfer'), ...rest],
   get: rangeOfGet,
   watch: watchOf,
   keys: ([pattern, ...rest], first) => (pattern === undefined ? null : [first, ...plainPrefix(pattern), ...rest]),
@@ -96,12 +96,15 @@ const SHAPED_LIKE: Readonly<Record<string, string>> = { setnx: 'put', exists: 'g
 
 /** For a name from redis-cli or etcdctl, returns a command with the same parameters; null if the name is unknown. */
 export function findCommandOrEquivalent(name: string, among: readonly CommandSpec[]): CommandSpec | null {
-  const like = name.toLowerCase();
-  return findCommand(name, among) ?? (Object.hasOwn(SHAPED_LIKE, like) ? findCommand(SHAPED_LIKE[like] ?? '', among) : null);
+  const replaceWord = name.toLowerCase();
+  return (
+    findCommand(name, among) ??
+    (Object.hasOwn(SHAPED_LIKE, replaceWord) ? findCommand(SHAPED_LIKE[replaceWord] ?? '', among) : null)
+  );
 }
 
 /** Another text at the same position in the line. It counts as unquoted, even if the original was quoted. */
-function like({ start, end }: CommandLineWord, text: string): CommandLineWord {
+function replaceWord({ start, end }: CommandLineWord, text: string): CommandLineWord {
   return { text, start, end, quoted: false };
 }
 
@@ -111,13 +114,18 @@ function isOne(rest: readonly CommandLineWord[], word: string): boolean {
 
 /** Translates redis' `exists KEY`: counts the keys in a range that contains only this key. The result is 1 or 0, as in redis. */
 function countOf(key: CommandLineWord, first: CommandLineWord): readonly CommandLineWord[] {
-  return [like(first, 'range'), key, { ...key, text: smallestKeyAfter(key.text), quoted: true }, like(first, '--count')];
+  return [
+    replaceWord(first, 'range'),
+    key,
+    { ...key, text: smallestKeyAfter(key.text), quoted: true },
+    replaceWord(first, '--count'),
+  ];
 }
 
 /** Translates etcdctl's `endpoint status` and `endpoint health`. Drops `--cluster`: `status` covers all nodes. */
 function endpointOf(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
   const asked = rest.filter(({ text }) => text !== '--cluster');
-  return isOne(asked, 'status') || isOne(asked, 'health') ? [like(first, 'status')] : null;
+  return isOne(asked, 'status') || isOne(asked, 'health') ? [replaceWord(first, 'status')] : null;
 }
 
 const DELETE_FLAGS_WITH_VALUE: readonly string[] = ['--deadline', '--if-revision', '--prefix', '--from', '--to'];
@@ -139,7 +147,7 @@ function delOf(rest: readonly CommandLineWord[], first: CommandLineWord): readon
   const etcdSwitch = rest.find(isSwitch);
   if (a !== undefined && b === undefined && etcdSwitch !== undefined) {
     const others = rest.filter((word) => word !== a && word !== etcdSwitch);
-    return [first, like(etcdSwitch, etcdSwitch.text === '--prefix' ? '--prefix' : '--from'), a, ...others];
+    return [first, replaceWord(etcdSwitch, etcdSwitch.text === '--prefix' ? '--prefix' : '--from'), a, ...others];
   }
   if (a === undefined || b === undefined) return null;
   const means = 'redis-cli deletes each of these keys, etcdctl all from the first up to the second';
@@ -156,7 +164,7 @@ function watchOf(rest: readonly CommandLineWord[], first: CommandLineWord): read
   );
   const [key] = splitKeys(rest, WATCH_FLAGS_WITH_VALUE).keys;
   if (at < 0 || key === undefined) return null;
-  return [first, like(first, '--prefix'), key, ...rest.filter((word, i) => word !== key && i !== at)];
+  return [first, replaceWord(first, '--prefix'), key, ...rest.filter((word, i) => word !== key && i !== at)];
 }
 
 const WATCH_FLAGS_WITH_VALUE: readonly string[] = ['--rev', '--from-revision', '--limit', '--deadline'];
@@ -182,10 +190,10 @@ function putOfSet(
   if (parsed === null) return null;
   const [, before, unit, time, after] = parsed;
   const isNew = before !== undefined || after !== undefined;
-  if (unit === undefined) return [like(first, 'cas'), key, value, like(first, '--absent')];
+  if (unit === undefined) return [replaceWord(first, 'cas'), key, value, replaceWord(first, '--absent')];
   if (!isNew) {
     const ttl = `${time}${unit.toLowerCase() === 'ex' ? 's' : 'ms'}`;
-    return [like(first, 'put'), key, value, like(option, '--ttl'), like(option, ttl)];
+    return [replaceWord(first, 'put'), key, value, replaceWord(option, '--ttl'), replaceWord(option, ttl)];
   }
   throw new UsageError('a key that must not exist cannot get a time to live in one command', {
     column: option.start,
@@ -203,14 +211,14 @@ function putOfSetex(
       column: first.start,
       next: 'write put KEY VALUE --ttl 30s',
     });
-  return [like(first, 'put'), key, value, like(time, '--ttl'), like(time, `${time.text}${unit}`)];
+  return [replaceWord(first, 'put'), key, value, replaceWord(time, '--ttl'), replaceWord(time, `${time.text}${unit}`)];
 }
 
 /** Translates etcdctl's lease commands, such as `lease timetolive 17` and `lease list`. */
 function leaseOf([action, ...rest]: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
   const name = action?.text ?? '';
   if (action === undefined || !Object.hasOwn(LEASE_ACTION_ALIASES, name)) return null;
-  return [first, like(action, LEASE_ACTION_ALIASES[name] ?? name), ...rest];
+  return [first, replaceWord(action, LEASE_ACTION_ALIASES[name] ?? name), ...rest];
 }
 
 /** Translates etcdctl's `elect NAME VALUE`, an election among programs; here `elect NODE` starts a Raft election. */
@@ -218,8 +226,8 @@ function claimOfElect(rest: readonly CommandLineWord[], first: CommandLineWord):
   const listens = rest.filter(({ text, quoted }) => !quoted && (text === '-l' || text === '--listen'));
   const [name, value, ...more] = rest.filter((word) => !listens.includes(word));
   if (name === undefined || more.length > 0 || /^n\d+$/.test(name.text)) return null;
-  if (listens.length > 0 && value === undefined) return [like(first, 'claim'), name, like(first, '--listen')];
-  return listens.length === 0 && value !== undefined ? [like(first, 'claim'), name, value] : null;
+  if (listens.length > 0 && value === undefined) return [replaceWord(first, 'claim'), name, replaceWord(first, '--listen')];
+  return listens.length === 0 && value !== undefined ? [replaceWord(first, 'claim'), name, value] : null;
 }
 
 const RANGE_FLAGS: Readonly<Record<string, string>> = { '--count-only': '--count', '--print-value-only': '--values-only' };
@@ -235,7 +243,7 @@ function rangeOfGet(rest: readonly CommandLineWord[], first: CommandLineWord): r
   const [key, end, ...more] = keys;
   const inOurs = (word: CommandLineWord): CommandLineWord => ({ ...word, text: RANGE_FLAGS[word.text] ?? word.text });
   if (key === undefined)
-    return typed.some(({ text }) => text.startsWith('--prefix=')) ? [like(first, 'range'), ...typed.map(inOurs)] : null;
+    return typed.some(({ text }) => text.startsWith('--prefix=')) ? [replaceWord(first, 'range'), ...typed.map(inOurs)] : null;
   // etcdctl's switches may be written `--prefix=true`.
   const flags = typed
     .filter(({ text }) => !/^--.*=false$/.test(text))
@@ -244,13 +252,13 @@ function rangeOfGet(rest: readonly CommandLineWord[], first: CommandLineWord): r
   const others = flags.filter(({ text }) => text !== '--prefix' && text !== '--from-key');
   // The word after an unknown flag may be its value. `range` then refuses that flag, not `--prefix`.
   if (has('--prefix') || has('--from-key')) {
-    const which = has('--prefix') ? [like(first, '--prefix'), ...keys] : keys;
-    return [like(first, 'range'), ...which, ...others.map(inOurs)];
+    const which = has('--prefix') ? [replaceWord(first, '--prefix'), ...keys] : keys;
+    return [replaceWord(first, 'range'), ...which, ...others.map(inOurs)];
   }
   if (more.length > 0 || has('--') || (end !== undefined && flags.some(isUnknownToRange))) return null;
   if (end !== undefined || flags.some(({ text }) => LIST_FLAG.test(text))) {
     const after = end ?? { ...key, text: smallestKeyAfter(key.text), quoted: true };
-    return [like(first, 'range'), key, after, ...others.map(inOurs)];
+    return [replaceWord(first, 'range'), key, after, ...others.map(inOurs)];
   }
   const kept = others.filter(({ text }) => !IDLE_FLAGS.includes(text));
   return kept.length === typed.length ? null : [first, key, ...kept];
@@ -278,13 +286,13 @@ const isCursor = (word: CommandLineWord | undefined): boolean => /^\d+$/.test(wo
  */
 function scanOf([cursor, ...rest]: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
   if (!isCursor(cursor) || rest.length === 0 || rest.length % 2 > 0) return null;
-  const words = [like(first, 'keys')];
+  const words = [replaceWord(first, 'keys')];
   for (let i = 0; i < rest.length; i += 2) {
     const [name, value] = [rest[i], rest[i + 1]];
     const option = name?.text.toLowerCase();
     if (name === undefined || value === undefined || (option !== 'match' && option !== 'count')) return null;
     if (option === 'match') words.push(...plainPrefix(value));
-    else words.push(like(name, '--limit'), value);
+    else words.push(replaceWord(name, '--limit'), value);
   }
   return words;
 }
