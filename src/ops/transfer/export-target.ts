@@ -28,7 +28,7 @@ export async function openExportTarget(path: string, out: TextSink, signal: Abor
     return { write: (data) => writeWithBackpressure(out, data), restart: null, finish: done, discard: done };
   try {
     const stats = statSync(path, { throwIfNoEntry: false }) ?? null;
-    if (stats === null || stats.isFile()) return await fileTarget(behindLinks(path), stats);
+    if (stats === null || stats.isFile()) return await fileTarget(resolveLinks(path), stats);
     if (stats.isFIFO()) return pipeTarget(await openPipe(path, signal), signal);
     const device = await open(path, 'w');
     const close = (): Promise<void> => device.close();
@@ -42,14 +42,14 @@ export async function openExportTarget(path: string, out: TextSink, signal: Abor
 async function done(): Promise<void> {}
 
 /** Resolves the symbolic links in an export's path to their target, even if the target does not exist yet. */
-function behindLinks(path: string): string {
+function resolveLinks(path: string): string {
   try {
     return realpathSync(path);
   } catch (error) {
     if (!isCode(error, 'ENOENT')) throw error;
   }
   try {
-    return behindLinks(resolve(dirname(path), readlinkSync(path)));
+    return resolveLinks(resolve(dirname(path), readlinkSync(path)));
   } catch (error) {
     // EINVAL: the export's path is not a symbolic link; another process created it after the ENOENT above.
     if (isCode(error, 'ENOENT') || isCode(error, 'EINVAL')) return path;

@@ -38,7 +38,7 @@ export async function loadImportResumeState(
       remark: `the import that stopped ${after} read this file in another way: starting from the beginning`,
     };
   }
-  if (!(await hasItsWrites(kv, found))) {
+  if (!(await hasImportedWrites(kv, found))) {
     return {
       ...FROM_START,
       remark: `the cluster does not have what was imported before it stopped ${after}: starting from the beginning`,
@@ -49,7 +49,7 @@ export async function loadImportResumeState(
 }
 
 /** Whether the cluster still has the writes of the interrupted import. False if a new cluster was created at the same address. */
-async function hasItsWrites(kv: KvClient, { witness, records }: ImportCheckpoint): Promise<boolean> {
+async function hasImportedWrites(kv: KvClient, { witness, records }: ImportCheckpoint): Promise<boolean> {
   // Checkpoints of the first release contain no key to verify. Each imported record has created at least one revision, so a lower
   // revision means another cluster.
   if (witness === null) return (await kv.range({ limit: 1, keysOnly: true })).revision >= records;
