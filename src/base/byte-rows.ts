@@ -35,7 +35,7 @@ export class PackedRecordQueue {
   #from = 0;
   #next = 0;
   /** Index in `#pages` of the page that was read last. Most reads need the same or the next page. */
-  #looked = 0;
+  #lastPage = 0;
 
   get length(): number {
     return this.#next - this.#from;
@@ -57,10 +57,10 @@ export class PackedRecordQueue {
   }
 
   /** Returns the location of a record in the queue by its position; 0 is the oldest record. */
-  spot(place: number): PackedRecordLocation {
-    const number = this.#from + place;
+  spot(index: number): PackedRecordLocation {
+    const number = this.#from + index;
     const page = this.#near(number) ?? this.#search(number);
-    assert(page !== undefined && place >= 0 && number < this.#next, 'a record is in a page', () => place);
+    assert(page !== undefined && index >= 0 && number < this.#next, 'a record is in a page', () => index);
     const { bytes, view, first } = page;
     return { bytes, view, at: view.getUint32(bytes.length - PLACE_BYTES * (number - first + 1), true) };
   }
@@ -89,10 +89,10 @@ export class PackedRecordQueue {
   }
 
   #near(number: number): Page | null {
-    for (let at = this.#looked; at < Math.min(this.#looked + 2, this.#pages.length); at += 1) {
+    for (let at = this.#lastPage; at < Math.min(this.#lastPage + 2, this.#pages.length); at += 1) {
       const page = this.#pages[at];
       if (page === undefined || number < page.first || number >= page.first + page.count) continue;
-      this.#looked = at;
+      this.#lastPage = at;
       return page;
     }
     return null;
@@ -105,7 +105,7 @@ export class PackedRecordQueue {
       if ((this.#pages[middle]?.first ?? 0) <= number) low = middle;
       else high = middle - 1;
     }
-    this.#looked = low;
+    this.#lastPage = low;
     return this.#pages[low];
   }
 

@@ -15,24 +15,24 @@ export class TimeOrderedHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapI
 
   push(added: Item): void {
     const items = this.#items;
-    let place = items.length;
-    while (place > 0) {
-      const parentAt = (place - 1) >> 1;
+    let index = items.length;
+    while (index > 0) {
+      const parentAt = (index - 1) >> 1;
       const parent = items[parentAt];
       if (parent === undefined || isBefore(parent, added)) break;
-      items[place] = parent;
-      place = parentAt;
+      items[index] = parent;
+      index = parentAt;
     }
-    items[place] = added;
+    items[index] = added;
   }
 
   pop(): void {
     const items = this.#items;
     const last = items.pop();
     if (last === undefined || items.length === 0) return;
-    let place = 0;
+    let index = 0;
     for (;;) {
-      let childAt = 2 * place + 1;
+      let childAt = 2 * index + 1;
       let child = items[childAt];
       const right = items[childAt + 1];
       if (child !== undefined && right !== undefined && isBefore(right, child)) {
@@ -40,10 +40,10 @@ export class TimeOrderedHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapI
         childAt += 1;
       }
       if (child === undefined || isBefore(last, child)) break;
-      items[place] = child;
-      place = childAt;
+      items[index] = child;
+      index = childAt;
     }
-    items[place] = last;
+    items[index] = last;
   }
 
   clear(): void {

@@ -41,8 +41,8 @@ function column(dots: readonly number[], height: number): number {
 }
 
 /** Returns a round number for the upper edge of a chart, at or above the highest value: 1, 2 or 5 times a power of ten. */
-export function chooseChartMaximum(values: readonly (number | null)[], least: number): number {
-  const highest = Math.max(least, ...values.map((value) => value ?? 0));
+export function chooseChartMaximum(values: readonly (number | null)[], min: number): number {
+  const highest = Math.max(min, ...values.map((value) => value ?? 0));
   const power = 10 ** Math.floor(Math.log10(highest));
   return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= highest) ?? highest;
 }

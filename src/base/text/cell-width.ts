@@ -143,7 +143,7 @@ export function wrapWithHangingIndent(text: string, width: number, ellipsis: str
   const named = LEAD.exec(text)?.[0] ?? '';
   const lead = measureTextWidth(named) * 2 <= width ? named : (/^ */.exec(text)?.[0] ?? '');
   const rows = wrapTextByWord(text.slice(lead.length), width - measureTextWidth(lead), ellipsis);
-  return rows.length === 0 ? [''] : rows.map((row, place) => (place === 0 ? lead : ' '.repeat(measureTextWidth(lead))) + row);
+  return rows.length === 0 ? [''] : rows.map((row, index) => (index === 0 ? lead : ' '.repeat(measureTextWidth(lead))) + row);
 }
 
 /** Chinese punctuation that must not begin a line; `OPENING` contains punctuation that must not end one. */

@@ -24,11 +24,11 @@ export function parseDurationRange(text: string): readonly [number, number] {
   const high = text.slice(dots + 2);
   const unit = /[a-z]+$/.exec(high)?.[0] ?? '';
   const low = text.slice(0, dots);
-  const least = parseDuration(/\d$/.test(low) ? `${low}${unit}` : low);
-  const most = parseDuration(high);
-  if (most < least)
+  const min = parseDuration(/\d$/.test(low) ? `${low}${unit}` : low);
+  const max = parseDuration(high);
+  if (max < min)
     throw new UsageError(`"${text}" ends before it begins`, { next: 'write the smaller duration first: 80ms..120ms' });
-  return [least, most];
+  return [min, max];
 }
 
 /** Formats a duration in the shortest form that `parseDuration` reads back as the same number: `500ms`, `10s`, `2m`. */

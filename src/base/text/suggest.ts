@@ -5,7 +5,7 @@ import editDistance from 'damerau-levenshtein';
 const MAX_COMPARED_CHARACTERS = 64;
 
 /** Nearest first. Words that start with the typed text count as near. */
-export function suggestSimilarWords(typed: string, known: readonly string[], most = 3): readonly string[] {
+export function suggestSimilarWords(typed: string, known: readonly string[], max = 3): readonly string[] {
   const wanted = typed.toLowerCase();
   if (wanted.length === 0 || wanted.length > MAX_COMPARED_CHARACTERS) return [];
   const allowed = wanted.length <= 3 ? 1 : wanted.length <= 6 ? 2 : 3;
@@ -13,7 +13,7 @@ export function suggestSimilarWords(typed: string, known: readonly string[], mos
     .map((word) => ({ word, distance: word.startsWith(wanted) ? 0.5 : editDistance(wanted, word.toLowerCase()).steps }))
     .filter(({ word, distance }) => distance <= allowed && distance < word.length)
     .sort((a, b) => a.distance - b.distance || a.word.localeCompare(b.word, 'en'))
-    .slice(0, most)
+    .slice(0, max)
     .map(({ word }) => word);
 }
 
