@@ -52,7 +52,7 @@ function byRevisionThenChange(a: Numbered, b: Numbered): number {
 
 function twice(numbered: readonly Numbered[]): ConsistencyViolation | null {
   const changes = numbered.filter(({ isChange }) => isChange);
-  const at = changes.findIndex(({ revision }, place) => place > 0 && changes[place - 1]?.revision === revision);
+  const at = changes.findIndex(({ revision }, index) => index > 0 && changes[index - 1]?.revision === revision);
   const [first, second] = [changes[at - 1], changes[at]];
   if (first === undefined || second === undefined) return null;
   const text = `${describeOperation(second.operation)}: ${describeOperation(first.operation)} has the same revision, and both changed the store`;
@@ -74,8 +74,8 @@ function order(numbered: readonly Numbered[]): ConsistencyViolation | null {
       if (other === undefined || latestEffectMicros(other.operation) >= each.operation.call) break;
       if (highest === null || other.revision > highest.revision) highest = other;
     }
-    const least: number = highest === null ? 0 : highest.revision + Number(each.isChange);
-    if (highest === null || each.revision >= least) continue;
+    const min: number = highest === null ? 0 : highest.revision + Number(each.isChange);
+    if (highest === null || each.revision >= min) continue;
     const text = `${describeOperation(each.operation)}: it was called after ${describeOperation(highest.operation)} had returned`;
     return violation('revision-order', text, [each.operation, highest.operation]);
   }
@@ -135,7 +135,7 @@ class Replay {
 
   run(): ConsistencyViolation | null {
     for (const each of this.#numbered) {
-      const trouble = this.#trouble(each);
+      const trouble = this.#violation(each);
       if (trouble !== null) return trouble;
       if (each.operation.op === 'revoke') this.#endLease(each.operation, each.revision);
       else if (each.isChange) this.#change(each);
@@ -164,7 +164,7 @@ class Replay {
     return known;
   }
 
-  #trouble({ operation, revision, isChange }: Numbered): ConsistencyViolation | null {
+  #violation({ operation, revision, isChange }: Numbered): ConsistencyViolation | null {
     // A write's response describes the state before the write, so it is compared with the previous revision.
     const at = isChange ? revision - 1 : revision;
     switch (operation.op) {
@@ -194,8 +194,8 @@ class Replay {
       const trouble = this.#expect(operation, key, value, at);
       if (trouble !== null) return trouble;
     }
-    for (const [place, { key }] of possibleSteps(operation).entries()) {
-      const deleted = operation.result?.results[place]?.deleted;
+    for (const [index, { key }] of possibleSteps(operation).entries()) {
+      const deleted = operation.result?.results[index]?.deleted;
       const trouble =
         deleted === undefined
           ? null

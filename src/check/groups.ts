@@ -33,10 +33,10 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
   const judged = history.filter(mustBeLinearizable);
   const leases = findLeaseKeys(judged);
   const sorted = keysOf(judged, leases);
-  const forest = new Forest();
+  const forest = new DisjointSets();
   const touched = new Map<string, readonly string[]>();
   for (const operation of judged) {
-    if (operation.op === 'range') forest.join(remembered(touched, sorted, operation.range));
+    if (operation.op === 'range') forest.join(memoizeRanges(touched, sorted, operation.range));
     else if (operation.op === 'txn' || operation.op === 'revoke') forest.join(keysTouchedByOperation(operation, leases));
   }
   const members = new Map<string, { keys: string[]; operations: RecordedOperation[]; ranged: boolean }>();
@@ -48,7 +48,7 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
   for (const key of sorted) memberOf(`=${forest.rootOf(key)}`).keys.push(key);
   for (const operation of judged) {
     const [key] =
-      operation.op === 'range' ? remembered(touched, sorted, operation.range) : keysTouchedByOperation(operation, leases);
+      operation.op === 'range' ? memoizeRanges(touched, sorted, operation.range) : keysTouchedByOperation(operation, leases);
     // The revocation of a lease without keys changes nothing, so it is not checked, unless its response reports deleted keys.
     if (key === undefined && operation.op === 'revoke' && (operation.result?.deleted ?? 0) === 0) continue;
     const member = memberOf(key === undefined ? '' : `=${forest.rootOf(key)}`);
@@ -58,7 +58,7 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
   return [...members.values()]
     .map((group) => ({
       ...group,
-      operations: withoutUnseen(group.operations, group.keys, leases).sort((a, b) => a.call - b.call),
+      operations: dropUnobservedWrites(group.operations, group.keys, leases).sort((a, b) => a.call - b.call),
     }))
     .sort((a, b) => a.operations.length - b.operations.length);
 }
@@ -73,7 +73,7 @@ function keysOf(operations: readonly RecordedOperation[], leases: KeysOfLeases):
 }
 
 /** Returns the keys of a range read from a cache, since clients read the same few ranges repeatedly. */
-function remembered(
+function memoizeRanges(
   memo: Map<string, readonly string[]>,
   sorted: readonly string[],
   range: RecordedRangeQuery,
@@ -95,7 +95,7 @@ interface Seen {
  * without them. Such a write stays if a response reported only the existence of a value or a difference from it, or if another
  * `cas` of unknown outcome might depend on the value.
  */
-function withoutUnseen(
+function dropUnobservedWrites(
   operations: readonly RecordedOperation[],
   keys: readonly string[],
   leases: KeysOfLeases,
@@ -105,7 +105,7 @@ function withoutUnseen(
   const seen = new Map<string, Seen>(keys.map((key) => [key, { values: new Set(), partly: false }]));
   const touched = new Map<string, readonly string[]>();
   for (const operation of operations) {
-    if (operation.op === 'range') scanRange(operation, remembered(touched, keys, operation.range), seen);
+    if (operation.op === 'range') scanRange(operation, memoizeRanges(touched, keys, operation.range), seen);
     else if (operation.op === 'txn') scanTransaction(operation, seen);
     else if (operation.op !== 'revoke') observe(operation, seen.get(operation.key));
     else if ((operation.result?.deleted ?? null) !== null)
@@ -143,9 +143,9 @@ function scanTransaction(operation: RecordedOperation & { op: 'txn' }, seen: Rea
     if (equal && result?.succeeded === true) of.values.add(value);
     else of.partly = true;
   }
-  for (const [place, { key, op }] of possibleSteps(operation).entries()) {
+  for (const [index, { key, op }] of possibleSteps(operation).entries()) {
     const of = seen.get(key);
-    const reported = result?.results[place];
+    const reported = result?.results[index];
     if (of === undefined || reported === undefined || op === 'put') continue;
     if (reported.value !== undefined) of.values.add(reported.value);
     if (reported.deleted === false) of.values.add(null);
@@ -171,7 +171,7 @@ function scanRange(
 }
 
 /** Disjoint sets of keys (union-find), to join the keys that one operation touches. */
-class Forest {
+class DisjointSets {
   readonly #parents = new Map<string, string>();
 
   rootOf(key: string): string {

@@ -99,8 +99,8 @@ export class LinearizationSearch {
 
   /** Continues the linearizability search until it has visited `configurations` more search states, or has ended. */
   run(configurations: number): LinearizationSearchStatus {
-    const most = this.#visited + configurations;
-    while (this.#result === 'open' && this.#visited < most) {
+    const max = this.#visited + configurations;
+    while (this.#result === 'open' && this.#visited < max) {
       if (this.#left === 0) this.#result = 'linearizable';
       else if (this.#node <= this.#operations.length) this.#tryCall(this.#node - 1);
       else this.#backtrack(this.#node - 1 - this.#operations.length);

@@ -11,11 +11,11 @@ export function describeOperation(operation: RecordedOperation): string {
 
 /** Describes a recorded operation without the name of its client process, for example `get "x" → "5"`. */
 export function describeCall(operation: RecordedOperation): string {
-  const asked = askedWords(operation);
+  const asked = describeRequest(operation);
   if (operation.outcome === 'unknown') return `${asked} → ? (unknown)`;
   if (operation.outcome === 'failed') return `${asked} (failed)`;
   const revision = operation.revision === null ? '' : ` at revision ${operation.revision}`;
-  return `${asked}${answerWords(operation)}${operation.stale ? ' (stale)' : ''}${revision}`;
+  return `${asked}${describeResponse(operation)}${operation.stale ? ' (stale)' : ''}${revision}`;
 }
 
 export function formatModelValue(value: string | null): string {
@@ -24,26 +24,26 @@ export function formatModelValue(value: string | null): string {
 }
 
 /** For example `x = "5", y absent`. */
-export function formatModelState(state: readonly (readonly [string, string | null])[], most = 8): string {
+export function formatModelState(state: readonly (readonly [string, string | null])[], max = 8): string {
   const words = state
-    .slice(0, most)
+    .slice(0, max)
     .map(([key, value]) =>
       value === null ? `${formatModelValue(key)} absent` : `${formatModelValue(key)} = ${formatModelValue(value)}`,
     );
-  return state.length > most ? `${words.join(', ')} and ${state.length - most} more` : words.join(', ');
+  return state.length > max ? `${words.join(', ')} and ${state.length - max} more` : words.join(', ');
 }
 
-function askedWords(operation: RecordedOperation): string {
+function describeRequest(operation: RecordedOperation): string {
   switch (operation.op) {
     case 'put':
-      return stepWords(operation);
+      return describeStep(operation);
     case 'get':
     case 'delete':
       return `${operation.op} ${formatModelValue(operation.key)}`;
     case 'cas':
       return `cas ${formatModelValue(operation.key)} from ${formatModelValue(operation.expect)} to ${formatModelValue(operation.value)}`;
     case 'range':
-      return `range ${rangeWords(operation.range)}`;
+      return `range ${describeRange(operation.range)}`;
     case 'revoke':
       return `revoke lease ${formatModelValue(operation.lease)}`;
     case 'txn': {
@@ -58,20 +58,20 @@ function askedWords(operation: RecordedOperation): string {
   }
 }
 
-const stepsWords = (steps: readonly RecordedStep[]): string => `[${steps.map((step) => stepWords(step)).join('; ')}]`;
+const stepsWords = (steps: readonly RecordedStep[]): string => `[${steps.map((step) => describeStep(step)).join('; ')}]`;
 
-function stepWords(step: RecordedStep): string {
+function describeStep(step: RecordedStep): string {
   if (step.op !== 'put') return `${step.op} ${formatModelValue(step.key)}`;
   const lease = step.lease === undefined ? '' : ` with lease ${formatModelValue(step.lease)}`;
   return `put ${formatModelValue(step.key)} = ${formatModelValue(step.value)}${lease}`;
 }
 
-function resultWords({ deleted, value }: RecordedStepResult): string {
+function describeResult({ deleted, value }: RecordedStepResult): string {
   if (deleted !== undefined) return deleted ? 'deleted' : 'nothing there';
   return value === undefined ? 'done' : formatModelValue(value);
 }
 
-function answerWords(operation: RecordedOperation): string {
+function describeResponse(operation: RecordedOperation): string {
   switch (operation.op) {
     case 'put':
       return '';
@@ -88,7 +88,7 @@ function answerWords(operation: RecordedOperation): string {
       return result.swapped ? ' → swapped' : ` → refused${current}`;
     }
     case 'range':
-      return operation.result === null ? '' : ` → ${rowsWords(operation.result)}`;
+      return operation.result === null ? '' : ` → ${describeRows(operation.result)}`;
     case 'revoke': {
       const deleted = operation.result?.deleted ?? null;
       return deleted === null ? '' : ` → ${deleted} keys ended`;
@@ -96,23 +96,23 @@ function answerWords(operation: RecordedOperation): string {
     case 'txn': {
       const { result } = operation;
       if (result === null) return '';
-      return ` → ${result.succeeded ? 'then' : 'else'} [${result.results.map(resultWords).join('; ')}]`;
+      return ` → ${result.succeeded ? 'then' : 'else'} [${result.results.map(describeResult).join('; ')}]`;
     }
   }
 }
 
-function rangeWords({ start, end, prefix, limit, reverse }: RecordedRangeQuery): string {
+function describeRange({ start, end, prefix, limit, reverse }: RecordedRangeQuery): string {
   const bounds =
-    prefix !== null && start === '' && end === null ? `${formatModelValue(prefix)}*` : boundsWords(start, end, prefix);
+    prefix !== null && start === '' && end === null ? `${formatModelValue(prefix)}*` : describeBounds(start, end, prefix);
   return `${bounds}${limit === 0 ? '' : ` limit ${limit}`}${reverse ? ' reverse' : ''}`;
 }
 
-function boundsWords(start: string, end: string | null, prefix: string | null): string {
+function describeBounds(start: string, end: string | null, prefix: string | null): string {
   const within = `${formatModelValue(start)}..${end === null ? '' : formatModelValue(end)}`;
   return prefix === null ? within : `${within} with ${formatModelValue(prefix)}*`;
 }
 
-function rowsWords({ kvs, count, more }: RecordedRangeResult): string {
+function describeRows({ kvs, count, more }: RecordedRangeResult): string {
   const rows = kvs.slice(0, MAX_ROWS).map(({ key, value }) => `${formatModelValue(key)} = ${formatModelValue(value)}`);
   if (kvs.length > MAX_ROWS) rows.push(`and ${kvs.length - MAX_ROWS} more`);
   return `[${rows.join(', ')}]${count === null ? '' : ` of ${count}`}${more === true ? ', cut off' : ''}`;

@@ -23,8 +23,8 @@ interface KeyHistory {
   readonly seen: { readonly value: string | null; readonly by: RecordedOperation }[];
 }
 
-/** Finds violations that need no search: the first `most` by call time, at most one for each operation. */
-export function findObviousViolations(history: readonly RecordedOperation[], most = 10): readonly ConsistencyViolation[] {
+/** Finds violations that need no search: the first `max` by call time, at most one for each operation. */
+export function findObviousViolations(history: readonly RecordedOperation[], max = 10): readonly ConsistencyViolation[] {
   const found = new Map<RecordedOperation | undefined, ConsistencyViolation>();
   const add = (violation: ConsistencyViolation | null): void => {
     if (violation !== null && !found.has(violation.operations[0])) found.set(violation.operations[0], violation);
@@ -34,7 +34,7 @@ export function findObviousViolations(history: readonly RecordedOperation[], mos
     const finder = new ChangeFinder(of.changes);
     for (const { value, by } of of.seen) add(judge(key, value, by, of, finder));
   }
-  return [...found.values()].sort((a, b) => (a.operations[0]?.call ?? 0) - (b.operations[0]?.call ?? 0)).slice(0, most);
+  return [...found.values()].sort((a, b) => (a.operations[0]?.call ?? 0) - (b.operations[0]?.call ?? 0)).slice(0, max);
 }
 
 function byKey(history: readonly RecordedOperation[]): ReadonlyMap<string, KeyHistory> {
@@ -151,20 +151,20 @@ class ChangeFinder {
 /** Detects recorded responses that no state of the store allows, since they contradict themselves or their request. */
 function impossibleAnswer(operation: RecordedOperation): ConsistencyViolation | null {
   if (operation.outcome !== 'ok') return null;
-  const text = operation.op === 'cas' ? casTrouble(operation) : operation.op === 'range' ? rangeTrouble(operation) : null;
+  const text = operation.op === 'cas' ? casProblem(operation) : operation.op === 'range' ? rangeProblem(operation) : null;
   if (text === null) return null;
   const keys =
     operation.op === 'range' ? (operation.result?.kvs ?? []).map(({ key }) => key) : keysTouchedByOperation(operation, new Map());
   return { rule: 'impossible-answer', keys, text: `${describeOperation(operation)}: ${text}`, operations: [operation] };
 }
 
-function casTrouble({ expect, value, result }: RecordedOperation & { op: 'cas' }): string | null {
+function casProblem({ expect, value, result }: RecordedOperation & { op: 'cas' }): string | null {
   if (result?.current === undefined) return null;
   if (result.swapped) return result.current === value ? null : 'it swapped, but the value is another';
   return result.current === expect ? 'it was refused although the value was the expected one' : null;
 }
 
-function rangeTrouble({ range, result }: RecordedOperation & { op: 'range' }): string | null {
+function rangeProblem({ range, result }: RecordedOperation & { op: 'range' }): string | null {
   const kvs = result?.kvs ?? [];
   const outside = kvs.find(({ key }) => !isKeyInRecordedRange(key, range));
   if (outside !== undefined) return `${formatModelValue(outside.key)} is not in the range`;

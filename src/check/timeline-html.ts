@@ -33,14 +33,14 @@ export function renderTimelineHtml(report: LinearizabilityReport, { title, lines
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escaped(`${report.verdict}: ${title}`)}</title>
+<title>${escapeHtml(`${report.verdict}: ${title}`)}</title>
 <style>${STYLE}</style>
 </head>
 <body>
-<h1>${escaped(report.verdict)}</h1>
-<p><code>${escaped(title)}</code></p>
+<h1>${escapeHtml(report.verdict)}</h1>
+<p><code>${escapeHtml(title)}</code></p>
 <ul>
-${lines.map((line) => `<li>${escaped(line)}</li>`).join('\n')}
+${lines.map((line) => `<li>${escapeHtml(line)}</li>`).join('\n')}
 </ul>
 ${report.violations.length === 0 ? '' : renderChart(report)}</body>
 </html>
@@ -50,7 +50,7 @@ ${report.violations.length === 0 ? '' : renderChart(report)}</body>
 function renderChart(report: LinearizabilityReport): string {
   const layout = layoutTimeline(report, MAX_COLUMNS, MAX_BARS);
   const marks = labelBars(layout.bars);
-  const violations = report.violations.map(({ rule, text }) => `<li>${escaped(rule)}: ${escaped(text)}</li>`).join('\n');
+  const violations = report.violations.map(({ rule, text }) => `<li>${escapeHtml(rule)}: ${escapeHtml(text)}</li>`).join('\n');
   const { culprit } = report;
   const order =
     culprit === null
@@ -61,7 +61,7 @@ function renderChart(report: LinearizabilityReport): string {
 <ol>
 ${violations}
 </ol>
-<p>${escaped(order)}Numbers are places in that order, letters have none; red is the contradiction, a dashed bar never ended. ${hidden}Time runs
+<p>${escapeHtml(order)}Numbers are places in that order, letters have none; red is the contradiction, a dashed bar never ended. ${hidden}Time runs
 to the right, one column for all calls up to the next return.</p>
 <figure>${drawing(layout, marks)}</figure>
 <table>
@@ -75,7 +75,7 @@ function drawing({ lanes, bars, columns }: TimelineLayout, marks: readonly strin
   const height = (lanes.length + 1) * LANE;
   const rows = lanes.map((name, lane) => {
     const y = lane * LANE + LANE;
-    return `<text x="8" y="${y + 5}">${escaped(name.slice(0, 18))}</text><line x1="${NAMES}" y1="${y}" x2="${width}" y2="${y}"/>`;
+    return `<text x="8" y="${y + 5}">${escapeHtml(name.slice(0, 18))}</text><line x1="${NAMES}" y1="${y}" x2="${width}" y2="${y}"/>`;
   });
   const drawn = bars.map((bar, at) => barShape(bar, marks[at] ?? '', width));
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" role="img">\n${[...rows, ...drawn].join('\n')}\n</svg>`;
@@ -89,7 +89,7 @@ function barShape(bar: TimelineBar, mark: string, width: number): string {
   const words = `${mark}  ${describeCall(bar.operation)}`;
   const room = Math.max(mark.length, Math.floor((end - x - 8) / 8));
   const label = words.length > room ? words.slice(0, room).trimEnd() : words;
-  return `<g><title>${escaped(tooltip(bar))}</title><rect class="${kind}${bar.to === null ? ' open' : ''}" x="${x}" y="${y - 12}" width="${end - x}" height="24" rx="4"/><text x="${x + 5}" y="${y + 5}">${escaped(label)}</text></g>`;
+  return `<g><title>${escapeHtml(tooltip(bar))}</title><rect class="${kind}${bar.to === null ? ' open' : ''}" x="${x}" y="${y - 12}" width="${end - x}" height="24" rx="4"/><text x="${x + 5}" y="${y + 5}">${escapeHtml(label)}</text></g>`;
 }
 
 function tooltip({ operation }: TimelineBar): string {
@@ -99,14 +99,14 @@ function tooltip({ operation }: TimelineBar): string {
 
 function tableRow({ operation, isViolating }: TimelineBar, mark: string): string {
   const times = `${operation.call} to ${operation.return ?? '?'} µs`;
-  const cells = [mark, operation.process, describeCall(operation), times].map((text) => `<td>${escaped(text)}</td>`);
+  const cells = [mark, operation.process, describeCall(operation), times].map((text) => `<td>${escapeHtml(text)}</td>`);
   return `<tr${isViolating ? ' class="guilty"' : ''}>${cells.join('')}</tr>`;
 }
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
 
 /** Escapes text for an HTML page and makes control characters visible; only line breaks are kept. */
-function escaped(text: string): string {
+function escapeHtml(text: string): string {
   return text
     .split('\n')
     .map((line) => escapeForTerminal(line).replace(/[&<>"']/g, (character) => ENTITIES[character] ?? ''))

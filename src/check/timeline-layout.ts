@@ -93,9 +93,9 @@ function violatingOperations({ violations, culprit }: LinearizabilityReport): re
 function placesOf({ culprit }: LinearizabilityReport): ReadonlyMap<RecordedOperation, number> {
   const placed = culprit?.order.placed ?? [];
   return new Map(
-    placed.flatMap((at, place) => {
+    placed.flatMap((at, index) => {
       const operation = culprit?.group.operations[at];
-      return operation === undefined ? [] : [[operation, place + 1] as const];
+      return operation === undefined ? [] : [[operation, index + 1] as const];
     }),
   );
 }

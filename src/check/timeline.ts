@@ -40,7 +40,7 @@ export function renderTimelineText(report: LinearizabilityReport, { width, ascii
   const layout = layoutTimeline(report, Math.floor((cells - MAX_NAME) / PITCH), MAX_BARS);
   const marks = labelBars(layout.bars);
   return [...rows(layout, marks, cells, glyphs), '', ...legend(report, layout, marks)]
-    .map((line) => (ascii ? plain(line) : line))
+    .map((line) => (ascii ? toAscii(line) : line))
     .map((line) => cut(line, cells, glyphs.cut));
 }
 
@@ -93,7 +93,7 @@ function legend(report: LinearizabilityReport, { bars, hidden, state }: Timeline
 }
 
 /** Replaces the arrows and ellipses of the timeline by ASCII characters. Other non-ASCII text, such as keys, stays. */
-function plain(line: string): string {
+function toAscii(line: string): string {
   return line.replaceAll('→', '->').replaceAll('…', '~');
 }
 

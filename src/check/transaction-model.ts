@@ -84,7 +84,7 @@ export class TransactionModel implements SequentialKvModel {
     const name = state * this.#operations.length + operation;
     const known = this.#steps.get(name);
     if (known !== undefined) return known;
-    const next = this.#carryOut(this.#states.get(state), operation);
+    const next = this.#apply(this.#states.get(state), operation);
     const after = next === null ? NO_TRANSITION : this.#states.numberOf(next);
     this.#steps.set(name, after);
     return after;
@@ -150,7 +150,7 @@ export class TransactionModel implements SequentialKvModel {
   }
 
   /** Returns the keys' values and leases after the operation; null if the operation's recorded response contradicts `state`. */
-  #carryOut(state: Int32Array, operation: number): Int32Array | null {
+  #apply(state: Int32Array, operation: number): Int32Array | null {
     const compiled = this.#operations[operation];
     assert(compiled !== undefined, 'an operation is one of the group');
     if ('reported' in compiled) return satisfiesRange(state, compiled) ? state : null;
@@ -241,12 +241,12 @@ export class TransactionModel implements SequentialKvModel {
   }
 
   #stepsOf(steps: readonly RecordedStep[], results: readonly RecordedStepResult[]): readonly Step[] {
-    return steps.map((step, place) => {
+    return steps.map((step, index) => {
       const slot = this.#slot(step.key);
-      const reported = step.op === 'put' ? step.value : results[place]?.value;
+      const reported = step.op === 'put' ? step.value : results[index]?.value;
       const value = reported === undefined ? UNREPORTED_VALUE : this.#values.numberOf(slot, reported);
       const lease = step.op === 'put' && step.lease !== undefined ? this.#leaseNumber(step.lease) : NO_LEASE;
-      return { op: step.op, slot, value, lease, deleted: results[place]?.deleted ?? null };
+      return { op: step.op, slot, value, lease, deleted: results[index]?.deleted ?? null };
     });
   }
 

@@ -80,8 +80,8 @@ export function hasOperationChangedStore(operation: RecordedOperation): boolean 
     case 'txn': {
       const { result } = operation;
       if (result === null) return null;
-      const changes = possibleSteps(operation).map(({ op }, place) =>
-        op === 'delete' ? (result.results[place]?.deleted ?? null) : op === 'put',
+      const changes = possibleSteps(operation).map(({ op }, index) =>
+        op === 'delete' ? (result.results[index]?.deleted ?? null) : op === 'put',
       );
       return changes.includes(true) || (changes.includes(null) ? null : false);
     }
@@ -99,8 +99,8 @@ export function valuesSeenByTransaction(operation: Transaction): readonly (reado
   const equal = result.succeeded ? compare.filter((each) => each.equal) : [];
   const steps = possibleSteps(operation);
   const written = new Set(steps.filter(({ op }) => op !== 'get').map(({ key }) => key));
-  const read = steps.flatMap(({ key, op }, place) => {
-    const value = result.results[place]?.value;
+  const read = steps.flatMap(({ key, op }, index) => {
+    const value = result.results[index]?.value;
     return op !== 'get' || value === undefined || written.has(key) ? [] : [[key, value] as const];
   });
   return [...equal.map(({ key, value }) => [key, value] as const), ...read];
