@@ -28,7 +28,7 @@ type Values = Record<string, unknown>;
 
 export async function runConfigCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals, args } = invocation;
-  const [action = 'show', name, value] = spelledOut(args);
+  const [action = 'show', name, value] = withVerb(args);
   if (action === 'path') {
     const path = userSettingsPath(io.env);
     await printLinesOrJson(io, globals, [path], { path });
@@ -62,7 +62,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
 }
 
 /** Adds the omitted verb: `config theme` is `config get theme`, and `config theme light` is `config set theme light`. */
-function spelledOut(args: readonly string[]): readonly string[] {
+function withVerb(args: readonly string[]): readonly string[] {
   const [first = '', ...rest] = args;
   if (!isName(first) && !isKeyName(first)) return args;
   return [rest.length === 0 ? 'get' : 'set', first, ...rest];
