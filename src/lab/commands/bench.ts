@@ -69,9 +69,9 @@ function checkWritable(file: string): void {
 }
 
 function checkValueSize({ mix, valueBytes }: BenchmarkOptions): void {
-  const most = (LIMITS.recordBytes - LIMITS.keyBytes) / 2;
-  if (mix === 'txn' && valueBytes > most)
-    throw new UsageError('two values of this size do not fit into one transaction', { next: `--value-size ${most} at most` });
+  const max = (LIMITS.recordBytes - LIMITS.keyBytes) / 2;
+  if (mix === 'txn' && valueBytes > max)
+    throw new UsageError('two values of this size do not fit into one transaction', { next: `--value-size ${max} at most` });
 }
 
 async function measure(

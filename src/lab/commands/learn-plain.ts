@@ -42,7 +42,7 @@ export async function runPlainTextLesson(
   const pages = new Map<number, LessonPage>();
   const printer = new LessonPagePrinter((text) => (globals.json ? Promise.resolve() : printLinesOrJson(io, globals, text, null)));
   try {
-    const exit = await goThrough(plain, {
+    const exit = await runPages(plain, {
       restart: flags.restart || isAlone,
       answer: lines === null ? fromList(list ?? []) : (page) => lines.answer(page),
       onShown: (page) => {
@@ -66,7 +66,7 @@ interface Ways {
   readonly onShown: (page: LessonPage) => void;
 }
 
-async function goThrough({ lesson, world, progress, language, signal }: PlainTextLessonOptions, options: Ways): Promise<number> {
+async function runPages({ lesson, world, progress, language, signal }: PlainTextLessonOptions, options: Ways): Promise<number> {
   const leaving = new AbortController();
   const kept = progress.of(lesson);
   let exit = LEFT;

@@ -122,7 +122,7 @@ export const formatSimulationOptions = (options: SimOptions): readonly string[] 
 export function formatSimulationResults(results: readonly SimResult[], totals: SimulationTotals): readonly string[] {
   const [only] = results;
   const rows: [string, string][] = [
-    ['seeds', seedsWords(totals)],
+    ['seeds', describeSeeds(totals)],
     ['virtual time', `${formatElapsedTime(totals.virtualMs)} in ${formatElapsedTime(totals.elapsedMs)}${jobsWords(totals)}`],
     [
       'operations',
@@ -136,23 +136,23 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
       'snapshots',
       `${formatWithCommas(totals.snapshotsTaken)} taken, ${formatWithCommas(totals.snapshotsInstalled)} installed from a leader`,
     ],
-    ['faults', faultsWords(totals)],
-    ...WINDOWS.map((name, place): [string, string] => [place === 0 ? 'windows' : '', windowWords(name, totals)]),
-    ['recovery', recoveryWords(totals)],
+    ['faults', describeFaults(totals)],
+    ...WINDOWS.map((name, index): [string, string] => [index === 0 ? 'windows' : '', describeWindows(name, totals)]),
+    ['recovery', describeRecovery(totals)],
     ['slowest recovery', totals.slowest === null ? 'none' : `${totals.slowest.recoveryMs} ms, seed ${totals.slowest.seed}`],
     ...(results.length === 1 && only !== undefined ? ([['trace hash', only.hash]] satisfies [string, string][]) : []),
-    ['histories', historiesWords(totals)],
+    ['histories', describeHistories(totals)],
     ['verdict', VERDICT_WORDS[simulationVerdict(totals)]],
   ];
   return alignTextColumns(rows);
 }
 
-function windowWords(name: Window, { missedWindows, windows }: SimulationTotals): string {
+function describeWindows(name: Window, { missedWindows, windows }: SimulationTotals): string {
   const { hit, reached } = windows[name];
   return `${name}: ${formatWithCommas(reached)} reached, ${formatWithCommas(hit)} hit${missedWindows?.includes(name) ? ', which is not a pass' : ''}`;
 }
 
-function recoveryWords({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals): string {
+function describeRecovery({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals): string {
   if (recoveryP99Ms === null) return 'none';
   const limit =
     recoveryLimitMs === null
@@ -163,18 +163,18 @@ function recoveryWords({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals): st
 
 const jobsWords = ({ jobs }: SimulationTotals): string => (jobs === 1 ? '' : `, ${jobs} seeds at a time`);
 
-function historiesWords({ seeds, historiesGivenUp, givenUpSeeds }: SimulationTotals): string {
+function describeHistories({ seeds, historiesGivenUp, givenUpSeeds }: SimulationTotals): string {
   const judged = `${formatWithCommas(seeds - historiesGivenUp)} linearizable`;
   if (historiesGivenUp === 0) return `${judged}, 0 undecided`;
   const named = givenUpSeeds.join(', ') + (historiesGivenUp > givenUpSeeds.length ? ', …' : '');
   return `${judged}, ${historiesGivenUp} undecided (seed ${named}), which is not a pass`;
 }
 
-function seedsWords({ seeds, elapsedMs }: SimulationTotals): string {
+function describeSeeds({ seeds, elapsedMs }: SimulationTotals): string {
   return elapsedMs > 0 ? `${formatWithCommas(seeds)}, ${formatWithCommas((seeds / elapsedMs) * 60_000)} a minute` : String(seeds);
 }
 
-function faultsWords({ faults }: SimulationTotals): string {
+function describeFaults({ faults }: SimulationTotals): string {
   const counts = Object.entries(faults);
   const all = counts.reduce((total, [, count]) => total + count, 0);
   return `${formatWithCommas(all)}: ${counts.map(([kind, count]) => `${kind} ${formatWithCommas(count)}`).join(', ')}`;

@@ -19,7 +19,7 @@ export interface SimulationSeedRange {
   readonly onDone: (done: number) => void;
 }
 
-export const simulationSeedAt = (first: number, place: number): number => (first + place) % 2 ** 32;
+export const simulationSeedAt = (first: number, index: number): number => (first + index) % 2 ** 32;
 
 /**
  * Simulates all seeds in order, up to the first that violates an invariant; every lower seed is complete by then. After an
@@ -35,12 +35,12 @@ export async function simulateSeedRange(
   let end = count;
   const work = async (lane: SimulationWorker): Promise<void> => {
     while (next < end && !signal.aborted) {
-      const place = next;
+      const index = next;
       next += 1;
-      const result = await Promise.race([lane.run(simulationSeedAt(first, place)), interrupted]);
+      const result = await Promise.race([lane.run(simulationSeedAt(first, index)), interrupted]);
       if (result === null) return;
-      results.set(place, result);
-      if (result.failure !== null) end = Math.min(end, place + 1);
+      results.set(index, result);
+      if (result.failure !== null) end = Math.min(end, index + 1);
       onDone(results.size);
     }
   };
@@ -58,7 +58,7 @@ export async function simulateSeedRange(
 
 /** Creates the workers of `simulate`: for one job, the current thread; for several jobs, one thread each. */
 export function createSimulationWorkers(jobs: number, overrides: SimOptionOverrides): readonly SimulationWorker[] {
-  return jobs === 1 ? [ownLane(overrides)] : Array.from({ length: jobs }, () => threadLane(overrides));
+  return jobs === 1 ? [inlineWorker(overrides)] : Array.from({ length: jobs }, () => threadWorker(overrides));
 }
 
 /** Simulates one seed. Drops the operations of the result, since those of thousands of runs would fill the memory. */
@@ -67,7 +67,7 @@ export function simulateSingleSeed(seed: number, overrides: SimOptionOverrides):
   return { ...result, schedule: result.failure === null ? [] : result.schedule, operations: [] };
 }
 
-function ownLane(overrides: SimOptionOverrides): SimulationWorker {
+function inlineWorker(overrides: SimOptionOverrides): SimulationWorker {
   return {
     run: async (seed) => {
       await nextTurn();
@@ -77,7 +77,7 @@ function ownLane(overrides: SimOptionOverrides): SimulationWorker {
   };
 }
 
-function threadLane(overrides: SimOptionOverrides): SimulationWorker {
+function threadWorker(overrides: SimOptionOverrides): SimulationWorker {
   const thread = new Worker(threadModuleUrl('lab/commands/seed-thread'), { workerData: overrides });
   return {
     run: (seed) =>
