@@ -24,12 +24,12 @@ export interface LiveEnvironmentOptions {
 
 export class LiveEnvironment implements ScenarioEnvironment {
   readonly driver: ClusterDriver;
-  readonly #parts: LiveEnvironmentOptions;
+  readonly #options: LiveEnvironmentOptions;
   #lookedAt = 0;
 
-  constructor(parts: LiveEnvironmentOptions) {
-    this.driver = createDriverWithReplacedMethods(parts.driver, { status: () => this.#fresh() });
-    this.#parts = parts;
+  constructor(options: LiveEnvironmentOptions) {
+    this.driver = createDriverWithReplacedMethods(options.driver, { status: () => this.#fresh() });
+    this.#options = options;
   }
 
   at(node: NodeId): Call {
@@ -42,7 +42,7 @@ export class LiveEnvironment implements ScenarioEnvironment {
     const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
     if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
     const until = performance.now() + deadlineMs;
-    const { token } = this.#parts;
+    const { token } = this.#options;
     const connection = await dialNode({
       url,
       token,
@@ -83,21 +83,21 @@ export class LiveEnvironment implements ScenarioEnvironment {
 
   async poll(): Promise<void> {
     const since = performance.now();
-    await this.#parts.driver.refresh(ASK_MS);
+    await this.#options.driver.refresh(ASK_MS);
     this.#lookedAt = since;
   }
 
   close(): Promise<void> {
-    return this.#parts.close();
+    return this.#options.close();
   }
 
   async #sleep(ms: number): Promise<void> {
-    await sleep(ms, undefined, { signal: this.#parts.signal });
+    await sleep(ms, undefined, { signal: this.#options.signal });
   }
 
   /** A node's status from before the last poll counts as missing: the node may have restarted since. */
   #fresh(): ClusterStatus {
-    const cluster = this.#parts.driver.status();
+    const cluster = this.#options.driver.status();
     const nodes = cluster.nodes.map((node) => {
       const isOld = node.state === 'up' && (node.seenAt ?? 0) < this.#lookedAt;
       return isOld ? { ...node, status: null } : node;

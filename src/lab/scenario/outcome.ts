@@ -12,7 +12,7 @@ export function formatCommandOutcome(result: CommandResult, isRead: boolean): re
   // The columns of `history` from TIME on differ between runs.
   const { columns = [], rows = [] } = result.table ?? {};
   if (columns.includes('TIME')) return alignTextColumns([columns, ...rows].map((row) => row.slice(0, columns.indexOf('TIME'))));
-  return isStatement(result) ? [] : result.lines;
+  return isActionResult(result) ? [] : result.lines;
 }
 
 /** The error if the command could not be executed at all. Null if it was, even if the cluster refused it. */
@@ -36,6 +36,6 @@ export function faultIdFromCommandResult({ json }: CommandResult): number | null
 }
 
 /** True for an action such as a kill. Its text is left out, since process and fault numbers differ between runs. */
-function isStatement({ json }: CommandResult): boolean {
+function isActionResult({ json }: CommandResult): boolean {
   return typeof json === 'object' && json !== null && 'done' in json;
 }

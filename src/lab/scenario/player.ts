@@ -187,8 +187,8 @@ export class ScenarioInterpreter {
   }
 
   async #end(words: string): Promise<ScenarioStatementResult> {
-    const place = this.#faults.findLastIndex(({ line }) => line === words || line.startsWith(`${words} `));
-    const [fault] = place < 0 ? [] : this.#faults.splice(place, 1);
+    const index = this.#faults.findLastIndex(({ line }) => line === words || line.startsWith(`${words} `));
+    const [fault] = index < 0 ? [] : this.#faults.splice(index, 1);
     if (fault === undefined)
       throw new UsageError(`no fault was set by "${words}"`, { next: 'write end and the statement that injected it' });
     return this.#command({ type: 'command', line: `heal ${fault.id}`, at: null });

@@ -72,7 +72,7 @@ export class VirtualFaultHost implements FaultHost {
     for (const node of this.#cluster.nodes.values()) {
       const mine = ({ node: id }: { readonly node: NodeId | '*' }): boolean => id === node.id;
       const disks = rules.disks.filter(mine);
-      const slow = disks.map(({ slowMs }) => slowMs).filter(([, most]) => most > 0);
+      const slow = disks.map(({ slowMs }) => slowMs).filter(([, max]) => max > 0);
       const sum = (pick: 0 | 1): number => slow.reduce((total, span) => total + span[pick], 0);
       node.disk.slow(slow.length === 0 ? null : [sum(0), sum(1)]);
       node.disk.hang(disks.some(({ hang }) => hang));

@@ -101,6 +101,6 @@ export function flightsLike(flights: readonly Flight[], like: Pick<FlightStateme
 
 export function formatFlightStatement(verb: FlightVerb, flight: Flight, flights: readonly Flight[]): string {
   const { kind, from, to } = flight.message;
-  const place = flightsLike(flights, flight.message).indexOf(flight) + 1;
-  return `${verb} ${kind}${place > 1 ? ` ${place}` : ''} from ${from} to ${to}`;
+  const index = flightsLike(flights, flight.message).indexOf(flight) + 1;
+  return `${verb} ${kind}${index > 1 ? ` ${index}` : ''} from ${from} to ${to}`;
 }
