@@ -5,8 +5,8 @@ import { etcdClient } from '../../ops/etcd/keys/etcd-kv.ts';
 import { EtcdTransport, NO_CREDENTIALS } from '../../ops/etcd/transport/transport.ts';
 
 /** Each client begins at another node, so that most writes are forwarded. */
-export function createEtcdClient(ports: readonly number[], place: number, token: string): { kv: KvClient; close(): void } {
-  const urls = ports.map((_, at) => `http://127.0.0.1:${ports[(place + at) % ports.length]}`);
+export function createEtcdClient(ports: readonly number[], index: number, token: string): { kv: KvClient; close(): void } {
+  const urls = ports.map((_, at) => `http://127.0.0.1:${ports[(index + at) % ports.length]}`);
   const transport = new EtcdTransport(urls, { ...NO_CREDENTIALS, user: 'torture', password: token });
   return { kv: etcdClient(new EtcdCaller(transport, [])), close: () => transport.close() };
 }

@@ -23,13 +23,13 @@ const FASTEST_CLOCK = 2;
 export const MAX_LEASE_EXPIRY_MS = 2 * TTL_MS + 2 * LIMITS.electionMs;
 
 export class LeaseHolder {
-  readonly #parts: LeaseHolderOptions;
+  readonly #options: LeaseHolderOptions;
   readonly keys: string[] = [];
   #stopped = false;
   readonly #done: Promise<void>;
 
-  constructor(parts: LeaseHolderOptions) {
-    this.#parts = parts;
+  constructor(options: LeaseHolderOptions) {
+    this.#options = options;
     this.#done = this.#work();
   }
 
@@ -41,7 +41,7 @@ export class LeaseHolder {
   async #work(): Promise<void> {
     while (!this.#stopped) {
       const calledAt = historyClockUs();
-      const lease = await this.#parts.kv.grantLease(TTL_MS, { deadlineMs: CALL_MS }).catch(() => null);
+      const lease = await this.#options.kv.grantLease(TTL_MS, { deadlineMs: CALL_MS }).catch(() => null);
       if (lease === null) await sleep(ROUND_MS);
       else await this.#hold(lease.id, calledAt);
     }
@@ -49,7 +49,7 @@ export class LeaseHolder {
 
   /** Renews a lease until it expires or the epoch ends, then records its expiry. Times are in microseconds. */
   async #hold(lease: number, grantedAt: number): Promise<void> {
-    const { kv, prefix, recorder } = this.#parts;
+    const { kv, prefix, recorder } = this.#options;
     const key = `${prefix}${this.keys.length}`;
     this.keys.push(key);
     let renewedAt = grantedAt;

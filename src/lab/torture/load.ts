@@ -46,18 +46,18 @@ function groupPrefix(epoch: number, name: string): string {
 }
 
 export class TortureLoad {
-  readonly #parts: TortureLoadOptions;
+  readonly #options: TortureLoadOptions;
   readonly #keys: readonly string[];
   readonly #workers: Promise<void>[];
   readonly #leaseHolders: readonly LeaseHolder[];
   #stopped = false;
   #values = 0;
 
-  constructor(parts: TortureLoadOptions) {
-    this.#parts = parts;
-    this.#keys = tortureEpochKeys(parts.epoch);
-    this.#workers = parts.clients.map((client, at) => this.#work(client, at));
-    this.#leaseHolders = parts.clients.flatMap((client, at) => this.#holdLeases(client, at));
+  constructor(options: TortureLoadOptions) {
+    this.#options = options;
+    this.#keys = tortureEpochKeys(options.epoch);
+    this.#workers = options.clients.map((client, at) => this.#work(client, at));
+    this.#leaseHolders = options.clients.flatMap((client, at) => this.#holdLeases(client, at));
   }
 
   async stop(): Promise<void> {
@@ -71,13 +71,13 @@ export class TortureLoad {
 
   #holdLeases(client: KvClient, at: number): readonly LeaseHolder[] {
     if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
-    const { epoch, recorder } = this.#parts;
+    const { epoch, recorder } = this.#options;
     const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), LONG_DEADLINE_MS);
     return [new LeaseHolder({ kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
   }
 
   async #work(client: KvClient, at: number): Promise<void> {
-    const { meter, recorder, clients, perSecond, random } = this.#parts;
+    const { meter, recorder, clients, perSecond, random } = this.#options;
     const mine = random.fork(`client ${at}`);
     const spacingMs = (1_000 * clients.length) / perSecond;
     const log = historyLog(recorder, `c${at}`, meter);
@@ -104,7 +104,7 @@ export class TortureLoad {
     if (choice < 0.3) {
       const value = this.#freshValue(random);
       seen.set(key, value);
-      this.#parts.onWritten(await kv.put(key, value));
+      this.#options.onWritten(await kv.put(key, value));
     } else if (choice < 0.65) {
       seen.set(key, (await kv.get(key)).kv?.value ?? null);
     } else if (choice < 0.82) {
@@ -113,14 +113,14 @@ export class TortureLoad {
       seen.set(key, null);
       await kv.delete(key);
     } else {
-      const prefix = groupPrefix(this.#parts.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
+      const prefix = groupPrefix(this.#options.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
       await kv.range({ prefix, limit: random.next() < 0.3 ? 2 : 0, reverse: random.next() < 0.3 });
     }
   }
 
   /** Writes two keys of a group in one transaction, if the first still has the last value seen. */
   async #putBoth(kv: KvClient, log: CallLog<number>, random: RandomSource, seen: Map<string, string | null>): Promise<void> {
-    const prefix = groupPrefix(this.#parts.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
+    const prefix = groupPrefix(this.#options.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
     const first = random.integer(0, KEYS_OF_A_GROUP);
     const keys = [`${prefix}${first}`, `${prefix}${(first + 1) % KEYS_OF_A_GROUP}`] as const;
     const value = this.#freshValue(random);
@@ -150,6 +150,6 @@ export class TortureLoad {
   /** Creates a value that is unique in the torture test. Lengths vary, so that log records end anywhere in a disk sector. */
   #freshValue(random: RandomSource): string {
     this.#values += 1;
-    return `${this.#parts.epoch}.${this.#values}`.padEnd(random.integer(4, 200), '.');
+    return `${this.#options.epoch}.${this.#values}`.padEnd(random.integer(4, 200), '.');
   }
 }

@@ -45,8 +45,8 @@ export async function startTortureCluster(
   // others.
   const ports = Object.values(file.options.etcdApi?.ports ?? {});
   const etcd = etcdApi ? await import('./etcd-clients.ts') : null;
-  const own = Array.from({ length: clients }, (_, place) => {
-    if (etcd !== null) return etcd.createEtcdClient(ports, place, token);
+  const own = Array.from({ length: clients }, (_, index) => {
+    if (etcd !== null) return etcd.createEtcdClient(ports, index, token);
     const kv = connect();
     return { kv, close: () => kv.close() };
   });

@@ -93,9 +93,9 @@ function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]):
   const { options, acked, unknown, leaderChanges, epochs } = result;
   const kinds = new Set(hits);
   const kills = hits.filter((kind) => kind === 'kill-leader').length;
-  const least = Math.round(options.minPerSecond * epochs.length);
+  const min = Math.round(options.minPerSecond * epochs.length);
   return [
-    acked < least ? `only ${acked} operations were acknowledged, fewer than ${least}` : '',
+    acked < min ? `only ${acked} operations were acknowledged, fewer than ${min}` : '',
     kinds.size === 0 ? 'no fault was injected' : '',
     result.promises.every(({ checked }) => checked === 0) ? 'no node told anything of itself' : '',
     DEPOSING_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0 ? 'the leader never changed' : '',

@@ -100,7 +100,7 @@ export class TortureRunner {
       this.#enter('judging');
       await Promise.all(this.#verdicts);
       await this.#checker.close();
-      this.#takeBroken();
+      this.#collectViolations();
       this.#watcher.stop();
       this.#enter('over');
       clearInterval(ticking);
@@ -146,7 +146,7 @@ export class TortureRunner {
     const stopWork = this.#longLived.work();
     this.#diagnosis.start();
     try {
-      const rateBefore = await this.#steady();
+      const rateBefore = await this.#waitForRate();
       this.#enter('fault');
       const injected = rateBefore === null ? [] : await this.#inject(planned);
       const [ackedBefore, since] = [meter.acked, performance.now()];
@@ -167,12 +167,12 @@ export class TortureRunner {
       const operations = this.#operations;
       const unknown = operations.filter(({ outcome }) => outcome === 'unknown').length;
       const report = { epoch: planned.number, atMs, faults, holdMs: planned.holdMs, rateBefore: rateBefore ?? 0, rateDuring };
-      this.#handToJudge(operations, { ...report, recoveryMs, convergenceMs, operations: operations.length, unknown });
+      this.#checkEpoch(operations, { ...report, recoveryMs, convergenceMs, operations: operations.length, unknown });
     } finally {
       this.#diagnosis.stop();
       await Promise.all([load.stop(), stopWork()]);
     }
-    this.#takeBroken();
+    this.#collectViolations();
   }
 
   async #checkDiagnosis(epoch: number): Promise<void> {
@@ -200,7 +200,7 @@ export class TortureRunner {
         if (this.#isOver) return;
         this.#enter('fault');
         this.#excuse(action);
-        const obstacle = await this.#parts.driver.act(action).then(() => this.#becomeLevel(), errorMessageOf);
+        const obstacle = await this.#parts.driver.act(action).then(() => this.#waitForConvergence(), errorMessageOf);
         if (obstacle !== null && !this.#aborted) this.#failed.push(`replacing ${node}: ${obstacle}`);
       }
     }
@@ -208,14 +208,14 @@ export class TortureRunner {
   }
 
   /** Adds what the observer has seen to the result: violations, and processes that ended without a fault. */
-  #takeBroken(): void {
+  #collectViolations(): void {
     const ended = this.#watcher.ended.splice(0).map((text) => `a node ended by itself: ${text}`);
     const broken = this.#watcher.broken.filter((text) => !this.#broken.includes(text));
     this.#broken.push(...ended, ...broken);
   }
 
   /** Waits until the required rate is reached, and returns the rate; null if it is not reached in time. */
-  async #steady(): Promise<number | null> {
+  async #waitForRate(): Promise<number | null> {
     const { minPerSecond } = this.#parts.options;
     await pause(RATE_WINDOW_MS, this.#parts.signal);
     const reached = await poll(() => this.#rate(RATE_WINDOW_MS) >= minPerSecond, {
@@ -273,7 +273,7 @@ export class TortureRunner {
     await driver.act({ type: 'heal', fault: null }).catch((error: Error) => this.#failed.push(`healing: ${error.message}`));
     // Waits for the injected faults to complete before the nodes are compared: a member change may still be starting its new
     // node.
-    const level = Promise.all(injected).then(() => this.#becomeLevel());
+    const level = Promise.all(injected).then(() => this.#waitForConvergence());
     const isBack = (): true | null => (this.#rate(BACK_WINDOW_MS) >= options.minPerSecond ? true : null);
     const recovered = await poll(isBack, { timeoutMs: RECOVERY_MS, signal: this.#parts.signal });
     const recoveryMs = recovered === null ? null : Math.round(performance.now() - since);
@@ -292,12 +292,12 @@ export class TortureRunner {
   }
 
   /** Waits until all nodes have converged. Returns null then, or the remaining obstacle after a timeout. */
-  async #becomeLevel(): Promise<string | null> {
+  async #waitForConvergence(): Promise<string | null> {
     const { driver } = this.#parts;
     const giveUpAt = performance.now() + CONVERGENCE_MS;
     let goal = 0;
     for (;;) {
-      await this.#startEnded();
+      await this.#restartExited();
       await driver.refresh(REFRESH_MS);
       const status = driver.status();
       if (goal === 0) goal = highestNodeCommitIndex(status);
@@ -308,7 +308,7 @@ export class TortureRunner {
   }
 
   /** A node may hit its failing disk just before the fault is healed, and so be down afterwards. */
-  async #startEnded(): Promise<void> {
+  async #restartExited(): Promise<void> {
     const { driver } = this.#parts;
     const down = driver.status().nodes.filter(({ state }) => state === 'down');
     if (down.length > 0) await driver.act({ type: 'restart', nodes: down.map(({ id }) => id) }).catch(() => null);
@@ -327,7 +327,7 @@ export class TortureRunner {
     this.#settled.push(...allowedFinalValues(final, this.#operations));
   }
 
-  #handToJudge(operations: readonly RecordedOperation[], report: Omit<TortureEpochReport, 'verdict'>): void {
+  #checkEpoch(operations: readonly RecordedOperation[], report: Omit<TortureEpochReport, 'verdict'>): void {
     const verdict = this.#checker.check(`epoch ${report.epoch}`, operations).then(
       (judgement) => {
         this.#judged += 1;
