@@ -14,11 +14,7 @@ export async function dialNode(request: NodeDialOptions): Promise<NodeConnection
   const { url, token, ca, timeoutMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  const {
-    socket,
-    clusterId,
-    isTold: isAnnounced,
-  } = await dialWebSocket({ url, token, tls, timeoutMs }, (open) => ({
+  const { socket, clusterId, isAnnounced } = await dialWebSocket({ url, token, tls, timeoutMs }, (open) => ({
     ...connectionFeatures(open),
     socket: new RpcSocket(open, { role: 'server', handlers, log: SILENT, onClose: () => onClose() }),
   }));

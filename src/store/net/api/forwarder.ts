@@ -44,14 +44,14 @@ export class LeaderForwarder {
     const until = performance.now() + deadlineMs;
     const { self, fate } = this.#options;
     const there = fate(self, leader.id);
-    if (there === 'drop') return vanished(until);
+    if (there === 'drop') return timeOutDropped(until);
     const socket = await this.#socketTo(leader, deadlineMs);
     await pause(delayOf(there));
     const reply = socket.request(method, params, Math.max(1, until - performance.now()));
     // A refusal travels over the same link as a result.
     await Promise.allSettled([reply]);
     const back = fate(leader.id, self);
-    if (back === 'drop') return vanished(until);
+    if (back === 'drop') return timeOutDropped(until);
     await pause(delayOf(back));
     if (performance.now() > until) throw new RpcError('UNKNOWN_OUTCOME');
     return reply;
@@ -82,7 +82,7 @@ export class LeaderForwarder {
 }
 
 /** Simulates that a link fault dropped a forwarded call: the caller gets no response until its deadline. */
-async function vanished(until: number): Promise<never> {
+async function timeOutDropped(until: number): Promise<never> {
   await pause(until - performance.now());
   throw new RpcError('UNKNOWN_OUTCOME');
 }

@@ -50,7 +50,7 @@ export class ReplicatedCallRunner {
       const { reply, at } = await this.#service.propose(command, deadlineMs);
       return answer(reply, at);
     });
-    return (needsTransactionFeature(command) ? this.#blameOlderLeader(method, answered) : answered) as Promise<
+    return (needsTransactionFeature(command) ? this.#mapOlderLeaderError(method, answered) : answered) as Promise<
       RpcMethodResult<M>
     >;
   }
@@ -84,14 +84,14 @@ export class ReplicatedCallRunner {
     params: RpcMethodParams<M>,
     local: (deadlineMs: number) => Promise<RpcMethodResult<M>>,
   ): Promise<RpcMethodResult<M>> {
-    return this.#blameOlderLeader(method, this.#router.run(method, params, 'read', local)) as Promise<RpcMethodResult<M>>;
+    return this.#mapOlderLeaderError(method, this.#router.run(method, params, 'read', local)) as Promise<RpcMethodResult<M>>;
   }
 
   /**
    * Turns the error of a leader of release 0.1.0 into UPGRADE_NEEDED. Such a leader knows neither the new methods nor
    * the new parameters of `kv.put`, which this node has already validated.
    */
-  async #blameOlderLeader(method: ForwardedMethodName, answered: Promise<unknown>): Promise<unknown> {
+  async #mapOlderLeaderError(method: ForwardedMethodName, answered: Promise<unknown>): Promise<unknown> {
     try {
       return await answered;
     } catch (error) {

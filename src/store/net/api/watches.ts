@@ -44,8 +44,8 @@ interface Watch extends KeyRangeBounds {
   /** Since when the watch needs compacted revisions; null if it does not. */
   heldSince: number | null;
   wantsProgress: boolean;
-  /** Last revision up to which this watch's client was told of all events. */
-  told: number;
+  /** The client has been sent all events up to this revision. */
+  notifiedUpTo: number;
 }
 
 /** Watches whose connection was full are retried this often. */
@@ -139,10 +139,10 @@ export class KeyWatchRegistry {
     if (next <= compactedBelow) throw compacted(next, compactedBelow);
   }
 
-  #add(fixed: Omit<Watch, 'cursor' | 'told' | 'heldSince' | 'wantsProgress'>, next: number, prevKv: boolean): Watch {
+  #add(fixed: Omit<Watch, 'cursor' | 'notifiedUpTo' | 'heldSince' | 'wantsProgress'>, next: number, prevKv: boolean): Watch {
     if (this.count === 0) this.#listen(this.#service.changes());
     const cursor = new WatchCursor(fixed, prevKv, next, this.#indexed);
-    const watch = { ...fixed, cursor, told: next - 1, heldSince: null, wantsProgress: false };
+    const watch = { ...fixed, cursor, notifiedUpTo: next - 1, heldSince: null, wantsProgress: false };
     this.#index.add(watch);
     this.#ready.add(watch);
     // A watch that begins in the past needs progress too, even if no revision follows.
@@ -249,7 +249,7 @@ export class KeyWatchRegistry {
       left -= 1;
       this.#shareProgress(mine);
       for (const watch of mine.values()) {
-        if (watch.told >= newest) continue;
+        if (watch.notifiedUpTo >= newest) continue;
         watch.wantsProgress = true;
         this.#ready.add(watch);
       }
@@ -259,12 +259,12 @@ export class KeyWatchRegistry {
   /** Reports the progress of a connection's idle watches in one notification, if its client accepts that. */
   #shareProgress(mine: ReadonlyMap<number, Watch>): void {
     const upTo = this.#indexed;
-    const idle = [...mine.values()].filter(({ cursor, told }) => told < upTo && cursor.next(upTo) > upTo);
+    const idle = [...mine.values()].filter(({ cursor, notifiedUpTo }) => notifiedUpTo < upTo && cursor.next(upTo) > upTo);
     const [first, ...others] = idle;
     if (first === undefined || others.length === 0 || this.#service.unfitness() !== null) return;
     const { receiver } = first;
     if ('notify' in receiver && receiver.sharesNotices && receiver.bufferedBytes <= LIMITS.fullConnectionBytes)
-      this.#tell(first, [], upTo, others);
+      this.#notify(first, [], upTo, others);
   }
 
   *#all(): IterableIterator<Watch> {
@@ -330,9 +330,9 @@ export class KeyWatchRegistry {
     const { events, next } = batch;
     const lost = watch.takesOneEvent ? firstSharedRevision(events) : null;
     if (lost !== null) return this.#endBefore(watch, lost, events);
-    const isNews = events.length > 0 || (watch.wantsProgress && next - 1 > watch.told);
+    const isNews = events.length > 0 || (watch.wantsProgress && next - 1 > watch.notifiedUpTo);
     const twins = events.length > 0 && watch.receiver.sharesNotices ? this.#twinsOf(watch) : [];
-    if (isNews && !this.#tell(watch, events, next - 1, twins)) return false;
+    if (isNews && !this.#notify(watch, events, next - 1, twins)) return false;
     for (const twin of twins) this.#ready.delete(twin);
     for (const each of [watch, ...twins]) this.#advance(each, batch, history);
     return true;
@@ -368,16 +368,16 @@ export class KeyWatchRegistry {
   /** Ends the watch of an older client, which would lose events of revision `at`. Earlier events are sent first. */
   #endBefore(watch: Watch, at: number, events: readonly WatchEvent[]): boolean {
     const before = events.filter(({ revision }) => revision < at);
-    if (before.length > 0 && !this.#tell(watch, before, at - 1)) return false;
+    if (before.length > 0 && !this.#notify(watch, before, at - 1)) return false;
     this.#end(watch, { kind: 'COMPACTED', detail: lostEvents(at).message, compactedBelow: at }, at);
     return true;
   }
 
-  #tell(watch: Watch, events: WatchEvent[], upTo: number, others: readonly Watch[] = []): boolean {
+  #notify(watch: Watch, events: WatchEvent[], upTo: number, others: readonly Watch[] = []): boolean {
     const notice: Notice = { watch: watch.id, events, revision: asRevision(upTo) };
     if (others.length > 0) notice.also = others.map(({ id }) => id);
     if (!('notify' in watch.receiver && watch.receiver.notify('kv.event', notice))) return false;
-    for (const each of [watch, ...others]) each.told = upTo;
+    for (const each of [watch, ...others]) each.notifiedUpTo = upTo;
     return true;
   }
 

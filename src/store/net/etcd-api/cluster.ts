@@ -30,31 +30,31 @@ export interface ClusterParts {
 type Report = Pick<MemberStatus, 'etcdApi' | 'fullDisk' | 'shortage' | 'divergence'>;
 
 export class EtcdCluster {
-  readonly #parts: ClusterParts;
+  readonly #options: ClusterParts;
   /** What each member told last, so that one that is down keeps its URL. */
   readonly #reports = new Map<NodeId, Report>();
   readonly ids: Pick<etcd.ResponseHeader, 'cluster_id' | 'member_id'>;
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts;
-    this.ids = { cluster_id: this.#idOf(''), member_id: this.#idOf(parts.self) };
+  constructor(options: ClusterParts) {
+    this.#options = options;
+    this.ids = { cluster_id: this.#idOf(''), member_id: this.#idOf(options.self) };
   }
 
   /** A hash of 63 bits that is never 0. */
   #idOf(name: string): etcd.Int64 {
-    return toInt64((createHash('sha256').update(`${this.#parts.clusterId}/${name}`).digest().readBigUInt64BE() >> 1n) | 1n);
+    return toInt64((createHash('sha256').update(`${this.#options.clusterId}/${name}`).digest().readBigUInt64BE() >> 1n) | 1n);
   }
 
   /** `isPlain`: the caller uses no TLS, which members on loopback allow. It gets URLs that it can use. */
   async members(isPlain: boolean): Promise<Init<etcd.MemberListResponse>> {
-    const members = this.#parts.service.members();
+    const members = this.#options.service.members();
     // A member that is known already is not waited for.
     const asked = members.map((member) => ({ isKnown: this.#reports.has(member.id), done: this.#ask(member) }));
     await Promise.all(asked.map(({ isKnown, done }) => isKnown || done));
     return {
       members: members.map(({ id, url, role }) => {
-        const told = this.#reports.get(id)?.etcdApi?.url;
-        const clientURLs = told === undefined ? [] : [isPlain ? told.replace(/^https:/, 'http:') : told];
+        const reported = this.#reports.get(id)?.etcdApi?.url;
+        const clientURLs = reported === undefined ? [] : [isPlain ? reported.replace(/^https:/, 'http:') : reported];
         return { ID: this.#idOf(id), name: id, peerURLs: [url], clientURLs, isLearner: role === 'learner' };
       }),
     };
@@ -63,13 +63,13 @@ export class EtcdCluster {
   /** Asks new members for their URLs until `signal` is aborted, so that the first list of members has them. */
   async learn(signal: AbortSignal): Promise<void> {
     for (await pause(LEARN_EVERY_MS, signal); !signal.aborted; await pause(LEARN_EVERY_MS, signal)) {
-      const unknown = this.#parts.service.members().filter(({ id }) => !this.#reports.has(id));
+      const unknown = this.#options.service.members().filter(({ id }) => !this.#reports.has(id));
       await Promise.all(unknown.map((member) => this.#ask(member, LIMITS.requestDeadlineMs)));
     }
   }
 
   async #ask(member: ClusterMember, timeoutMs = ASK_MS): Promise<void> {
-    const { self, service, forwarder } = this.#parts;
+    const { self, service, forwarder } = this.#options;
     try {
       const status =
         member.id === self
@@ -82,7 +82,7 @@ export class EtcdCluster {
   }
 
   status(): Init<etcd.StatusResponse> {
-    const status = this.#parts.service.status();
+    const status = this.#options.service.status();
     const { leader, dataBytes = 0 } = status;
     // Tools take a size of 0 for a failure.
     const dbSize = Math.max(1, dataBytes);
@@ -99,7 +99,7 @@ export class EtcdCluster {
   async alarms({ action, alarm }: etcd.AlarmRequest): Promise<Init<etcd.AlarmResponse>> {
     if (action !== 'GET') throw ownError('unimplemented', 'alarms begin and end with their cause; raftkv-tui doctor names it');
     const wanted = meaningOf('alarm', { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' }, alarm);
-    const members = this.#parts.service.members();
+    const members = this.#options.service.members();
     await Promise.all(members.map((member) => this.#ask(member)));
     const all = members.flatMap(({ id }) =>
       alarmsOf(this.#reports.get(id) ?? {}).map((it) => ({ memberID: this.#idOf(id), alarm: it })),
@@ -108,7 +108,7 @@ export class EtcdCluster {
   }
 
   async moveLeader({ targetID }: etcd.MoveLeaderRequest, deadlineMs: number): Promise<void> {
-    const { self, service, admin } = this.#parts;
+    const { self, service, admin } = this.#options;
     if (service.leader()?.id !== self) throw etcdError('notLeader');
     const target = service.members().find(({ id, role }) => role === 'voter' && this.#idOf(id) === targetID);
     if (target === undefined) throw etcdError('badTransferee');

@@ -35,7 +35,7 @@ const CHECKS_BY_PATH = new Map(
 export async function answerProbe(node: ProbedNode, path: string, query: URLSearchParams): Promise<HttpPage | null> {
   const excluded = query.getAll('exclude');
   if (path === '/health') {
-    const reason = await findIllness(node, excluded, query.get('serializable') === 'true');
+    const reason = await findHealthProblem(node, excluded, query.get('serializable') === 'true');
     return createJsonHttpPage(reason === '' ? 200 : 503, { health: String(reason === ''), reason });
   }
   const checks = CHECKS_BY_PATH.get(path)?.filter((check) => !excluded.includes(check));
@@ -49,7 +49,7 @@ export async function answerProbe(node: ProbedNode, path: string, query: URLSear
 }
 
 /** The reason in etcd's words; empty if the node is healthy. */
-async function findIllness(node: ProbedNode, excluded: readonly string[], isSerializable: boolean): Promise<string> {
+async function findHealthProblem(node: ProbedNode, excluded: readonly string[], isSerializable: boolean): Promise<string> {
   const alarm = node.alarms().find((name) => !excluded.includes(name));
   if (alarm !== undefined) return `ALARM ${alarm}`;
   if (isSerializable) return '';

@@ -103,12 +103,10 @@ export function transactionOf(request: TxnRequest): EtcdTransaction {
 }
 
 /** As in etcd, a nested transaction may have as many operations as its parent leaves. */
-function countItems({ compare, success, failure }: TxnRequest, most: number): number {
+function countItems({ compare, success, failure }: TxnRequest, max: number): number {
   const longest = Math.max(compare.length, success.length, failure.length);
-  if (longest > most) throw etcdError('tooManyOperations');
-  const sizes = [...success, ...failure].map(
-    ({ request_txn }) => 1 + (request_txn ? countItems(request_txn, most - longest) : 0),
-  );
+  if (longest > max) throw etcdError('tooManyOperations');
+  const sizes = [...success, ...failure].map(({ request_txn }) => 1 + (request_txn ? countItems(request_txn, max - longest) : 0));
   return sizes.reduce((sum, size) => sum + size, compare.length);
 }
 

@@ -22,7 +22,7 @@ export const SERVER_FEATURE_HEADER_LINES: readonly string[] = [
 
 export interface ConnectionFeatures {
   /** Whether the other end has reported any feature in the handshake, as all releases after 0.1.0 do. */
-  readonly isTold: boolean;
+  readonly isAnnounced: boolean;
   /** The cluster of the other end; null for a client, and for a node before release 0.3.0. */
   readonly clusterId: string | null;
   /** Maximum size in bytes of a frame that the other end accepts; null if it did not report one. */
@@ -40,7 +40,7 @@ export interface ConnectionFeatures {
 }
 
 const NO_FEATURES: ConnectionFeatures = {
-  isTold: false,
+  isAnnounced: false,
   clusterId: null,
   frameBytes: null,
   batchCalls: 1,
@@ -52,7 +52,7 @@ const features = new WeakMap<WebSocket, ConnectionFeatures>();
 export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, headers: IncomingHttpHeaders): void {
   const frameBytes = countIn(headers[FRAME_BYTES]);
   features.set(socket, {
-    isTold: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
+    isAnnounced: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
     clusterId: headers[CLUSTER_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
@@ -68,10 +68,10 @@ export function connectionFeatures(socket: WebSocket): ConnectionFeatures {
 /** Returns why the other end would reject a frame of this size; null if it would accept it. */
 export function findFrameSizeProblem(socket: WebSocket, bytes: number): string | null {
   const { frameBytes } = connectionFeatures(socket);
-  const most = frameBytes ?? LIMITS.untoldFrameBytes;
-  if (bytes <= most) return null;
+  const max = frameBytes ?? LIMITS.untoldFrameBytes;
+  if (bytes <= max) return null;
   const reader = frameBytes === null ? 'this node, of an older release, takes' : 'a node takes';
-  return `The call takes ${bytes} bytes as JSON, where a control character takes 6; ${reader} ${most}. One write may have ${LIMITS.recordBytes} bytes of keys and values.`;
+  return `The call takes ${bytes} bytes as JSON, where a control character takes 6; ${reader} ${max}. One write may have ${LIMITS.recordBytes} bytes of keys and values.`;
 }
 
 function countIn(header: string | string[] | undefined): number | null {

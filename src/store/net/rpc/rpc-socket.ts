@@ -81,7 +81,7 @@ export class RpcSocket {
 
   /** Whether the other end reported features in the handshake. Clients of release 0.1.0 and other programs do not. */
   get toldFeatures(): boolean {
-    return connectionFeatures(this.#socket).isTold;
+    return connectionFeatures(this.#socket).isAnnounced;
   }
 
   /** Whether one notification may serve several watches. */

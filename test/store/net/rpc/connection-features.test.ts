@@ -37,7 +37,7 @@ describe('the size of a frame', () => {
 describe('a program of release c33900a', () => {
   it('is one that tells nothing', () => {
     expect(
-      [nodeHeaders, CLIENT_FEATURE_HEADERS, {}].map((headers) => connectionFeatures(connectionWith(headers)).isTold),
+      [nodeHeaders, CLIENT_FEATURE_HEADERS, {}].map((headers) => connectionFeatures(connectionWith(headers)).isAnnounced),
     ).toEqual([true, true, false]);
   });
 });
