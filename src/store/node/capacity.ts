@@ -42,10 +42,10 @@ export interface ClientLimits {
 
 /** A setting replaces the bound from the memory, but not that from the file descriptors: the disk needs its share of them. */
 export function deriveCapacity({ maxConnections, maxWatches }: Settings, { files, memoryBytes, heapBytes }: Resources): Capacity {
-  const sizeOf = (setting: number | undefined, least: number, cost: typeof WATCH_COST): LimitSize => {
+  const sizeOf = (setting: number | undefined, min: number, cost: typeof WATCH_COST): LimitSize => {
     if (setting !== undefined) return { limit: setting, source: 'setting' };
     const fitting = MEMORY_SHARE * Math.min(memoryBytes / cost.bytes, heapBytes / cost.heapBytes);
-    return { limit: Math.max(least, Math.floor(fitting)), source: 'memory' };
+    return { limit: Math.max(min, Math.floor(fitting)), source: 'memory' };
   };
   const pendingPlaces = Math.min(LIMITS.pendingConnections, Math.ceil(files / 16));
   const freeFiles = Math.max(1, files - OWN_FILES - LIMITS.adminConnections - pendingPlaces);

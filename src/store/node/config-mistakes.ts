@@ -13,7 +13,7 @@ export function describeNodeConfigMistakes(value: unknown, checked: z.ZodSafePar
   }
   const { id, listen, members, tls, etcdApi } = checked.data;
   const ids = members.map((member) => member.id);
-  const twice = ids.filter((each, place) => ids.indexOf(each) !== place);
+  const twice = ids.filter((each, position) => ids.indexOf(each) !== position);
   return [
     ...(ids.includes(id) ? [] : [`members: "${id}" is not among its own members; add it with its url`]),
     ...(twice.length === 0 ? [] : [`members: ${[...new Set(twice)].join(', ')} is there twice`]),

@@ -45,7 +45,7 @@ const hasLostFiles = (halt: Halt | null): boolean => halt?.cause === 'files-remo
 
 export class DiskGuard implements DiskGate {
   readonly peers: PeerDisks;
-  readonly #parts: DiskGuardParts;
+  readonly #options: DiskGuardParts;
   readonly #place: DataPlace;
   readonly #url: string;
   readonly #process = createId();
@@ -54,12 +54,12 @@ export class DiskGuard implements DiskGate {
   #savedPeers: string;
   #refills = false;
 
-  constructor(parts: DiskGuardParts) {
-    const { config, configuredMembers = config.members, dataDir } = parts.loaded;
-    this.#parts = parts;
+  constructor(options: DiskGuardParts) {
+    const { config, configuredMembers = config.members, dataDir } = options.loaded;
+    this.#options = options;
     this.#place = { dataDir, clusterId: config.clusterId };
     this.#url = configuredMembers.find(({ id }) => id === config.id)?.url ?? '';
-    this.#files = new FileWatch(parts.opened.neededFiles);
+    this.#files = new FileWatch(options.opened.neededFiles);
     this.peers = new PeerDisks({
       known: readPeerDisks(this.#place),
       now: () => performance.now(),
@@ -75,7 +75,7 @@ export class DiskGuard implements DiskGate {
   }
 
   get #replica(): KvReplica {
-    return this.#parts.replica();
+    return this.#options.replica();
   }
 
   get isHalted(): boolean {
@@ -105,7 +105,7 @@ export class DiskGuard implements DiskGate {
   }
 
   halted(halt: Halt): void {
-    const { opened, transport } = this.#parts;
+    const { opened, transport } = this.#options;
     this.#logHalt(halt);
     transport().disconnect();
     // What is at the place of lost files is not this node's to change.
@@ -134,7 +134,7 @@ export class DiskGuard implements DiskGate {
     if (verdict === null) return null;
     if (route.mayRefill && isOutdated(halted)) this.#refill();
     // A copy of an older release does not hang up, and would keep getting the messages of its member.
-    if (route.claim === null && verdict.cause !== undefined) this.#parts.transport().hangUp(peer, applicant.url);
+    if (route.claim === null && verdict.cause !== undefined) this.#options.transport().hangUp(peer, applicant.url);
     const { hint, ...refusal } = verdict;
     return { hint, headers: { [DISK_HEADERS.refusal]: encodeDiskHeader({ ...refusal, by: this.#claim() }) } };
   }
@@ -151,7 +151,7 @@ export class DiskGuard implements DiskGate {
   }
 
   get #id(): string {
-    return this.#parts.loaded.config.id;
+    return this.#options.loaded.config.id;
   }
 
   #memberUrl(peer: NodeId): string {
@@ -162,7 +162,7 @@ export class DiskGuard implements DiskGate {
     const replica = this.#replica;
     const { commitIndex, lastIndex, term } = replica.coreStatus();
     return {
-      ...this.#parts.opened.ownDisk.history,
+      ...this.#options.opened.ownDisk.history,
       process: this.#process,
       url: this.#url,
       state: replica.disk.state,
@@ -183,19 +183,19 @@ export class DiskGuard implements DiskGate {
 
   #refill(): void {
     // A person must see diverged data first, and a node whose files name no other member would lead alone with an empty disk.
-    if (this.#refills || this.#replica.states.isStopped || this.#parts.loaded.config.members.length === 1) return;
+    if (this.#refills || this.#replica.states.isStopped || this.#options.loaded.config.members.length === 1) return;
     this.#refills = true;
-    this.#parts.onRefill();
+    this.#options.onRefill();
   }
 
   #savePeers(): void {
     if (this.#timers.length === 0 || hasLostFiles(this.#replica.halted)) return;
     const text = encodePeerDisks(this.#place, this.peers.known);
-    if (text !== this.#savedPeers) this.#parts.opened.peerDisksFile.set(text);
+    if (text !== this.#savedPeers) this.#options.opened.peerDisksFile.set(text);
     this.#savedPeers = text;
   }
 
   #logHalt(halt: Halt): void {
-    this.#parts.log('error', describeHalt(this.#id, halt), { ...halt });
+    this.#options.log('error', describeHalt(this.#id, halt), { ...halt });
   }
 }

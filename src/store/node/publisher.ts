@@ -34,7 +34,7 @@ export class NodeEventPublisher {
   #past: NodeEvent[] = [];
   #seq = 0;
   #timer: NodeJS.Timeout | null = null;
-  #lastPrint: Print = { standing: '', positions: '' };
+  #lastPrint: Fingerprint = { standing: '', positions: '' };
   #lastSent = 0;
   #sent = { appliedIndex: 0, period: 0 };
   #happened = Number.NEGATIVE_INFINITY;
@@ -49,7 +49,7 @@ export class NodeEventPublisher {
     for (const event of this.#past) if (topics.includes(event.topic)) listener(event);
     if (topics.includes('status')) listener(this.#statusEvent(this.#status()));
     // What changed while there was no watcher is not news.
-    if (this.#timer === null) this.#lastPrint = printOf(this.#status());
+    if (this.#timer === null) this.#lastPrint = fingerprintOf(this.#status());
     this.#timer ??= setInterval(() => this.#publishStatus(), STATUS_EVERY_MS);
     return () => {
       this.#watchers.delete(listener);
@@ -100,7 +100,7 @@ export class NodeEventPublisher {
 
   #publishStatus(): void {
     const status = this.#status();
-    const print = printOf(status);
+    const print = fingerprintOf(status);
     const now = performance.now();
     const { standing, positions } = this.#lastPrint;
     if (print.standing !== standing) this.#happened = now;
@@ -124,13 +124,13 @@ export class NodeEventPublisher {
 }
 
 /** The parts of a status whose change makes the node send it: all except clocks, memory and idle timers. */
-interface Print {
+interface Fingerprint {
   /** Status fields that do not change while the cluster is healthy, as JSON. */
   readonly standing: string;
   readonly positions: string;
 }
 
-function printOf(status: MemberStatus): Print {
+function fingerprintOf(status: MemberStatus): Fingerprint {
   const { role, term, votedFor, leader, votes, transferTo, repairing, waitsFor, divergence, peers, queues } = status;
   const { lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision } = status;
   const waited = status.election?.elapsedMs ?? 0;

@@ -64,27 +64,27 @@ export interface ReplicaServiceOptions {
   readonly failures: () => NodeFailures;
 }
 
-export function collectMemberStatus(parts: ReplicaServiceOptions): MemberStatus {
-  const { replica } = parts;
-  const certificateEndsAt = parts.certificateEndsAt();
-  const shortage = parts.growth.shortage(replica.machine.dataBytes);
+export function collectMemberStatus(options: ReplicaServiceOptions): MemberStatus {
+  const { replica } = options;
+  const certificateEndsAt = options.certificateEndsAt();
+  const shortage = options.growth.shortage(replica.machine.dataBytes);
   return {
     ...replicaStatus(replica),
-    version: parts.version,
-    cluster: parts.cluster,
-    links: parts.links().map((link) => withMove(link, replica.members.recordedUrl(link.peer))),
-    loopDelay: parts.loop.delay(),
-    sync: parts.logStore.syncTimes(),
+    version: options.version,
+    cluster: options.cluster,
+    links: options.links().map((link) => withMove(link, replica.members.recordedUrl(link.peer))),
+    loopDelay: options.loop.delay(),
+    sync: options.logStore.syncTimes(),
     memoryBytes: process.memoryUsage.rss(),
     processor: processorTime(),
-    ...(parts.logStore.isFull ? { fullDisk: { dir: parts.dataDir } } : {}),
+    ...(options.logStore.isFull ? { fullDisk: { dir: options.dataDir } } : {}),
     dataBytes: replica.machine.dataBytes,
-    ...(parts.growth.quotaBytes === null ? {} : { quotaBytes: parts.growth.quotaBytes }),
+    ...(options.growth.quotaBytes === null ? {} : { quotaBytes: options.growth.quotaBytes }),
     ...(shortage === null ? {} : { shortage }),
     ...(certificateEndsAt === null ? {} : { certificateEndsAt }),
-    ...parts.failures(),
+    ...options.failures(),
     wallTime: Date.now(),
-    uptimeMs: asMillis(Math.round(performance.now() - parts.startedAt)),
+    uptimeMs: asMillis(Math.round(performance.now() - options.startedAt)),
   };
 }
 
@@ -130,13 +130,13 @@ interface ServiceParts extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'r
 
 /** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
 export class ReplicaService implements NodeKvService, NodeAdminService {
-  readonly #parts: ServiceParts;
+  readonly #options: ServiceParts;
   readonly #publisher: NodeEventPublisher;
   readonly #faults: NodeFaultController;
   readonly #sessionNames = new Map<number, string>();
 
-  constructor(parts: ServiceParts, publisher: NodeEventPublisher, faults: NodeFaultController) {
-    this.#parts = parts;
+  constructor(options: ServiceParts, publisher: NodeEventPublisher, faults: NodeFaultController) {
+    this.#options = options;
     this.#publisher = publisher;
     this.#faults = faults;
   }
@@ -149,7 +149,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         else if (outcome.detail !== undefined) reject(new RpcError(outcome.error, { detail: outcome.detail }));
         else reject(this.#refusal(outcome.error));
       };
-      this.#parts.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal);
+      this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal);
     });
   }
 
@@ -159,13 +159,13 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         if (outcome.ok) resolve();
         else reject(this.#refusal(outcome.error));
       };
-      this.#parts.replica.read(this.#deadline(deadlineMs), done, path);
+      this.#options.replica.read(this.#deadline(deadlineMs), done, path);
     });
   }
 
   keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
     return new Promise((resolve, reject) => {
-      this.#parts.replica.leases.keepAlive(leases, this.#deadline(deadlineMs), (outcome) => {
+      this.#options.replica.leases.keepAlive(leases, this.#deadline(deadlineMs), (outcome) => {
         if (outcome.ok) resolve(outcome.leases);
         else reject(this.#refusal(outcome.error));
       });
@@ -174,13 +174,13 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   async lease(lease: number, deadlineMs: number): Promise<GrantedLeaseStatus | null> {
     await this.#confirmLeader(deadlineMs);
-    const found = this.#parts.replica.machine.leases.get(lease);
+    const found = this.#options.replica.machine.leases.get(lease);
     return found === undefined ? null : this.#leaseStatus(found);
   }
 
   async leases(after: number, limit: number, deadlineMs: number): Promise<LeasePage> {
     await this.#confirmLeader(deadlineMs);
-    const { leases } = this.#parts.replica.machine;
+    const { leases } = this.#options.replica.machine;
     const found: GrantedLeaseStatus[] = [];
     for (const lease of leases.values()) {
       if (lease.id <= after) continue;
@@ -196,11 +196,11 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
    */
   async #confirmLeader(deadlineMs: number): Promise<void> {
     await this.read(deadlineMs, 'leader');
-    if (!this.#parts.replica.leases.isCounting) throw this.#refusal('NOT_LEADER');
+    if (!this.#options.replica.leases.isCounting) throw this.#refusal('NOT_LEADER');
   }
 
   #leaseStatus({ id, keys, ttlMs }: Lease): GrantedLeaseStatus {
-    const remainingMs = this.#parts.replica.leases.remainingMs(id) ?? asMillis(0);
+    const remainingMs = this.#options.replica.leases.remainingMs(id) ?? asMillis(0);
     return { lease: id, ttlMs: asMillis(ttlMs), remainingMs, keys };
   }
 
@@ -223,22 +223,22 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   unfitness(): RpcError | null {
-    const { id, replica } = this.#parts;
+    const { id, replica } = this.#options;
     const { divergence } = replica.states;
     if (divergence?.stopped === true) return new RpcError('NO_QUORUM', { detail: describeStateDivergence(id, divergence) });
     return replica.halted === null ? null : new RpcError('NO_QUORUM', { detail: describeHalt(id, replica.halted) });
   }
 
   status(): MemberStatus {
-    return this.#parts.status();
+    return this.#options.status();
   }
 
   logRows(from: LogIndex, limit: number): readonly LogRow[] {
-    const { compactedIndex } = this.#parts.replica.coreStatus();
+    const { compactedIndex } = this.#options.replica.coreStatus();
     if (from <= compactedIndex) throw new RpcError('COMPACTED', { detail: `the log is compacted up to entry ${compactedIndex}` });
     const rows: LogRow[] = [];
     for (let units = 0; rows.length < limit && units < LIMITS.logPageBytes; ) {
-      const [entry] = this.#parts.replica.entries(asLogIndex(from + rows.length), 1);
+      const [entry] = this.#options.replica.entries(asLogIndex(from + rows.length), 1);
       if (entry === undefined) break;
       units += entry.data.length;
       rows.push(formatRaftLogRow(entry));
@@ -251,7 +251,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   changes(): ReadonlyRevisionHistory {
-    return this.#parts.replica.machine.history;
+    return this.#options.replica.machine.history;
   }
 
   onChange(listener: () => void): () => void {
@@ -259,18 +259,19 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   members(): readonly ClusterMember[] {
-    const { learners, outgoing, voters } = this.#parts.replica.coreStatus().configuration;
+    const { learners, outgoing, voters } = this.#options.replica.coreStatus().configuration;
     const roleOf = (id: NodeId): ClusterMember['role'] => {
       if (voters.includes(id)) return 'voter';
       return outgoing.includes(id) || !learners.includes(id) ? 'leaving' : 'learner';
     };
-    return [...this.#parts.replica.members.addresses].map(([id, url]) => ({ id, url, role: roleOf(id) }));
+    return [...this.#options.replica.members.addresses].map(([id, url]) => ({ id, url, role: roleOf(id) }));
   }
 
   leader(): MemberAddress | null {
-    const { leader } = this.#parts.replica.coreStatus();
+    const { leader } = this.#options.replica.coreStatus();
     // During a move, the recorded address is not yet the one at which the leader listens.
-    const url = leader === null ? undefined : (this.#parts.urlOf?.(leader) ?? this.#parts.replica.members.addresses.get(leader));
+    const url =
+      leader === null ? undefined : (this.#options.urlOf?.(leader) ?? this.#options.replica.members.addresses.get(leader));
     return leader === null || url === undefined ? null : { id: leader, url };
   }
 
@@ -287,16 +288,16 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   transfer(to: NodeId): void {
-    const status = this.#parts.replica.coreStatus();
+    const status = this.#options.replica.coreStatus();
     if (status.role !== 'leader') throw this.#refusal('NOT_LEADER');
     if (!status.configuration.voters.includes(to)) {
       throw new RpcError('INVALID_PARAMS', { detail: `${to} is not a voter of this cluster` });
     }
-    this.#parts.replica.transferLeadership(to);
+    this.#options.replica.transferLeadership(to);
   }
 
   campaign(): void {
-    this.#parts.replica.campaign();
+    this.#options.replica.campaign();
   }
 
   changeMembers(change: MembershipChange, isForced: boolean, deadlineMs: number): Promise<MembershipChangeReply> {
@@ -306,29 +307,29 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         else if (outcome.refusal === null) reject(this.#refusal(outcome.error));
         else reject(new RpcError(outcome.error, { detail: outcome.refusal.detail, reason: outcome.refusal.reason }));
       };
-      this.#parts.replica.members.change({ change, isForced, deadline: this.#deadline(deadlineMs), done });
+      this.#options.replica.members.change({ change, isForced, deadline: this.#deadline(deadlineMs), done });
     });
   }
 
   /** A node with a new, empty disk refuses even stale reads, so that the client asks another node. */
   store(): KvReplica['machine'] {
-    const { machine, waitsFor } = this.#parts.replica;
+    const { machine, waitsFor } = this.#options.replica;
     if (waitsFor !== null) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
     return machine;
   }
 
   #refusal(kind: ErrorKind): RpcError {
-    const disk = this.#parts.logStore.isFull ? `The disk of ${this.#parts.id} is full: ${this.#parts.dataDir}.` : '';
+    const disk = this.#options.logStore.isFull ? `The disk of ${this.#options.id} is full: ${this.#options.dataDir}.` : '';
     if (kind === 'NOT_LEADER') {
       const leader = this.leader();
       const detail = this.#whyNoLeader(disk, leader === null);
       return new RpcError(kind, { leader: leader?.id ?? null, url: leader?.url ?? null, ...(detail !== null && { detail }) });
     }
-    const shortage = kind === 'STORAGE_FULL' ? this.#parts.growth.shortage(this.#parts.replica.machine.dataBytes) : null;
+    const shortage = kind === 'STORAGE_FULL' ? this.#options.growth.shortage(this.#options.replica.machine.dataBytes) : null;
     if (shortage?.refusesWrites === true)
       return new RpcError(kind, { detail: `${shortage.detail}. Reads and deletes continue.`, reason: 'over-limit' });
     if (disk !== '' && kind === 'STORAGE_FULL') return new RpcError(kind, { detail: `${disk} Reads and deletes continue.` });
-    const full = kind === 'STORAGE_FULL' ? this.#parts.replica.fullDisk.neededFullPeers : [];
+    const full = kind === 'STORAGE_FULL' ? this.#options.replica.fullDisk.neededFullPeers : [];
     if (full.length > 0) {
       const disks = full.length === 1 ? `The disk of ${full[0]} is full` : `The disks of ${full.join(', ')} are full`;
       return new RpcError(kind, { detail: `${disks}, and the nodes with room are not a majority. Reads and deletes continue.` });
@@ -338,7 +339,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   #whyNoLeader(disk: string, isLeaderless: boolean): string | null {
-    const { waitsFor } = this.#parts.replica.coreStatus();
+    const { waitsFor } = this.#options.replica.coreStatus();
     const unfit = this.unfitness()?.message;
     if (unfit !== undefined) return unfit;
     if (waitsFor !== undefined) return `${waitsFor}.`;
@@ -346,6 +347,6 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   #deadline(fromNowMs: number): Millis {
-    return asMillis(this.#parts.clock.now() + fromNowMs);
+    return asMillis(this.#options.clock.now() + fromNowMs);
   }
 }

@@ -13,7 +13,7 @@ export interface FaultyDiskDependencies {
 }
 
 export class FaultyDisk implements Disk {
-  readonly #parts: FaultyDiskDependencies;
+  readonly #options: FaultyDiskDependencies;
   #effects: readonly DiskFaultEffect[] = [];
   /** Disk operations that hang until the injected fault ends. There are few, since the log waits for each write. */
   #stuck: (() => void)[] = [];
@@ -23,8 +23,8 @@ export class FaultyDisk implements Disk {
    */
   readonly #used = new Map<string, number>();
 
-  constructor(parts: FaultyDiskDependencies) {
-    this.#parts = parts;
+  constructor(options: FaultyDiskDependencies) {
+    this.#options = options;
   }
 
   /** Replaces the disk's injected faults. Hanging operations continue once no fault makes them hang. */
@@ -41,26 +41,26 @@ export class FaultyDisk implements Disk {
   }
 
   now(): number {
-    return this.#parts.inner.now();
+    return this.#options.inner.now();
   }
 
   makeDir(path: string, done: ErrorFirstCallback): void {
-    this.#enter(() => this.#parts.inner.makeDir(path, done));
+    this.#enter(() => this.#options.inner.makeDir(path, done));
   }
 
   create(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
     this.#enter(() => {
       this.#used.set(path, 0);
-      this.#parts.inner.create(path, this.#wrapped(path, done));
+      this.#options.inner.create(path, this.#wrapped(path, done));
     });
   }
 
   open(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
-    this.#parts.inner.open(path, this.#wrapped(path, done));
+    this.#options.inner.open(path, this.#wrapped(path, done));
   }
 
   read(path: string, done: ErrorFirstResultCallback<Buffer>): void {
-    this.#parts.inner.read(path, (error, bytes) => {
+    this.#options.inner.read(path, (error, bytes) => {
       if (error !== null) return done(error, null);
       this.#used.set(path, stripTrailingZeroBytes(bytes).length);
       done(null, bytes);
@@ -68,32 +68,32 @@ export class FaultyDisk implements Disk {
   }
 
   list(path: string, done: ErrorFirstResultCallback<readonly string[]>): void {
-    this.#parts.inner.list(path, done);
+    this.#options.inner.list(path, done);
   }
 
   rename(from: string, to: string, done: ErrorFirstCallback): void {
     this.#enter(() => {
       this.#used.set(to, this.#used.get(from) ?? 0);
       this.#used.delete(from);
-      this.#parts.inner.rename(from, to, done);
+      this.#options.inner.rename(from, to, done);
     });
   }
 
   unlink(path: string, done: ErrorFirstCallback): void {
     this.#enter(() => {
       this.#used.delete(path);
-      this.#parts.inner.unlink(path, done);
+      this.#options.inner.unlink(path, done);
     });
   }
 
   freeBytes(path: string, done: ErrorFirstResultCallback<number>): void {
     if (this.#effects.some(({ full }) => full)) done(null, 0);
-    else this.#parts.inner.freeBytes(path, done);
+    else this.#options.inner.freeBytes(path, done);
   }
 
   syncDir(path: string, done: ErrorFirstCallback): void {
     this.#enter(() =>
-      this.#fails('sync') ? done(systemError('EIO', 'i/o error, fsync')) : this.#parts.inner.syncDir(path, done),
+      this.#fails('sync') ? done(systemError('EIO', 'i/o error, fsync')) : this.#options.inner.syncDir(path, done),
     );
   }
 
@@ -152,17 +152,17 @@ export class FaultyDisk implements Disk {
   }
 
   #enter(run: () => void): void {
-    const wait = this.#effects.reduce((sum, { slowMs: [least, most] }) => sum + this.#draw(least, most), 0);
+    const wait = this.#effects.reduce((sum, { slowMs: [min, max] }) => sum + this.#draw(min, max), 0);
     const go = (): void => {
       if (this.#hangs) this.#stuck.push(run);
       else run();
     };
-    if (wait > 0) this.#parts.after(wait, go);
+    if (wait > 0) this.#options.after(wait, go);
     else go();
   }
 
-  #draw(least: number, most: number): number {
-    return most > least ? least + this.#parts.random.next() * (most - least) : least;
+  #draw(min: number, max: number): number {
+    return max > min ? min + this.#options.random.next() * (max - min) : min;
   }
 }
 

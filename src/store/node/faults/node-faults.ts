@@ -22,15 +22,15 @@ export class NodeFaultInjector {
   readonly links: LinkFaultApplier;
   readonly disk: Disk;
   readonly clock: ReplicaClock;
-  readonly #parts: NodeFaultInjectorOptions;
+  readonly #options: NodeFaultInjectorOptions;
   readonly #faultyDisk: FaultyDisk;
   readonly #faultyClock: FaultyClock;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
   #cancel: CancelFunction = () => {};
 
-  constructor(parts: NodeFaultInjectorOptions) {
-    const { self, random, clock, disk, enabled } = parts;
-    this.#parts = parts;
+  constructor(options: NodeFaultInjectorOptions) {
+    const { self, random, clock, disk, enabled } = options;
+    this.#options = options;
     this.links = new LinkFaultApplier(self, clock, random.fork('links'));
     const after = (ms: number, run: () => void): void => void clock.after(asMillis(ms), run);
     this.#faultyDisk = new FaultyDisk({ inner: disk, random: random.fork('disk'), after });
@@ -53,7 +53,7 @@ export class NodeFaultInjector {
 
   #apply(): void {
     this.#cancel();
-    const { self, clock } = this.#parts;
+    const { self, clock } = this.#options;
     const now = clock.wallTime();
     const mine = <T extends { readonly node: NodeId | '*'; readonly until: number | null }>(faults: readonly T[]): readonly T[] =>
       faults.filter(({ node, until }) => (node === '*' || node === self) && (until === null || until > now));
