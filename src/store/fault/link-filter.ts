@@ -69,8 +69,8 @@ export class LinkFaultApplier {
   }
 
   #delay(rules: readonly LinkFault[]): number {
-    return rules.reduce((sum, { delayMs: [least, most] }) => {
-      return sum + (most > least ? least + this.#random.next() * (most - least) : least);
+    return rules.reduce((sum, { delayMs: [min, max] }) => {
+      return sum + (max > min ? min + this.#random.next() * (max - min) : min);
     }, 0);
   }
 }

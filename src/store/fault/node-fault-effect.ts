@@ -90,8 +90,8 @@ export function formatNodeFaultFlags(kind: NodeFaultKind, effect: Values): reado
 
 function formatValue(type: NodeFaultOption['type'], value: unknown): string {
   if (type === 'delay') {
-    const [least, most] = value as readonly [number, number];
-    return least === most ? `${most}ms` : `${least}ms..${most}ms`;
+    const [min, max] = value as readonly [number, number];
+    return min === max ? `${max}ms` : `${min}ms..${max}ms`;
   }
   if (type !== 'offset') return String(value);
   const ms = Number(value);

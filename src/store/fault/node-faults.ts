@@ -61,7 +61,7 @@ export const NODE_FAULTS = {
         flag: 'slow',
         summary: 'random extra time before each write and sync: 20ms..80ms',
         inPlan: '[least, most] ms before each change or sync',
-        describe: ([least, most], { nodes }) => `each write on ${joined(nodes)} takes ${least} to ${most} ms longer`,
+        describe: ([min, max], { nodes }) => `each write on ${joined(nodes)} takes ${min} to ${max} ms longer`,
       },
       hang: {
         type: 'switch',

@@ -40,7 +40,7 @@ export function createPartitionFaults(groups: readonly (readonly NodeId[])[], un
 
 /** Creates the groups for a partition in which each node reaches only its two neighbours. The groups overlap. */
 export function ringPartitionGroups(all: readonly NodeId[]): readonly (readonly NodeId[])[] {
-  return all.map((id, place) => [id, all[(place + 1) % all.length] ?? id]);
+  return all.map((id, position) => [id, all[(position + 1) % all.length] ?? id]);
 }
 
 /** Creates the groups for a partition into two halves that are connected only through the node `bridge`. */
