@@ -60,9 +60,9 @@ function methodMarkdown(name: RpcMethodName, common: ReadonlySet<string>): strin
   const text = `### \`${name}\`\n${[summary, ...sentences].join(' ')}`;
   const lines = groups
     .filter((group) => !isShort(group))
-    .flatMap(({ title, rows }, place) => {
+    .flatMap(({ title, rows }, position) => {
       const shared = rows.filter((row) => common.has(row));
-      const head = place === 0 ? [`| ${title} | | |`, '|---|---|---|'] : [`| **${title}** | | |`];
+      const head = position === 0 ? [`| ${title} | | |`, '|---|---|---|'] : [`| **${title}** | | |`];
       return [...head, ...rows.filter((row) => !common.has(row)), ...(shared.length === 0 ? [] : [`| ${namesOf(shared)} | | |`])];
     });
   return lines.length === 0 ? text : `${text}\n\n${lines.join('\n')}`;
