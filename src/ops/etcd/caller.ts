@@ -66,11 +66,11 @@ export class EtcdCaller {
     do {
       const candidates = node === undefined ? this.endpoints() : [this.#addressOf(node)];
       let mayRetry = false;
-      for (const [place, address] of candidates.entries()) {
+      for (const [index, address] of candidates.entries()) {
         const leftMs = deadline.remainingMs;
         if (leftMs <= 0) throw last;
         // A silent endpoint must leave time for the others.
-        const timeoutMs = place === candidates.length - 1 ? leftMs : Math.min(leftMs, Math.max(MIN_ATTEMPT_MS, leftMs / 2));
+        const timeoutMs = index === candidates.length - 1 ? leftMs : Math.min(leftMs, Math.max(MIN_ATTEMPT_MS, leftMs / 2));
         try {
           const response = await this.transport.call(address, method, request, { changes, needsLeader, signal, timeoutMs });
           this.noteAnswer(address.url);

@@ -145,10 +145,10 @@ export class EtcdClusterObserver {
   }
 
   #every(delayMs: number, work: () => Promise<void>): void {
-    const place = this.#cancels.length;
+    const index = this.#cancels.length;
     const again = (): void => {
       if (!this.#watches) return;
-      this.#cancels[place] = this.#timers.after(delayMs, () => void work().then(again));
+      this.#cancels[index] = this.#timers.after(delayMs, () => void work().then(again));
     };
     this.#cancels.push(() => {});
     again();

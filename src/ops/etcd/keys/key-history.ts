@@ -38,11 +38,11 @@ export class EtcdKeyHistoryReader {
   async read(key: string, { before, limit = 0 }: HistoryPage, options: ReadOptions): Promise<KeyHistoryWithOptionalOrigins> {
     const asked = before === undefined ? options : { ...options, revision: before - 1 };
     const { kv, revision } = await this.#kv.get(key, asked);
-    const most = limit === 0 ? MAX_VERSIONS : Math.min(limit, MAX_VERSIONS);
+    const max = limit === 0 ? MAX_VERSIONS : Math.min(limit, MAX_VERSIONS);
     const versions: KeyVersionWithOptionalOrigin[] = [];
     let next: Predecessor =
       kv === null ? await this.#lastDeletion(key, asRevision(revision + 1), options) : { version: putOf(kv) };
-    while (next.version !== null && versions.length < most) {
+    while (next.version !== null && versions.length < max) {
       versions.push(next.version);
       next = await this.#before(key, next.version, options);
     }

@@ -27,8 +27,8 @@ export async function readEtcdKeyTreeLevel(kv: Pick<KvClient, 'range'>, parent: 
   const found: { readonly prefix: string; readonly keysFrom: number }[] = [];
   for (let start: string | null = parent; start !== null && found.length <= MAX_PREFIXES; ) {
     const page = await kv.range({ prefix: parent, start, limit: PAGE_KEYS, keysOnly: true }, { consistency: 'stale' });
-    for (const [place, { key }] of page.kvs.entries())
-      if (prefixOf(key) !== found.at(-1)?.prefix) found.push({ prefix: prefixOf(key), keysFrom: page.count - place });
+    for (const [index, { key }] of page.kvs.entries())
+      if (prefixOf(key) !== found.at(-1)?.prefix) found.push({ prefix: prefixOf(key), keysFrom: page.count - index });
     const last = found.at(-1)?.prefix ?? parent;
     const isBranch = last !== parent && SEPARATORS.includes(last.at(-1) ?? '');
     start = !page.more ? null : isBranch ? prefixRangeEnd(last) : smallestKeyAfter(last);

@@ -29,10 +29,10 @@ export async function findStartOfLastEtcdKeys({ keysFrom, start, wanted }: EtcdL
     // left.
     let [yes, no] = [-1, points.length];
     for (let step = 1; no > 0 && yes < 0; step *= 2) {
-      const place = Math.max(0, no - step);
-      const next = await keysFrom(points[place] ?? low);
-      if (next.count < wanted) no = place;
-      else [yes, found] = [place, next];
+      const index = Math.max(0, no - step);
+      const next = await keysFrom(points[index] ?? low);
+      if (next.count < wanted) no = index;
+      else [yes, found] = [index, next];
     }
     if (yes < 0) break;
     while (no - yes > 1 && !isEnough(found)) {
@@ -50,8 +50,8 @@ export async function findStartOfLastEtcdKeys({ keysFrom, start, wanted }: EtcdL
 export function listEtcdKeySearchPrefixes(key: Buffer): readonly Buffer[] {
   const branches: Buffer[] = [];
   for (let shared = key.length; shared >= 0; shared -= 1) {
-    const least = shared === key.length ? 0 : (key[shared] ?? 0) + 1;
-    for (let byte = least; byte <= 0xff; byte += 1) branches.push(Buffer.concat([key.subarray(0, shared), Buffer.from([byte])]));
+    const min = shared === key.length ? 0 : (key[shared] ?? 0) + 1;
+    for (let byte = min; byte <= 0xff; byte += 1) branches.push(Buffer.concat([key.subarray(0, shared), Buffer.from([byte])]));
   }
   return branches;
 }
