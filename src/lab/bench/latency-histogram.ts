@@ -39,12 +39,12 @@ export class LatencyHistogram {
   /** Counts the latencies in each of `cells` logarithmic steps from the smallest to the largest. */
   shape(cells: number): readonly { readonly upTo: number; readonly count: number }[] {
     if (this.count === 0) return [];
-    const least = this.#nanosecondsAt(1);
+    const min = this.#nanosecondsAt(1);
     const greatest = this.#nanosecondsAt(this.count);
-    const steps = greatest === least ? 1 : cells;
+    const steps = greatest === min ? 1 : cells;
     let before = 0;
     return Array.from({ length: steps }, (_, i) => {
-      const upTo = i === steps - 1 ? greatest : least * (greatest / least) ** ((i + 1) / steps);
+      const upTo = i === steps - 1 ? greatest : min * (greatest / min) ** ((i + 1) / steps);
       const total = this.#countUpTo(upTo);
       const count = total - before;
       before = total;

@@ -21,7 +21,7 @@ export function formatBenchmarkReport(
   const where = readFrom === 'any' ? ', reads from all nodes in turn' : '';
   const pace = rate === null ? 'as fast as they come' : `${formatWithCommas(rate)}/s, measured from when each was due`;
   const shape = latency.shape(HISTOGRAM_ROWS);
-  const most = Math.max(1, ...shape.map(({ count }) => count));
+  const max = Math.max(1, ...shape.map(({ count }) => count));
   const failed = Object.entries(errors).map(([kind, count]) => `  ${kind} ${formatWithCommas(count)}`);
   return [
     `${mix}: ${formatCountWithNoun(clients, 'client')}, ${formatCountWithNoun(connections, 'connection')}, ${valueSize} B values, ${pace}${where}`,
@@ -36,7 +36,7 @@ export function formatBenchmarkReport(
     ),
     ...paceLines(result),
     ...shape.map(
-      ({ upTo, count }) => `  to ${upTo.toFixed(2).padStart(9)} ms ${renderProgressBar(count / most)} ${formatWithCommas(count)}`,
+      ({ upTo, count }) => `  to ${upTo.toFixed(2).padStart(9)} ms ${renderProgressBar(count / max)} ${formatWithCommas(count)}`,
     ),
     '',
     ...plotBenchmarkTimeline('operations/s', slices, ({ perSecond }) => perSecond, ascii),

@@ -151,9 +151,9 @@ describe('a timeline', () => {
     const driver = new DebugDriver(new DebugSession(timeline));
     expect(driver.checks().promises.find(({ id }) => id === 'election-safety')?.state).toBe('holds');
     // The monitor is told that n2 leads too.
-    const { invariants: referee } = timeline.run.world;
-    const observe = referee.observe.bind(referee);
-    referee.observe = (seen, status) => observe(seen, seen.id === 'n2' ? { ...status, role: 'leader' } : status);
+    const { invariants } = timeline.run.world;
+    const observe = invariants.observe.bind(invariants);
+    invariants.observe = (seen, status) => observe(seen, seen.id === 'n2' ? { ...status, role: 'leader' } : status);
     await timeline.until(() => timeline.run.violation !== null, 200);
     expect(timeline.run.violation).toBeInstanceOf(InvariantViolation);
     expect(driver.checks().promises.filter(({ state }) => state === 'broken')).toMatchObject([{ id: 'election-safety' }]);
