@@ -149,7 +149,7 @@ export const LIMITS = {
   /** Maximum size of a frame from a client: any write that fits into a log record fits, however much JSON escapes. */
   frameBytes: FRAME_BYTES,
   /** The frame size that a client assumes if a node does not announce its limit (release 0.1.0). */
-  untoldFrameBytes: 1_572_864,
+  assumedFrameBytes: 1_572_864,
   /** Maximum size of a frame from another member, in every release. */
   peerFrameBytes: PEER_FRAME_BYTES,
   /** An entry of up to this size as JSON fits into a peer frame. A larger one may have to travel as base64. */

@@ -68,7 +68,7 @@ export function connectionFeatures(socket: WebSocket): ConnectionFeatures {
 /** Returns why the other end would reject a frame of this size; null if it would accept it. */
 export function findFrameSizeProblem(socket: WebSocket, bytes: number): string | null {
   const { frameBytes } = connectionFeatures(socket);
-  const max = frameBytes ?? LIMITS.untoldFrameBytes;
+  const max = frameBytes ?? LIMITS.assumedFrameBytes;
   if (bytes <= max) return null;
   const reader = frameBytes === null ? 'this node, of an older release, takes' : 'a node takes';
   return `The call takes ${bytes} bytes as JSON, where a control character takes 6; ${reader} ${max}. One write may have ${LIMITS.recordBytes} bytes of keys and values.`;

@@ -193,7 +193,7 @@ export class RpcSocket {
   #sendCall(call: string): UnsentCallReason | null {
     // Checks that a call is not too large for the server. The exact size is computed only for long calls, since a UTF-16 unit
     // takes at most three bytes. Nodes make no calls to clients, so only calls to a server are checked.
-    const isSmall = call.length * 3 <= LIMITS.untoldFrameBytes || this.role !== 'server';
+    const isSmall = call.length * 3 <= LIMITS.assumedFrameBytes || this.role !== 'server';
     const detail = isSmall ? null : findFrameSizeProblem(this.#socket, Buffer.byteLength(call));
     if (detail !== null) return { kind: 'TOO_LARGE', data: { detail } };
     return this.#send(call, true) ? null : OVERLOADED;

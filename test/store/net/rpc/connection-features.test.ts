@@ -28,8 +28,8 @@ describe('the size of a frame', () => {
   it('is that of the first release where a node tells nothing, or nonsense', () => {
     for (const headers of [{}, { 'x-raftkv-frame-bytes': '-1' }]) {
       const socket = connectionWith(headers);
-      expect(findFrameSizeProblem(socket, LIMITS.untoldFrameBytes)).toBe(null);
-      expect(findFrameSizeProblem(socket, LIMITS.untoldFrameBytes + 1)).toContain('of an older release');
+      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes)).toBe(null);
+      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes + 1)).toContain('of an older release');
     }
   });
 });
