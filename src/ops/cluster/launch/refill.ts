@@ -21,7 +21,7 @@ const OTHERS_READY_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;
 const STATUS_TIMEOUT_MS = 1_000;
 
-export interface RefillNodeDependencies {
+export interface RefillOptions {
   readonly dir: string;
   readonly file: ClusterConfig;
   readonly client: ClusterClient;
@@ -33,7 +33,7 @@ export interface RefillNodeDependencies {
  * Rejects with a ClusterError. If the other nodes still need this node's data, nothing is changed. After a later
  * failure, the error names the folder with the old data.
  */
-export async function refillNodeFromLeader(options: RefillNodeDependencies, node: NodeId): Promise<ClusterActionResult> {
+export async function refillNodeFromLeader(options: RefillOptions, node: NodeId): Promise<ClusterActionResult> {
   const { dir } = options;
   await waitForOtherNodes(options, node);
   const kept = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
@@ -54,7 +54,7 @@ export async function refillNodeFromLeader(options: RefillNodeDependencies, node
 }
 
 /** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
-async function waitForOtherNodes({ file, client }: RefillNodeDependencies, node: NodeId): Promise<void> {
+async function waitForOtherNodes({ file, client }: RefillOptions, node: NodeId): Promise<void> {
   const count = file.nodes.length;
   const needed = Math.min(count - 1, majority(count));
   const giveUpAt = performance.now() + OTHERS_READY_TIMEOUT_MS;
@@ -81,7 +81,7 @@ function isCaughtUp({ id, repairing, divergence, halted }: MemberStatus, leader:
 }
 
 /** Waits until the emptied node has the leader's state, and returns the leader. `kept` has the old data. */
-async function waitUntilEqual({ dir, file, client }: RefillNodeDependencies, node: NodeId, kept: string): Promise<NodeId> {
+async function waitUntilEqual({ dir, file, client }: RefillOptions, node: NodeId, kept: string): Promise<NodeId> {
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   while (!deadline.hasPassed) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);

@@ -30,7 +30,7 @@ const SILENT_MS = 1_400;
 
 const REMEMBERED_EVENTS = 512;
 
-export interface ClusterMonitorDependencies {
+export interface ClusterMonitorOptions {
   readonly client: ClusterClient;
   readonly keeper: ClusterStatusStore;
   readonly members: Pick<MemberTracker, 'poll' | 'hear'>;
@@ -42,7 +42,7 @@ export interface ClusterMonitorDependencies {
 }
 
 export class ClusterMonitor {
-  readonly #options: ClusterMonitorDependencies;
+  readonly #options: ClusterMonitorOptions;
   readonly #words = new RaftEventFormatter();
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #nodes = new Map<NodeId, NodeWatch>();
@@ -57,7 +57,7 @@ export class ClusterMonitor {
   #configuration: MemberStatus['configuration'] | null = null;
   #past: ClusterEvent[] = [];
 
-  constructor(options: ClusterMonitorDependencies) {
+  constructor(options: ClusterMonitorOptions) {
     this.#options = options;
     if (options.dir === null)
       for (const { id } of options.keeper.status.nodes) options.keeper.updateNode(id, { unknown: 'it has not been asked yet' });
