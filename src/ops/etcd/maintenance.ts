@@ -25,16 +25,13 @@ const LEADER_MS = 5_000;
 const CHANGE_MS = 10_000;
 const ANY_READ = { key: Buffer.of(0), count_only: true };
 
-export interface EtcdMaintenanceDependencies {
+export interface MaintenanceContext {
   readonly caller: EtcdCaller;
   readonly observer: EtcdClusterObserver;
 }
 
 /** Throws a ClusterError or an RpcError that gives the reason. */
-export async function runEtcdMaintenanceAction(
-  context: EtcdMaintenanceDependencies,
-  action: ClusterAction,
-): Promise<ClusterActionResult> {
+export async function runEtcdMaintenanceAction(context: MaintenanceContext, action: ClusterAction): Promise<ClusterActionResult> {
   if (isMembershipChangeAction(action)) return { text: await changeMembers(context, action), fault: null };
   switch (action.type) {
     case 'transfer':
@@ -51,7 +48,7 @@ export async function runEtcdMaintenanceAction(
 }
 
 function change<M extends MethodName>(
-  { caller }: EtcdMaintenanceDependencies,
+  { caller }: MaintenanceContext,
   method: M,
   request: Request<M>,
   options: EtcdCallOptions = {},
@@ -60,7 +57,7 @@ function change<M extends MethodName>(
 }
 
 /** Disarms all alarms of an etcd cluster one by one, since etcd has no call that disarms all of them. */
-async function disarm(context: EtcdMaintenanceDependencies): Promise<string> {
+async function disarm(context: MaintenanceContext): Promise<string> {
   const { caller, observer } = context;
   const done: string[] = [];
   for (const { alarm, memberId } of await listAlarms(caller, CHANGE_MS)) {
@@ -72,7 +69,7 @@ async function disarm(context: EtcdMaintenanceDependencies): Promise<string> {
   return done.length === 0 ? 'there is no alarm' : `disarmed ${done.join(', ')}`;
 }
 
-async function moveLeader(context: EtcdMaintenanceDependencies, to: NodeId): Promise<string> {
+async function moveLeader(context: MaintenanceContext, to: NodeId): Promise<string> {
   const { observer } = context;
   const target = memberNamed(context, to);
   const leader = await findLeader(context);
@@ -88,14 +85,14 @@ async function moveLeader(context: EtcdMaintenanceDependencies, to: NodeId): Pro
   return `asked ${leader} to transfer leadership to ${to}`;
 }
 
-async function findLeader({ observer }: EtcdMaintenanceDependencies): Promise<NodeId> {
+async function findLeader({ observer }: MaintenanceContext): Promise<NodeId> {
   if (observer.store.status.leader === null) await observer.refresh(LEADER_MS);
   const { leader } = observer.store.status;
   if (leader === null) throw new ClusterError('There is no leader now.');
   return leader;
 }
 
-async function compact(context: EtcdMaintenanceDependencies, revision: number | null): Promise<string> {
+async function compact(context: MaintenanceContext, revision: number | null): Promise<string> {
   const below = revision ?? (await context.caller.call('Range', ANY_READ)).header?.revision;
   await change(context, 'Compact', { revision: below, physical: true }, { deadlineMs: DEFRAGMENT_MS });
   return `compacted: revisions below ${below} are deleted; defragment gives their room back`;
@@ -105,7 +102,7 @@ async function compact(context: EtcdMaintenanceDependencies, revision: number | 
  * Defragments the databases of etcd members, the followers first and the leader last. Stops at the first member that fails; the
  * error names the members that are done. It also fails in the end if a member did not answer.
  */
-async function defragment(context: EtcdMaintenanceDependencies, nodes: readonly NodeId[]): Promise<string> {
+async function defragment(context: MaintenanceContext, nodes: readonly NodeId[]): Promise<string> {
   const { observer } = context;
   if (observer.store.status.leader === null) await observer.refresh(LEADER_MS);
   const { leader } = observer.store.status;
@@ -135,24 +132,24 @@ async function defragment(context: EtcdMaintenanceDependencies, nodes: readonly 
   throw new ClusterError(`Defragmented only ${count}: ${done.join(', ')}. No answer from ${silent.join(', ')}: see doctor.`);
 }
 
-function databaseBytes({ observer }: EtcdMaintenanceDependencies, id: NodeId): number {
+function databaseBytes({ observer }: MaintenanceContext, id: NodeId): number {
   return observer.store.node(id)?.database?.allocatedBytes ?? 0;
 }
 
-async function waitUntilServing({ caller }: EtcdMaintenanceDependencies, node: NodeId): Promise<void> {
+async function waitUntilServing({ caller }: MaintenanceContext, node: NodeId): Promise<void> {
   // Learners answer no linearizable read.
   const serializable = caller.members.some(({ id, isLearner }) => id === node && isLearner);
   await caller.call('Range', { ...ANY_READ, serializable }, { node, deadlineMs: CHANGE_MS });
   await sleep(100);
 }
 
-function memberNamed({ caller }: EtcdMaintenanceDependencies, node: NodeId): EtcdMember {
+function memberNamed({ caller }: MaintenanceContext, node: NodeId): EtcdMember {
   const member = caller.members.find(({ id }) => id === node);
   if (member === undefined) throw new ClusterError(`There is no member ${node} in this cluster.`);
   return member;
 }
 
-async function changeMembers(context: EtcdMaintenanceDependencies, action: MembershipChangeAction): Promise<string> {
+async function changeMembers(context: MaintenanceContext, action: MembershipChangeAction): Promise<string> {
   const text = await applyMemberChange(context, action).catch((error: unknown) => {
     if (error instanceof RpcError && error.kind === 'INVALID_PARAMS')
       throw new RpcError('MEMBERSHIP_REFUSED', { detail: error.message });
@@ -163,7 +160,7 @@ async function changeMembers(context: EtcdMaintenanceDependencies, action: Membe
   return text;
 }
 
-async function applyMemberChange(context: EtcdMaintenanceDependencies, action: MembershipChangeAction): Promise<string> {
+async function applyMemberChange(context: MaintenanceContext, action: MembershipChangeAction): Promise<string> {
   switch (action.type) {
     case 'add-member':
       return addMember(context, action);
@@ -184,7 +181,7 @@ async function applyMemberChange(context: EtcdMaintenanceDependencies, action: M
 
 /** Adds a member to an etcd cluster as a learner: a voter that has not started could cost the quorum. */
 async function addMember(
-  context: EtcdMaintenanceDependencies,
+  context: MaintenanceContext,
   action: MembershipChangeAction & { readonly type: 'add-member' },
 ): Promise<string> {
   const url = peerUrl(context, action.address);
@@ -195,10 +192,7 @@ async function addMember(
   return `added a learner (${toHex(member?.ID ?? 0)}). Start it with: ${start}; then: member promote ${name}`;
 }
 
-function peerUrl(
-  { caller }: EtcdMaintenanceDependencies,
-  address: { readonly host: string; readonly port: number } | null,
-): string {
+function peerUrl({ caller }: MaintenanceContext, address: { readonly host: string; readonly port: number } | null): string {
   if (address === null) throw new ClusterError('Where do the others reach it? Give its peer address: member add NAME=HOST:2380');
   const isSecure = caller.members.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
   return `${isSecure ? 'https' : 'http'}://${formatHostAndPort(address)}`;
