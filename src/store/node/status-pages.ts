@@ -7,7 +7,7 @@ import type { NodePrometheusMetrics } from './metrics.ts';
 /** Maximum number of committed but unapplied entries with which a node still counts as ready. */
 const MAX_APPLY_BACKLOG = 5_000;
 
-export interface NodeStatusPageDependencies {
+export interface StatusPageOptions {
   readonly version: string;
   readonly status: () => MemberStatus;
   readonly metrics: () => Promise<NodePrometheusMetrics>;
@@ -26,12 +26,7 @@ export function describeNodeUnreadiness(status: MemberStatus): string | null {
   return backlog > MAX_APPLY_BACKLOG ? `the node has yet to apply ${backlog} committed entries` : null;
 }
 
-export function createNodeHttpStatusPages({
-  version,
-  status,
-  metrics,
-  openMetrics,
-}: NodeStatusPageDependencies): HttpPageHandler {
+export function createNodeHttpStatusPages({ version, status, metrics, openMetrics }: StatusPageOptions): HttpPageHandler {
   const pages: Readonly<Record<string, () => HttpPage | Promise<HttpPage>>> = {
     '/livez': () => createTextHttpPage(200, 'ok\n'),
     '/readyz': () => {

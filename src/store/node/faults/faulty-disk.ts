@@ -5,7 +5,7 @@ import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from '../../storage/disk.ts';
 import { stripTrailingZeroBytes } from './trailing-zeros.ts';
 
-export interface FaultyDiskDependencies {
+export interface FaultyDiskOptions {
   readonly inner: Disk;
   readonly random: RandomSource;
   /** Calls `run` after `ms` milliseconds, to make a disk operation slow. */
@@ -13,7 +13,7 @@ export interface FaultyDiskDependencies {
 }
 
 export class FaultyDisk implements Disk {
-  readonly #options: FaultyDiskDependencies;
+  readonly #options: FaultyDiskOptions;
   #effects: readonly DiskFaultEffect[] = [];
   /** Disk operations that hang until the injected fault ends. There are few, since the log waits for each write. */
   #stuck: (() => void)[] = [];
@@ -23,7 +23,7 @@ export class FaultyDisk implements Disk {
    */
   readonly #used = new Map<string, number>();
 
-  constructor(options: FaultyDiskDependencies) {
+  constructor(options: FaultyDiskOptions) {
     this.#options = options;
   }
 
