@@ -45,11 +45,11 @@ async function huntByWalks({ breaks, seed: remembered }: Extract<Catcher, { by: 
 
 /** More than one of a hundred seeds must be too slow. */
 async function huntBySlowness(seeds: number): Promise<Verdict> {
-  const { isSeedSlow, SIM_RECOVERY_P99_LIMIT_MS } = await import('./seeds.ts');
+  const { isSeedSlow, RECOVERY_P99_LIMIT_MS } = await import('./seeds.ts');
   let slow = 0;
   for (let seed = 1; seed <= seeds; seed += 1) {
     if (isSeedSlow(seed)) slow += 1;
-    const how = `${slow} of ${seed} seeds take over ${SIM_RECOVERY_P99_LIMIT_MS} ms to recover`;
+    const how = `${slow} of ${seed} seeds take over ${RECOVERY_P99_LIMIT_MS} ms to recover`;
     if (slow > seeds / 100 || seed === seeds) return { caught: slow > seeds / 100, seeds: seed, seed: null, how };
     say({ type: 'progress', seeds: seed });
   }

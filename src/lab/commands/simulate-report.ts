@@ -6,7 +6,7 @@ import { formatWithCommas } from '../../base/text/wording.ts';
 import { describeSimFault, SIM_FAULT_KINDS, type SimFaultKind } from '../sim/faults/faults.ts';
 import { MIN_SEEDS_FOR_WINDOWS, sumWindowCounts, WINDOWS, type Window, type WindowCounts } from '../sim/faults/windows.ts';
 import { formatSimOptions, type SimOptionOverrides, type SimOptions } from '../sim/options.ts';
-import { computeSimRecoveryP99Ms, MIN_SEEDS_FOR_RECOVERY_P99, SIM_RECOVERY_P99_LIMIT_MS } from '../sim/recovery.ts';
+import { computeSimRecoveryP99Ms, MIN_SEEDS_FOR_RECOVERY_P99, RECOVERY_P99_LIMIT_MS } from '../sim/recovery.ts';
 import type { SimInvariantViolation, SimResult } from '../sim/run.ts';
 import type { ShrunkSimFaultSchedule } from '../sim/shrink.ts';
 
@@ -112,7 +112,7 @@ export function sumSimulationResults(
     givenUpSeeds: givenUp.slice(0, GIVEN_UP_NAMED).map(({ options }) => options.seed),
     slowest,
     recoveryP99Ms: computeSimRecoveryP99Ms(results),
-    recoveryLimitMs: results.length < MIN_SEEDS_FOR_RECOVERY_P99 ? null : SIM_RECOVERY_P99_LIMIT_MS,
+    recoveryLimitMs: results.length < MIN_SEEDS_FOR_RECOVERY_P99 ? null : RECOVERY_P99_LIMIT_MS,
   };
 }
 

@@ -9,7 +9,7 @@ import type { SimResult } from './run.ts';
  * Milliseconds within which 99 of 100 simulated seeds must recover: up to a second until followers notice that the leader is
  * gone, another for an election with one split vote, a third for clients that wait before they retry.
  */
-export const SIM_RECOVERY_P99_LIMIT_MS = 3_000;
+export const RECOVERY_P99_LIMIT_MS = 3_000;
 /** With fewer seeds, a handful of split votes would decide the result. */
 export const MIN_SEEDS_FOR_RECOVERY_P99 = 1_000;
 

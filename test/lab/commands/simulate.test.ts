@@ -11,7 +11,7 @@ import {
   sumSimulationResults,
 } from '../../../src/lab/commands/simulate-report.ts';
 import { generateSimOptions } from '../../../src/lab/sim/options.ts';
-import { SIM_RECOVERY_P99_LIMIT_MS } from '../../../src/lab/sim/recovery.ts';
+import { RECOVERY_P99_LIMIT_MS } from '../../../src/lab/sim/recovery.ts';
 import { simulateCluster } from '../../../src/lab/sim/run.ts';
 import { shrinkFaultSchedule } from '../../../src/lab/sim/shrink.ts';
 import { cli } from '../../cli/fake-io.ts';
@@ -91,7 +91,7 @@ describe('simulate', () => {
   it('does not pass when more than one of a hundred seeds recover slowly', () => {
     const result = simulateCluster({ options: generateSimOptions(1, { seconds: 1 }) });
     const totalsWith = (slow: number, seeds = 1_000) => {
-      const progressMs = (seed: number): number => (seed < slow ? SIM_RECOVERY_P99_LIMIT_MS + 1 : 400);
+      const progressMs = (seed: number): number => (seed < slow ? RECOVERY_P99_LIMIT_MS + 1 : 400);
       const results = Array.from({ length: seeds }, (_, seed) => ({
         ...result,
         figures: { ...result.figures, progressMs: progressMs(seed) },

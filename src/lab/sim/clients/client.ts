@@ -40,7 +40,7 @@ type Behaviour = Pick<
   'attemptMs' | 'patienceMs' | 'meekness' | 'strayShare' | 'thinkMs' | 'readsAnywhere' | 'leases'
 >;
 
-export interface SimClientDependencies {
+export interface SimClientOptions {
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
   /** Random source that only chooses the nodes for a simulated client's reads, so that other random choices do not change. */
@@ -69,7 +69,7 @@ const AFTER_HEALING = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0, strayS
 
 export class SimClient {
   readonly #name: string;
-  readonly #options: SimClientDependencies;
+  readonly #options: SimClientOptions;
   readonly #known = new Map<string, string | null>();
   #lease: number | null = null;
   #alias: string | undefined;
@@ -86,7 +86,7 @@ export class SimClient {
   /** The same for its last operation that a leader had reason to refuse. */
   excusedFrom = -1;
 
-  constructor(name: string, options: SimClientDependencies) {
+  constructor(name: string, options: SimClientOptions) {
     this.#name = name;
     this.#options = options;
     this.#behaviour = options.options;

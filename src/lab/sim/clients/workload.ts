@@ -2,7 +2,7 @@
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { SimOptions } from '../options.ts';
-import { SimClient, type SimClientDependencies } from './client.ts';
+import { SimClient, type SimClientOptions } from './client.ts';
 import { drawEdge, drawLargeValue, type EdgeRequest } from './edges.ts';
 import { inEtcdForm } from './etcd-use.ts';
 import type { SimClientRequest, SimHistoryOperation } from './history.ts';
@@ -37,7 +37,7 @@ export class SimClientWorkload {
   constructor(
     options: SimOptions,
     random: RandomSource,
-    parts: Omit<SimClientDependencies, 'random' | 'readRandom' | 'draw' | 'options' | 'session' | 'sequenceBase'>,
+    parts: Omit<SimClientOptions, 'random' | 'readRandom' | 'draw' | 'options' | 'session' | 'sequenceBase'>,
   ) {
     const onOperation = (operation: SimHistoryOperation): void => {
       this.#operations.push(operation);
@@ -53,7 +53,7 @@ export class SimClientWorkload {
       if (i % options.clientsPerSession === 0) session = new SharedSession();
       const name = `c${i + 1}`;
       const useRandom = random.fork(`${name} transactions`);
-      const draw: SimClientDependencies['draw'] = (from, index, known) => {
+      const draw: SimClientOptions['draw'] = (from, index, known) => {
         const action = drawAction(options, from, `${name}.${index}`, known);
         const { keys, transactions: use } = options;
         if (options.drawsEdges && useRandom.next() < EDGE_SHARE) return this.#drawEdge(`${name}.${index}`, useRandom);

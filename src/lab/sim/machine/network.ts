@@ -16,7 +16,7 @@ import { type Distances, transitOf } from './distances.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 import type { SimFlights } from './flights.ts';
 
-export interface SimNetworkDependencies {
+export interface SimNetworkOptions {
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
   readonly latencyMs: MillisecondRange;
@@ -33,7 +33,7 @@ const LARGE_UNITS = 64 * 1_024;
 const NEARBY = { sendMs: 0, delayMs: 0 };
 
 export class SimNetwork {
-  readonly #options: SimNetworkDependencies;
+  readonly #options: SimNetworkOptions;
   /** Arrival time of the last message on each link of the simulated network. No later message overtakes it. */
   readonly #busyUntil = new Map<string, number>();
   /** Number of times that the connection between two simulated nodes was reset. Messages sent before a reset are lost. */
@@ -46,7 +46,7 @@ export class SimNetwork {
   flights: SimFlights | null = null;
   sent = 0;
 
-  constructor(options: SimNetworkDependencies) {
+  constructor(options: SimNetworkOptions) {
     this.#options = options;
   }
 
