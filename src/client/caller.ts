@@ -7,7 +7,7 @@ import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
-import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
+import { type ClientCallDeadline, TIMED_OUT } from './deadline.ts';
 import type { LeaderFinder } from './leader-finder.ts';
 import { RoundRobin } from './round-robin.ts';
 import { authErrorKindOf } from './survey.ts';
@@ -139,9 +139,7 @@ export class RetryingCallExecutor {
   async #connect(endpoint: NodeEndpoint, call: ClientCall): Promise<Outcome> {
     try {
       const connection = await call.deadline.within(this.#pool.connect(endpoint), FIRST_SURVEY_MS);
-      return connection === DEADLINE_PASSED_RESULT
-        ? unreachable(endpoint, 'no connection in time')
-        : this.#ask(endpoint, connection, call);
+      return connection === TIMED_OUT ? unreachable(endpoint, 'no connection in time') : this.#ask(endpoint, connection, call);
     } catch (error) {
       if (isOtherCluster(error) || isClientLimit(error)) return { type: 'unreachable', error };
       return unreachable(endpoint, errorMessageOf(error), authErrorKindOf(error));
@@ -158,7 +156,7 @@ export class RetryingCallExecutor {
     try {
       for (let waitMs = FIRST_SURVEY_MS; ; waitMs = SURVEY_EVERY_MS) {
         const answer = await deadline.within(request, waitMs);
-        if (answer !== DEADLINE_PASSED_RESULT) return { type: 'answer', value: answer };
+        if (answer !== TIMED_OUT) return { type: 'answer', value: answer };
         if (deadline.remainingMs === 0) return { type: 'silent' };
         // The silent node is given up: the call is a read, which can safely be repeated on another node that may respond sooner.
         if (call.to === 'each-in-turn') return { type: 'silent' };

@@ -28,10 +28,10 @@ export class ClientCallDeadline {
   }
 
   /**
-   * Waits for a part of the client call. Settles as `promise` does, or resolves to `DEADLINE_PASSED_RESULT` after `atMostMs`, at
+   * Waits for a part of the client call. Settles as `promise` does, or resolves to `TIMED_OUT` after `atMostMs`, at
    * the deadline or on cancellation, whichever comes first. The promise itself continues; a later rejection is handled.
    */
-  within<T>(promise: Promise<T>, atMostMs = Number.POSITIVE_INFINITY): Promise<T | typeof DEADLINE_PASSED_RESULT> {
+  within<T>(promise: Promise<T>, atMostMs = Number.POSITIVE_INFINITY): Promise<T | typeof TIMED_OUT> {
     return new Promise((resolve, reject) => {
       const listeners = this.#signal === null ? null : listenersOf(this.#signal);
       const end = (): void => {
@@ -40,7 +40,7 @@ export class ClientCallDeadline {
       };
       const expire = (): void => {
         end();
-        resolve(DEADLINE_PASSED_RESULT);
+        resolve(TIMED_OUT);
       };
       const cancelTimer = setLongTimeout(expire, Math.ceil(Math.min(atMostMs, this.remainingMs)));
       listeners?.add(expire);
@@ -64,7 +64,7 @@ export class ClientCallDeadline {
 }
 
 /** Result of `ClientCallDeadline.within` when the deadline, the given timeout or a cancellation came first. */
-export const DEADLINE_PASSED_RESULT = Symbol('late');
+export const TIMED_OUT = Symbol('late');
 
 export function checkDuration(name: string, ms: number): number {
   if (typeof ms === 'number' && !Number.isNaN(ms)) return ms;

@@ -4,7 +4,7 @@ import { LIMITS } from '../base/limits.ts';
 import { sameUrl } from '../base/same-url.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
-import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from './deadline.ts';
+import { type ClientCallDeadline, TIMED_OUT } from './deadline.ts';
 import { type LeaderSurveyResult, surveyNodesForLeader } from './survey.ts';
 
 const FIRST_PAUSE_MS = 20;
@@ -115,7 +115,7 @@ export class LeaderFinder {
       if (this.#target !== null) return this.#target;
       const survey = await deadline.within(this.#ask());
       if (this.#target !== null) return this.#target;
-      if (survey !== DEADLINE_PASSED_RESULT && survey.refusal !== null) throw survey.refusal;
+      if (survey !== TIMED_OUT && survey.refusal !== null) throw survey.refusal;
       // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
       // step.
       await deadline.sleep(pauseMs * (0.5 + Math.random() / 2));
@@ -169,7 +169,7 @@ export class LeaderFinder {
   /** Asks all nodes while the presumed leader `silent` does not respond. If another node leads, turns to it. */
   async findsNewerLeader(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
     const survey = await deadline.within(this.#ask(silent));
-    return survey !== DEADLINE_PASSED_RESULT && survey.leader !== null && survey.leader !== silent;
+    return survey !== TIMED_OUT && survey.leader !== null && survey.leader !== silent;
   }
 
   /** Asks all nodes if the id is unknown. Null if no node has it. */

@@ -3,7 +3,7 @@ import { getEventListeners } from 'node:events';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../../src/client/deadline.ts';
+import { ClientCallDeadline, TIMED_OUT } from '../../src/client/deadline.ts';
 
 const never = new Promise<never>(() => undefined);
 
@@ -15,9 +15,9 @@ describe('a deadline', () => {
   });
 
   it('ends what takes longer, by its own time or by the patience given', async () => {
-    expect(await new ClientCallDeadline(5).within(never)).toBe(DEADLINE_PASSED_RESULT);
+    expect(await new ClientCallDeadline(5).within(never)).toBe(TIMED_OUT);
     const patient = new ClientCallDeadline(60_000);
-    expect(await patient.within(never, 5)).toBe(DEADLINE_PASSED_RESULT);
+    expect(await patient.within(never, 5)).toBe(TIMED_OUT);
     expect(patient.remainingMs).toBeGreaterThan(0);
   });
 
@@ -26,9 +26,9 @@ describe('a deadline', () => {
     const calls = Array.from({ length: 300 }, () => new ClientCallDeadline(60_000, controller.signal).within(never));
     expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1);
     controller.abort();
-    expect(new Set(await Promise.all(calls))).toEqual(new Set([DEADLINE_PASSED_RESULT]));
+    expect(new Set(await Promise.all(calls))).toEqual(new Set([TIMED_OUT]));
     const after = new ClientCallDeadline(60_000, controller.signal);
-    expect([after.remainingMs, await after.within(never)]).toEqual([0, DEADLINE_PASSED_RESULT]);
+    expect([after.remainingMs, await after.within(never)]).toEqual([0, TIMED_OUT]);
   });
 
   it('keeps the process alive while it sleeps', async () => {

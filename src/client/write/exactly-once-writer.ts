@@ -10,7 +10,7 @@ import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
 import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from '../caller.ts';
-import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../deadline.ts';
+import { ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
 import type { RetriedWrite } from '../kv-client.ts';
 import { type Footprint, footprintOf } from './footprint.ts';
 import { WriteFence } from './write-fence.ts';
@@ -67,7 +67,7 @@ export class ExactlyOnceWriter {
 
   async #awaitTurn(turn: Promise<void>, { deadline, hasOwnDeadline }: WriteCall): Promise<void> {
     for (;;) {
-      const hasTurn = (await deadline.within(turn)) !== DEADLINE_PASSED_RESULT;
+      const hasTurn = (await deadline.within(turn)) !== TIMED_OUT;
       // A long queue that moves is no failure of the cluster.
       if (!hasOwnDeadline) deadline.countFrom(this.#order.advancedAt);
       if (deadline.remainingMs === 0) throw this.#neverSent(deadline, 'It waited for earlier writes to the same key.');
@@ -115,7 +115,7 @@ export class ExactlyOnceWriter {
   ): Promise<RpcMethodResult<M>> {
     const { turn, leave } = this.#window.enter(estimateJsonUnits(params));
     try {
-      if (turn !== null && (await deadline.within(turn)) === DEADLINE_PASSED_RESULT) throw this.#neverSent(deadline);
+      if (turn !== null && (await deadline.within(turn)) === TIMED_OUT) throw this.#neverSent(deadline);
       // A write that waits for room in the store must not hold up the delete that makes it.
       return await this.#send(method, params, deadline, false, leave);
     } finally {

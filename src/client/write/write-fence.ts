@@ -3,7 +3,7 @@
  * write acknowledges its sequence number: the store applies no write of a session up to an acknowledged number.
  */
 import type { SessionRequestId } from '../../store/kv/commands.ts';
-import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../deadline.ts';
+import { type ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
 import { type Footprint, overlap } from './footprint.ts';
 
 export class WriteFence {
@@ -35,7 +35,7 @@ export class WriteFence {
   async untilEnded(session: number, upTo: number, deadline: ClientCallDeadline): Promise<boolean> {
     while ([...this.#open].some((each) => each.session === session && each.sequence <= upTo)) {
       this.#ended ??= Promise.withResolvers();
-      if ((await deadline.within(this.#ended.promise)) === DEADLINE_PASSED_RESULT) return false;
+      if ((await deadline.within(this.#ended.promise)) === TIMED_OUT) return false;
     }
     return true;
   }

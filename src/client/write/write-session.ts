@@ -5,7 +5,7 @@
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { SessionNumbers, type WriteTicket } from '../../store/wire/session-numbers.ts';
-import { type ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../deadline.ts';
+import { type ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
 
 /** Assigns sequence numbers to writes. Opens a session at the first write, and again when the store has dropped it. */
 export class ClientWriteSession {
@@ -78,7 +78,7 @@ export class ClientWriteSession {
       wake = resolve;
       this.#waiting.push(resolve);
     });
-    if ((await deadline.within(room)) !== DEADLINE_PASSED_RESULT) return;
+    if ((await deadline.within(room)) !== TIMED_OUT) return;
     const index = this.#waiting.indexOf(wake);
     if (index >= 0) this.#waiting.splice(index, 1);
     // The write was woken just as it timed out, so its free sequence number goes to the next waiting write.

@@ -63,8 +63,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/wal/wal.ts',
-        find: 'const write = (next: ErrorFirstCallback): void => this.#parts.hardState.write(hardState, this.#lastBatch, next);',
-        replace: `const files = this.#parts.hardState;
+        find: 'const write = (next: ErrorFirstCallback): void => this.#options.hardState.write(hardState, this.#lastBatch, next);',
+        replace: `const files = this.#options.hardState;
     const write = (next: ErrorFirstCallback): void =>
       files.write({ ...hardState, votedFor: null }, this.#lastBatch, (error) => {
         next(error);

@@ -41,8 +41,8 @@ export const EXPIRING_LEASE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/lease-keeper.ts',
-        find: '} else if (endsAt > now && !this.#ending.has(id)) {',
-        replace: '} else if (endsAt < 0) {',
+        find: '} else if (expiresAt > now && !this.#revoking.has(id)) {',
+        replace: '} else if (expiresAt < 0) {',
       },
     ],
     caught: {

@@ -44,8 +44,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/recovery.ts',
-        find: 'entries.packed.termAt(place) === last.term;',
-        replace: 'entries.packed.termAt(place) > 0;',
+        find: 'entries.packed.termAt(position) === last.term;',
+        replace: 'entries.packed.termAt(position) > 0;',
       },
     ],
     caught: {

@@ -12,8 +12,8 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/lease-keeper.ts',
-        find: 'for (const id of this.#ports.leases().keys()) this.#start(id, now);',
-        replace: 'for (const [id, { ttlMs }] of this.#ports.leases()) this.#start(id, asMillis(now - ttlMs));',
+        find: 'for (const id of this.#options.leases().keys()) this.#start(id, now);',
+        replace: 'for (const [id, { ttlMs }] of this.#options.leases()) this.#start(id, asMillis(now - ttlMs));',
       },
     ],
     caught: { by: 'simulation', breaks: EARLY_END, seed: 3, transactions: true },

@@ -5,7 +5,7 @@
  * Newer releases tell these ids only with a token. Such an address gets the token if its pages show the expected member's id,
  * and must then show both ids.
  */
-import { ClientCallDeadline, DEADLINE_PASSED_RESULT } from '../../../client/deadline.ts';
+import { ClientCallDeadline, TIMED_OUT } from '../../../client/deadline.ts';
 import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import { EtcdCallError, isRefusal, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
@@ -263,7 +263,7 @@ async function shared<T>(running: Map<string, Promise<T>>, url: string, timing: 
   const work = running.get(url) ?? start().finally(() => running.delete(url));
   running.set(url, work);
   const result = await new ClientCallDeadline(timing.timeoutMs, timing.signal).within(work);
-  if (result === DEADLINE_PASSED_RESULT) throw timeoutError(url, timing.timeoutMs, false);
+  if (result === TIMED_OUT) throw timeoutError(url, timing.timeoutMs, false);
   return result;
 }
 
