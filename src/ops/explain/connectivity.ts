@@ -13,13 +13,9 @@ import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import { isFork } from '../../store/replica/divergence.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
-/**
- * Which nodes of a cluster run, and which directed links (`from>to`) lose every message. Predictions of writes and elections use
- * it.
- */
+/** Which nodes run, and which directed links (`from>to`) lose every message. */
 export interface ClusterConnectivity {
   readonly all: readonly NodeId[];
-  /** Members that can vote and so count for a majority; all others are learners. */
   readonly voters: readonly NodeId[];
   readonly running: ReadonlySet<NodeId>;
   readonly cuts: ReadonlySet<string>;
@@ -53,10 +49,7 @@ export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] 
   return nodes.filter((node) => !isLearner(node)).map(({ id }) => id);
 }
 
-/**
- * Connectivity of the cluster's nodes, cached for each list of faults: the console asks for it several times a frame, and it
- * changes only with faults and node states.
- */
+/** Cached for each list of faults, since the console asks for the connectivity several times a frame. */
 const KNOWN = new WeakMap<readonly ActiveFault[], { readonly nodes: string; readonly connectivity: ClusterConnectivity }>();
 
 export function computeConnectivity(status: ClusterStatus): ClusterConnectivity {
@@ -75,7 +68,6 @@ function freshConnectivity(status: ClusterStatus): ClusterConnectivity {
   return { all, voters: listVoters(status), running, cuts: cutsOf(status.faults, all) };
 }
 
-/** Predicts which nodes could exchange messages after an action, if nothing else changes meanwhile. */
 export function connectivityAfterAction(
   before: ClusterConnectivity,
   status: ClusterStatus,
@@ -117,7 +109,6 @@ export function connectivityAfterAction(
   }
 }
 
-/** Whether a kind of fault stops the processes of the nodes that it hits. */
 const stopsProcesses = (kind: ClusterFaultKind): boolean => findFaultDescriptor(kind)?.stopsProcesses === true;
 
 export function newestActiveFault({ faults }: ClusterStatus): readonly ActiveFault[] {
@@ -130,7 +121,6 @@ function blocksDisk(action: LastingFaultAction): boolean {
   return isNodeFaultAction(action) && operationsBlockedBy(action.type, action.effect) !== null;
 }
 
-/** Returns the nodes whose disk does not work because of a fault. */
 function impairedBy(faults: readonly ActiveFault[]): readonly NodeId[] {
   return faults.filter(({ action }) => blocksDisk(action)).flatMap(({ nodes }) => nodes);
 }
@@ -139,10 +129,7 @@ function without(running: ReadonlySet<NodeId>, nodes: readonly NodeId[]): Readon
   return new Set([...running].filter((id) => !nodes.includes(id)));
 }
 
-/**
- * Predicts which nodes could exchange messages after faults are healed. `goesBack`: a fault that was changed returns to its
- * former rule instead of ending.
- */
+/** With `goesBack`, a fault that was changed returns to its former rule instead of ending. */
 function afterHeal(
   before: ClusterConnectivity,
   status: ClusterStatus,
@@ -177,10 +164,7 @@ export function countReachableVotes(id: NodeId, links: ClusterConnectivity): num
 
 const REACHES = new WeakMap<ClusterConnectivity, number>();
 
-/**
- * The largest number of voters that one node can exchange messages with, itself included. Writes are possible exactly when this
- * is a majority.
- */
+/** The most voters that one node can reach, itself included. Writes are possible exactly if this is a majority. */
 export function maxVotersReachableByLeader(state: ClusterConnectivity): number {
   const known = REACHES.get(state);
   if (known !== undefined) return known;
@@ -192,10 +176,7 @@ export function maxVotersReachableByLeader(state: ClusterConnectivity): number {
 /** Maximum number of log entries by which a follower may lag and still replace a failed node, so that writes continue. */
 const CLOSE_ENTRIES = 4_096;
 
-/**
- * Removes running nodes that cannot replace a failed node yet: they are starting, repairing, catching up, or stopped for diverged
- * data.
- */
+/** Removes running nodes that cannot replace a failed one yet: starting, repairing, catching up or diverged. */
 export function withoutUnready(state: ClusterConnectivity, { leader, nodes }: ClusterStatus): ClusterConnectivity {
   const progress = nodes.find(({ id }) => id === leader)?.status;
   const isReady = ({ id, status }: ObservedNode): boolean => {

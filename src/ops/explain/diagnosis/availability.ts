@@ -7,7 +7,6 @@ import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } f
 import { isLocal, recoverFromLostDisks, startNodes } from './remedies.ts';
 import { findNamedLeader, isReporting, listAwaited, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
 
-/** Kinds of findings that can stop a cluster. */
 const CAUSES: readonly FindingKind[] = [
   'halted',
   'copy',
