@@ -6,7 +6,7 @@
 import { createSeededRandom, type RandomSource } from '../src/base/random.ts';
 import { checkLinearizability } from '../src/check/check.ts';
 import { encodeRecordedOperation, type RecordedOperation } from '../src/check/history.ts';
-import { parseOperationHistory } from '../src/check/parse-history.ts';
+import { parseOperationHistory } from '../test/support/parse-history.ts';
 import { argumentsOf } from './arguments.ts';
 
 argumentsOf(import.meta.filename, {});

@@ -264,7 +264,7 @@ describe('the source', () => {
   });
 
   it('has no file that is never imported', () => {
-    // Opened from outside the source: by the launcher, as a thread, by users' programs, by the tests of safety, by recorders of histories, by the writer of docs/protocol.md.
+    // Opened from outside the source: by the launcher, as a thread, by users' programs, by the tests of safety, by recorders of histories.
     const entries = new Set([
       'cli/testing/home-guard.ts',
       'cli/testing/testing-library.ts',
@@ -272,7 +272,6 @@ describe('the source', () => {
       'lab/commands/seed-thread.ts',
       'ops/cluster/watch/check-thread.ts',
       'store/raft/invariants/invariants.ts',
-      'store/wire/protocol-markdown.ts',
     ]);
     const imported = new Set(files.flatMap(importedFiles));
     expect(files.map(({ path }) => path).filter((path) => !entries.has(path) && !imported.has(path))).toEqual([]);

@@ -5,6 +5,7 @@
  * SharedArrayBuffers, though only one thread uses them: V8 does not start a garbage collection because of those.
  */
 import { assert } from './assert.ts';
+import { bisect } from './numbers.ts';
 
 const FIRST_BYTES = 4 * 1_024;
 const PAGE_BYTES = 256 * 1_024;
@@ -99,14 +100,8 @@ export class PackedRecordQueue {
   }
 
   #search(number: number): Page | undefined {
-    let [low, high] = [0, this.#pages.length - 1];
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#pages[middle]?.first ?? 0) <= number) low = middle;
-      else high = middle - 1;
-    }
-    this.#lastPage = low;
-    return this.#pages[low];
+    this.#lastPage = bisect(1, this.#pages.length, (at) => (this.#pages[at]?.first ?? 0) <= number) - 1;
+    return this.#pages[this.#lastPage];
   }
 
   #pageFor(bytes: number): Page {

@@ -27,7 +27,7 @@ export function createSeededRandom(seed: number): RandomSource {
 }
 
 /** Hashes a label with FNV-1a over its UTF-16 code units, starting from `seed`. */
-export function fnv1aHash32(label: string, seed = 0): number {
+function fnv1aHash32(label: string, seed = 0): number {
   let hash = (0x811c9dc5 ^ seed) >>> 0;
   for (let i = 0; i < label.length; i += 1) {
     hash = Math.imul(hash ^ label.charCodeAt(i), 0x01000193) >>> 0;

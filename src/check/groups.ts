@@ -22,7 +22,7 @@ export interface KeyGroup {
 }
 
 /** False for failed operations, permitted stale reads, and reads without a response. */
-export function mustBeLinearizable(operation: RecordedOperation): boolean {
+function mustBeLinearizable(operation: RecordedOperation): boolean {
   if (operation.outcome === 'failed') return false;
   const reads = operation.op === 'get' || operation.op === 'range';
   return !reads || (operation.outcome === 'ok' && !operation.stale);

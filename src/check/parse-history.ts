@@ -19,7 +19,7 @@ import type {
 /** In UTF-16 units. A range response may hold a megabyte, and each unit may be a six-character escape. */
 export const MAX_LINE_LENGTH = 16_777_216;
 /** The search needs some hundred bytes of memory for each operation. */
-export const MAX_OPERATIONS = 2_000_000;
+const MAX_OPERATIONS = 2_000_000;
 
 /** The error for an invalid history file. `line` is the number of the invalid line, from 1. */
 export class HistoryParseError extends Error {
@@ -70,12 +70,6 @@ export class HistoryParser {
       throw new HistoryParseError(this.#line, errorMessageOf(error));
     }
   }
-}
-
-export function parseOperationHistory(text: string): readonly RecordedOperation[] {
-  const reader = new HistoryParser();
-  reader.push(text);
-  return reader.end();
 }
 
 type Fields = Readonly<Record<string, unknown>>;

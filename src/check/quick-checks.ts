@@ -3,6 +3,8 @@
  * violated rule explains more than "there is no valid order". A history that passes is not yet proven linearizable; only the
  * search can decide that.
  */
+
+import { bisect } from '../base/numbers.ts';
 import { type ConsistencyViolation, latestEffectMicros, type RecordedOperation } from './history.ts';
 import { compareByCodePoints, isKeyInRecordedRange } from './key-span.ts';
 import { describeOperation, formatModelValue } from './operation-description.ts';
@@ -137,14 +139,7 @@ class ChangeFinder {
   }
 
   endedFirstAfter(time: number): RecordedOperation | null {
-    let low = 0;
-    let high = this.#calls.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#calls[middle] ?? 0) > time) high = middle;
-      else low = middle + 1;
-    }
-    return this.#first[low] ?? null;
+    return this.#first[bisect(0, this.#calls.length, (at) => (this.#calls[at] ?? 0) <= time)] ?? null;
   }
 }
 

@@ -1,4 +1,6 @@
 /** Store revisions that no response in a history claims, and the writes of unknown outcome that may have created them. */
+
+import { bisect } from '../base/numbers.ts';
 import type { RecordedOperation } from './history.ts';
 import { type KeysOfLeases, possibleWrites } from './transactions.ts';
 
@@ -49,13 +51,7 @@ export class HighestRevisionByTime {
   }
 
   before(time: number): number {
-    let low = 0;
-    let high = this.#ends.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#ends[middle] ?? 0) < time) low = middle + 1;
-      else high = middle;
-    }
+    const low = bisect(0, this.#ends.length, (at) => (this.#ends[at] ?? 0) < time);
     return low === 0 ? 0 : (this.#highest[low - 1] ?? 0);
   }
 }

@@ -3,6 +3,7 @@
  * return, and a description of each operation below.
  */
 import stringWidth from 'string-width';
+import { clamp } from '../base/numbers.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import type { LinearizabilityReport } from './check.ts';
 import { describeCall, formatModelState } from './operation-description.ts';
@@ -48,7 +49,7 @@ function rows({ lanes, bars, columns }: TimelineLayout, marks: readonly string[]
   const names = lanes.map((name) => cut(escapeForTerminal(name), MAX_NAME - 2, glyphs.cut));
   const nameCells = Math.max(0, ...names.map((name) => stringWidth(name)));
   const room = width - nameCells - 2;
-  const pitch = Math.max(2, Math.min(PITCH * 3, Math.floor((room - 1) / Math.max(1, columns - 1))));
+  const pitch = clamp(Math.floor((room - 1) / Math.max(1, columns - 1)), 2, PITCH * 3);
   return lanes.map((_, lane) => {
     const name = names[lane] ?? '';
     const row = new Array<string>(room).fill(' ');

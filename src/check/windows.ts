@@ -15,7 +15,7 @@ import { isKeyInRecordedRange } from './key-span.ts';
 import { isSingleKeyOperation, type SingleKeyOperation } from './transactions.ts';
 
 /** Client process name of the synthetic puts that set the initial state of a history window. */
-export const INITIAL_STATE_PROCESS = 'before';
+const INITIAL_STATE_PROCESS = 'before';
 /** Stands in a history window for the initial value of a key that existed but whose value no response reported. */
 const SOME_VALUE = '(some value)';
 

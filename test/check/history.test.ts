@@ -2,8 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { encodeRecordedOperation, type RecordedOperation } from '../../src/check/history.ts';
-import { HistoryParseError, HistoryParser, MAX_LINE_LENGTH, parseOperationHistory } from '../../src/check/parse-history.ts';
+import { HistoryParseError, HistoryParser, MAX_LINE_LENGTH } from '../../src/check/parse-history.ts';
 import { OperationRecorder } from '../../src/check/recorder.ts';
+import { parseOperationHistory } from '../support/parse-history.ts';
 import { life } from './histories.ts';
 
 const GET = '{"process":"c1","call":1,"return":2,"op":"get","key":"x","outcome":"ok","result":{"value":null}}';

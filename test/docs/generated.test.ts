@@ -7,9 +7,9 @@ import { DEFAULT_KEYMAP, VIEWS } from '../../src/console/panes/all.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
-import { renderProtocolMarkdown } from '../../src/store/wire/protocol-markdown.ts';
 import { commandIndex, commandSections, globalFlagTable } from './command-reference.ts';
 import { code, table } from './markdown.ts';
+import { renderProtocolMarkdown } from './protocol-markdown.ts';
 import { settingsTable } from './settings-reference.ts';
 
 function keyTable(): string {

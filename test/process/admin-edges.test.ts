@@ -7,15 +7,13 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { isRpcMethodName, RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts';
+import { RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
 import { testCluster } from './in-home.ts';
 
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
-const METHODS = Object.keys(RPC_METHODS)
-  .filter(isRpcMethodName)
-  .filter((method) => RPC_METHODS[method].role === 'admin');
+const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((method) => RPC_METHODS[method].role === 'admin');
 
 interface Params {
   readonly id?: string;

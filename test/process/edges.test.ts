@@ -6,16 +6,14 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import type { KeyValue } from '../../src/store/kv/commands.ts';
-import { isRpcMethodName, RPC_METHODS } from '../../src/store/wire/methods.ts';
+import { RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
 import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
-const METHODS = Object.keys(RPC_METHODS)
-  .filter(isRpcMethodName)
-  .filter((method) => RPC_METHODS[method].role === 'client');
+const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((method) => RPC_METHODS[method].role === 'client');
 /** Errors that follow from the state of the store. */
 const REFUSALS = ['INVALID_PARAMS', 'COMPACTED', 'LEASE_NOT_FOUND', 'SESSION_EXPIRED'];
 

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checkLinearizability } from '../../src/check/check.ts';
-import { parseOperationHistory } from '../../src/check/parse-history.ts';
 import { dispatch } from '../../src/client/call.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { startTortureCluster } from '../../src/lab/torture/own-cluster.ts';
@@ -14,6 +13,7 @@ import { createTortureReport } from '../../src/lab/torture/report.ts';
 import { TortureRunner } from '../../src/lab/torture/run.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
+import { parseOperationHistory } from '../support/parse-history.ts';
 import { startRotten } from '../support/rotten-node.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');

@@ -2,6 +2,8 @@
  * Draws areas under a curve with Braille characters, each two values wide and four steps high (Unicode 15, chapter 21.1). Pure.
  */
 
+import { clamp } from '../numbers.ts';
+
 /** Bits of the dots in the left and the right column of a Braille character, from the bottom up. */
 const LEFT = [0x40, 0x04, 0x02, 0x01];
 const RIGHT = [0x80, 0x20, 0x10, 0x08];
@@ -33,11 +35,11 @@ export function drawAsciiChart(values: readonly (number | null)[], rows: number,
 /** Returns the height of a chart's value in steps; any value above zero has at least one, so that it is visible. */
 function heightOf(value: number | null, steps: number, top: number): number {
   if (value === null || value <= 0 || top <= 0) return 0;
-  return Math.max(1, Math.min(steps, Math.round((value / top) * steps)));
+  return clamp(Math.round((value / top) * steps), 1, steps);
 }
 
 function column(dots: readonly number[], height: number): number {
-  return dots.slice(0, Math.max(0, Math.min(4, height))).reduce((sum, dot) => sum | dot, 0);
+  return dots.slice(0, clamp(height, 0, 4)).reduce((sum, dot) => sum | dot, 0);
 }
 
 /** Returns a round number for the upper edge of a chart, at or above the highest value: 1, 2 or 5 times a power of ten. */

@@ -41,7 +41,7 @@ export function isSingleWidthText(text: string): boolean {
   return true;
 }
 
-export const isSingleWidthCodeUnit = (unit: number): boolean => unit < SINGLES.length && SINGLES[unit] === 1;
+const isSingleWidthCodeUnit = (unit: number): boolean => unit < SINGLES.length && SINGLES[unit] === 1;
 
 /**
  * Returns the number of cells that a terminal may need for a text. Some terminals draw a Hindi syllable or an emoji

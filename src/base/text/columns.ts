@@ -1,3 +1,5 @@
+import { clamp } from '../numbers.ts';
+
 export function alignTextColumns(rows: readonly (readonly string[])[], right: readonly number[] = []): readonly string[] {
   const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
   return rows.map((row) =>
@@ -6,4 +8,11 @@ export function alignTextColumns(rows: readonly (readonly string[])[], right: re
       .join('  ')
       .trimEnd(),
   );
+}
+
+const BAR_CELLS = 24;
+
+export function renderProgressBar(part: number, cells: number = BAR_CELLS): string {
+  const full = Math.round(clamp(part, 0, 1) * cells);
+  return `[${'#'.repeat(full)}${'.'.repeat(cells - full)}]`;
 }

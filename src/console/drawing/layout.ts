@@ -1,5 +1,7 @@
 /** Sizes of the terminal and of panels. */
 
+import { clamp } from '../../base/numbers.ts';
+
 export interface Size {
   readonly columns: number;
   readonly rows: number;
@@ -39,7 +41,7 @@ export function shareHeight(
   left = height - got.reduce((sum, part) => sum + part, 0);
   return got.map((part, i) => {
     const { most } = parts[i] ?? { most: 0 };
-    const more = part === 0 ? 0 : Math.max(0, Math.min(left, most - part));
+    const more = part === 0 ? 0 : clamp(left, 0, most - part);
     left -= more;
     return part + more;
   });
@@ -48,7 +50,7 @@ export function shareHeight(
 /** The first visible row, such that `cursor` is visible, two rows from the edges where possible. */
 export function scrollTop(count: number, cursor: number, height: number): number {
   const margin = Math.min(2, Math.floor((height - 1) / 2));
-  return Math.max(0, Math.min(count - height, cursor - height + 1 + margin));
+  return clamp(cursor - height + 1 + margin, 0, count - height);
 }
 
 /** The rows between the header and the tabs above, and the status line and the footer below. */
@@ -62,4 +64,4 @@ export const innerArea = (size: Size): Area =>
   isFramed(size) ? { width: size.columns - 2, height: bodyRows(size) - 1 } : { width: size.columns, height: bodyRows(size) };
 
 /** The nearest valid position in a list of `count` rows; 0 in an empty list. */
-export const clampIndex = (index: number, count: number): number => Math.max(0, Math.min(count - 1, index));
+export const clampIndex = (index: number, count: number): number => clamp(index, 0, count - 1);

@@ -13,7 +13,7 @@ import { runTypedLine } from '../../ops/commands/debug-commands.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { runAction } from '../../ops/commands/gate.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
-import type { LastFailure } from '../../ops/explain/last-failure.ts';
+import type { LastFailure } from '../../ops/explain/explanation-context.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
 import type { ShellCommandHistory } from '../../ops/shell/line-history.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';

@@ -4,6 +4,7 @@
  */
 
 import { LIMITS } from '../../base/limits.ts';
+import { clamp } from '../../base/numbers.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { Timers } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
@@ -27,10 +28,10 @@ const DRAW_QUIET_MS = 5_000;
 const SHARE = 20;
 
 export function frameIntervalMs(frameCostMs: number): number {
-  return Math.max(FRAME_MS, Math.min(5 * FRAME_MS, frameCostMs * SHARE));
+  return clamp(frameCostMs * SHARE, FRAME_MS, 5 * FRAME_MS);
 }
 
-const runningInterval = (liveMs: number): number => Math.max(RUNNING_MS, Math.min(5 * FRAME_MS, 2 * liveMs));
+const runningInterval = (liveMs: number): number => clamp(2 * liveMs, RUNNING_MS, 5 * FRAME_MS);
 
 export const SYSTEM_TIMERS: Timers = {
   now: () => performance.now(),

@@ -2,10 +2,10 @@
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
 import type { LiveEnvironment } from '../../lab/scenario/live-world.ts';
-import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { runFullScreenConsole } from './open-console.ts';
+import { withoutDetach } from './own-cluster.ts';
 
 export async function runLessonInConsole(
   invocation: CliCommandInvocation,
@@ -13,9 +13,7 @@ export async function runLessonInConsole(
   world: LiveEnvironment,
   language: LessonLanguage,
 ): Promise<number> {
-  // Removes `detach` from the console: the nodes cannot keep running, because their folder is deleted with the lesson.
-  const capabilities = new Set([...world.driver.capabilities].filter((each) => each !== 'detach'));
-  const driver = createDriverWithReplacedMethods(world.driver, { capabilities });
+  const driver = withoutDetach(world.driver);
   let say: (text: string | null) => void = () => {};
   const onOver = ({ title }: Lesson, error: Error | null): void => {
     const endText = bilingual(

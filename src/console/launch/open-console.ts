@@ -8,11 +8,17 @@ import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
-import { importConsoleModule } from '../terminal/load-console.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
 import { streamEvents } from './event-stream.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
+
+/** Loading the console's modules takes half of the start-up time, so it begins in advance where possible. */
+function importConsoleModule(): Promise<typeof import('../terminal/run.tsx')> {
+  // With DEV=true, Ink would look for development tools and print a warning.
+  delete process.env['DEV'];
+  return import('../terminal/run.tsx');
+}
 
 type ConsoleInvocation = CliCommandInvocation & { readonly flags: Partial<ConsoleFlags> };
 

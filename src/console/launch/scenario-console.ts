@@ -5,10 +5,10 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
-import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ScenarioNarrator } from './narrator.ts';
 import { runFullScreenConsole } from './open-console.ts';
+import { withoutDetach } from './own-cluster.ts';
 
 export interface ConsoleScenarioOptions {
   readonly open: ScenarioEnvironmentFactory;
@@ -28,10 +28,7 @@ export async function runScenarioInConsole(
   io.err.write(`starting ${formatCountWithNoun(script.shape.nodes, 'node')}\n`);
   const world = await open(script.shape);
   const narrator = new ScenarioNarrator(speed, leaving.signal);
-  // Removes `detach` from the console: the user cannot leave the nodes running, because the cluster's folder is deleted after the
-  // scenario.
-  const capabilities = new Set([...world.driver.capabilities].filter((each) => each !== 'detach'));
-  const driver = createDriverWithReplacedMethods(world.driver, { capabilities, onEvent: narrator.eventsOf(world.driver) });
+  const driver = withoutDetach(world.driver, { onEvent: narrator.eventsOf(world.driver) });
   try {
     const playing = runScenarioScript(script, () => Promise.resolve(world), { audience: narrator.audience, keepsWorld: true });
     playing.then(

@@ -1,6 +1,7 @@
 /** Whether a node answers in time, and how far its election timer has run. */
 
 import { LIMITS } from '../../base/limits.ts';
+import { clamp } from '../../base/numbers.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 
 /** Milliseconds after which a running node's last status response counts as late, so that the console shows its age. */
@@ -34,5 +35,5 @@ export function electionTimer({ state, status, seenAt }: ObservedNode, now: numb
   const { elapsedMs, timeoutMs } = status.election;
   const standing = status.role === 'candidate' || status.role === 'pre-candidate';
   if (!standing && status.leader !== null && elapsedMs < HEARS_MS) return null;
-  return { part: Math.max(0, Math.min(1, (elapsedMs + age) / Math.max(1, timeoutMs))) };
+  return { part: clamp((elapsedMs + age) / Math.max(1, timeoutMs), 0, 1) };
 }

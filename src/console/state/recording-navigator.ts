@@ -1,4 +1,6 @@
 /** Moves the console through a recording of the cluster: by event, by election or by time. */
+
+import { clamp } from '../../base/numbers.ts';
 import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
@@ -74,7 +76,7 @@ export class Traveller {
       case 'election-on':
         return stop(events.slice(here).find((each) => seen(each) && isElection(each)));
       default: {
-        const time = Math.max(span.from, Math.min(span.to, from.time + (move === 'time-back' ? -SCRUB_MS : SCRUB_MS)));
+        const time = clamp(from.time + (move === 'time-back' ? -SCRUB_MS : SCRUB_MS), span.from, span.to);
         return time === from.time ? null : { time, seq: null };
       }
     }

@@ -6,7 +6,7 @@ import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type { ClusterEvent, ClusterStatus, DriverCapability, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
-import type { LastFailure } from '../../ops/explain/last-failure.ts';
+import type { LastFailure } from '../../ops/explain/explanation-context.ts';
 import type { Size } from '../drawing/layout.ts';
 import { type Keymap, keyFor } from '../input/keymap.ts';
 import type { MetricsHistory } from './metrics.ts';

@@ -1,4 +1,6 @@
 /** Frames with a title, and the small shapes that the widgets share. */
+
+import { clamp } from '../../base/numbers.ts';
 import { measureTextWidth, padEndToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
 import { dim, fitRow, fitRows, type Row, rowWidth, type Span, type Style, span, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -97,7 +99,7 @@ export interface Label {
 export function placeLabels(labels: readonly Label[], width: number): Row {
   const placed: Label[] = [];
   for (const { text, x: wanted } of labels) {
-    const x = Math.max(0, Math.min(wanted, width - text.cells));
+    const x = clamp(wanted, 0, width - text.cells);
     if (placed.every((other) => x > other.x + other.text.cells || other.x > x + text.cells)) placed.push({ x, text });
   }
   placed.sort((a, b) => a.x - b.x);

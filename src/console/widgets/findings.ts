@@ -1,5 +1,6 @@
 /** Draws the cluster's findings, the most serious first: as a panel of the overview, and as a page to choose a remedy from. */
 
+import { clamp } from '../../base/numbers.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { formatRemedy, formatRemedySteps, markOf } from '../../ops/commands/remedy.ts';
 import { isAdvice } from '../../ops/explain/diagnosis/summary.ts';
@@ -66,7 +67,7 @@ export function renderFindingsPage(state: State, cursor: number, { height, width
     [],
   ]);
   const [above, own] = [blocks.slice(0, Math.max(0, chosen)).flat().length, blocks[chosen]?.length ?? 0];
-  const top = Math.max(0, Math.min(above, above + own - height));
+  const top = clamp(above, 0, above + own - height);
   const rows = problems.length === 0 ? [textRow(' No problems found.', 'good')] : blocks.flat().slice(top);
   return fitRows([panelTitle(`PROBLEMS ${problems.length}`, width, glyphs), ...rows], height);
 }

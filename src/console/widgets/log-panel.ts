@@ -1,4 +1,6 @@
 /** Draws the logs of the nodes beside their names. */
+
+import { clamp } from '../../base/numbers.ts';
 import { padEndToWidth } from '../../base/text/cell-width.ts';
 import { clickable, plainText, type Row, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -51,6 +53,6 @@ export function drawLogs(
   });
   const hasRuler = cursor !== null || lines.length < height;
   const room = height - Number(hasRuler);
-  const top = Math.max(0, Math.min(lines.findIndex(({ id }) => id === state.nodeCursor) - 1, lines.length - room));
+  const top = clamp(lines.findIndex(({ id }) => id === state.nodeCursor) - 1, 0, lines.length - room);
   return [...(hasRuler ? [[blanks(indent), ...ruler]] : []), ...lines.slice(top, top + room).map(({ row }) => row)];
 }

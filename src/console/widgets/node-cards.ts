@@ -1,5 +1,6 @@
 /** Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table if cards do not fit. */
 import type { NodeId } from '../../base/brand.ts';
+import { clamp } from '../../base/numbers.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
 import { shortenName } from '../../base/text/short-names.ts';
@@ -261,7 +262,7 @@ function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: numbe
   });
   if (rows.length === 0) rows.push(textRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'));
   const room = Math.min(rows.length, height - 2);
-  const top = Math.max(0, Math.min(rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2), rows.length - room));
+  const top = clamp(rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2), 0, rows.length - room);
   const remark = room < rows.length ? textRow(`${rows.length - room} more`, 'dim') : [];
   return drawBox({ width, height: room + 2, title: textRow('NODES', 'title'), remark }, rows.slice(top), glyphs);
 }

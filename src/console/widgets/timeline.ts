@@ -1,4 +1,6 @@
 /** Draws writes, leaders and faults on one time axis, one column for each half second. */
+
+import { clamp } from '../../base/numbers.ts';
 import { isSingleWidthText, padEndToWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
 import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
@@ -97,7 +99,7 @@ function drawWrites(
     if (isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
     const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || column.phases.length === 0 ? ' ' : glyphs.dot, 'dim'];
-    return [glyphs.bars[Math.max(0, Math.min(8, Math.ceil((8 * height * count) / peak) - 8 * y))] ?? ' ', 'good'];
+    return [glyphs.bars[clamp(Math.ceil((8 * height * count) / peak) - 8 * y, 0, 8)] ?? ' ', 'good'];
   };
   return Array.from({ length: height }, (_, row) =>
     runsOf(

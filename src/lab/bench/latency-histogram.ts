@@ -3,6 +3,7 @@
  * too high.
  */
 import { createHistogram } from 'node:perf_hooks';
+import { clamp } from '../../base/numbers.ts';
 
 const NS_PER_MS = 1_000_000;
 /** Longest benchmark latency that is recorded exactly, in nanoseconds: one hour. A longer one is recorded as one hour. */
@@ -13,7 +14,7 @@ export class LatencyHistogram {
   #maxMs = 0;
 
   record(ms: number, times: number = 1): void {
-    const ns = Math.min(MAX_NS, Math.max(1, Math.ceil(ms * NS_PER_MS)));
+    const ns = clamp(Math.ceil(ms * NS_PER_MS), 1, MAX_NS);
     for (let i = 0; i < times; i += 1) this.#nanoseconds.record(ns);
     this.#maxMs = Math.max(this.#maxMs, ms);
   }

@@ -2,8 +2,7 @@
 
 import { escapeForTerminal } from '../../base/safe.ts';
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
-import { alignTextColumns } from '../../base/text/columns.ts';
-import { renderProgressBar } from '../../base/text/progress-bar.ts';
+import { alignTextColumns, renderProgressBar } from '../../base/text/columns.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { type BenchmarkResult, LATENCY_PERCENTILES } from './result.ts';
 import type { BenchmarkMeasurements, BenchmarkTimeSlice } from './tally.ts';

@@ -3,7 +3,7 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 
-export const BENCHMARK_SLICE_COUNT = 60;
+const BENCHMARK_SLICE_COUNT = 60;
 
 /** Throughput and latency in one sixtieth of a benchmark's measured period: one point of the charts over time. */
 export interface BenchmarkTimeSlice {

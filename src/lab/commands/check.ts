@@ -4,7 +4,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { formatWithCommas } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { LinearizabilityChecker, type LinearizabilityReport, MAX_SEARCH_STATES } from '../../check/check.ts';
 import type { RecordedOperation } from '../../check/history.ts';
@@ -128,15 +128,11 @@ function summaryLines(report: LinearizabilityReport, facts: Facts, budget: numbe
   return [
     verdictLine(report, budget),
     ...report.violations.map(({ rule, text }) => `  ${rule}: ${text}`),
-    `${counted(facts.operations, 'operation')} of ${counted(facts.processes, 'process', 'processes')} on ${counted(facts.keys, 'key')}${
+    `${formatCountWithNoun(facts.operations, 'operation')} of ${formatCountWithNoun(facts.processes, 'process', 'processes')} on ${formatCountWithNoun(facts.keys, 'key')}${
       asides.length > 0 ? `, of them ${asides.join(', ')}` : ''
     }`,
-    `${counted(report.groups, 'group')} of keys, ${counted(report.states, 'state')} searched; ${counted(report.revisions, 'operation')} replayed by revision; ${formatElapsedTime(facts.seconds * 1_000)}`,
+    `${formatCountWithNoun(report.groups, 'group')} of keys, ${formatCountWithNoun(report.states, 'state')} searched; ${formatCountWithNoun(report.revisions, 'operation')} replayed by revision; ${formatElapsedTime(facts.seconds * 1_000)}`,
   ];
-}
-
-function counted(count: number, one: string, many = `${one}s`): string {
-  return `${formatWithCommas(count)} ${count === 1 ? one : many}`;
 }
 
 function verdictLine({ verdict, givenUp, groups }: LinearizabilityReport, budget: number): string {
@@ -144,7 +140,7 @@ function verdictLine({ verdict, givenUp, groups }: LinearizabilityReport, budget
   if (verdict === 'not-linearizable') return 'NOT linearizable';
   const names = givenUp.slice(0, MAX_NAMED).map((keys) => keys.join('+'));
   const more = givenUp.length > MAX_NAMED ? ` and ${formatWithCommas(givenUp.length - MAX_NAMED)} more` : '';
-  return `GAVE UP after ${formatWithCommas(budget)} states, which is no pass: still open: ${formatWithCommas(givenUp.length)} of ${counted(groups, 'group')} (${names.join(', ')}${more}); raise --budget`;
+  return `GAVE UP after ${formatWithCommas(budget)} states, which is no pass: still open: ${formatWithCommas(givenUp.length)} of ${formatCountWithNoun(groups, 'group')} (${names.join(', ')}${more}); raise --budget`;
 }
 
 function reportJson({ verdict, violations, culprit, states, revisions, givenUp }: LinearizabilityReport): object {

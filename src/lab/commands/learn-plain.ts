@@ -111,7 +111,7 @@ function fromList(list: readonly string[]): Answer {
 }
 
 /** Parses a choice (letter or number), a guess, or an empty line to continue. Null if the page does not accept it. */
-export function parseLessonInput(line: string, { kind, choices }: LessonPage): LessonUserInput | null {
+function parseLessonInput(line: string, { kind, choices }: LessonPage): LessonUserInput | null {
   const word = line.trim().toLowerCase();
   if (word === '') return { type: 'next' };
   if (word === 'back') return { type: 'back' };

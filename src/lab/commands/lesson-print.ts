@@ -65,7 +65,7 @@ function headOf(page: LessonPage): readonly string[] {
   return [`[${step}/${of}] ${title}: ${part}`, ...paragraphs, ...answers];
 }
 
-export function formatLessonDrawing({ rows }: LessonDrawing): readonly string[] {
+function formatLessonDrawing({ rows }: LessonDrawing): readonly string[] {
   return rows.map((pieces) => `  ${pieces.map(({ text }) => text).join('')}`.trimEnd());
 }
 

@@ -2,9 +2,10 @@
  * Defines a lesson: steps that explain, ask for a prediction, run commands on the cluster, and compare the prediction
  * with the outcome.
  */
+
+import type { ScenarioEnvironment } from '../scenario/world.ts';
 import type { LessonObservations } from './facts.ts';
 import type { LessonDrawing } from './figure.ts';
-import type { LessonAnimationContext } from './play.ts';
 import type { BilingualText } from './text.ts';
 
 export const LESSON_NAMES = [
@@ -110,4 +111,13 @@ export interface LessonAnimationStep extends Of<'watch'> {
 
 export function resolveChoices(step: ChoicePredictionStep, facts: LessonObservations): readonly PredictionChoice[] {
   return typeof step.choices === 'function' ? step.choices(facts) : step.choices;
+}
+
+/** What the function that draws an animation in a lesson can use: the cluster, the recorded events, and pauses. */
+export interface LessonAnimationContext {
+  readonly world: ScenarioEnvironment;
+  readonly facts: LessonObservations;
+  readonly signal: AbortSignal;
+  /** Waits between two drawings of a lesson's animation. Resolves at once if the learner has asked to see its end. */
+  readonly pause: (ms: number) => Promise<void>;
 }

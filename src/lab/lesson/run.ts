@@ -1,6 +1,7 @@
 /** Runs a lesson on a cluster. It shows one page after another, each when the learner or the cluster is ready. */
 import { Cast } from '../scenario/cast.ts';
 import type { ScenarioEnvironment } from '../scenario/world.ts';
+import type { LessonActualOutcome } from './lesson.ts';
 import {
   type ChoicePredictionStep,
   type Lesson,
@@ -18,7 +19,6 @@ import { LessonPartRunner, restoreClusterAfterLesson } from './part-runner.ts';
 import { isLessonStarted, type LessonProgressState, type PredictionVerdict } from './progress.ts';
 import { EMPTY_LESSON_PAGE, type LessonPage, type LessonUserInput, type PageStatement } from './shown.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from './text.ts';
-import { judgeLessonPrediction } from './verdict.ts';
 import { LESSON_INTERFACE_TEXTS } from './wording.ts';
 
 export interface LessonRunOptions {
@@ -376,4 +376,19 @@ export class LessonRun {
       done: this.#isDone,
     });
   }
+}
+
+/** A learner's predicted number counts as close if it is at most this many times as large or as small as the measured one. */
+const CLOSE = 1.5;
+
+/** Judges a learner's prediction. `none`: nothing was predicted. `other`: what happened was none of the offered answers. */
+function judgeLessonPrediction({ choice, value }: LessonActualOutcome, predicted: string | null): PredictionVerdict | 'none' {
+  if (predicted === null) return 'none';
+  if (value !== undefined) {
+    const guessed = Number(predicted);
+    if (guessed === value) return 'right';
+    return guessed <= value * CLOSE && guessed >= value / CLOSE ? 'close' : 'wrong';
+  }
+  if (choice === null) return 'other';
+  return predicted === choice ? 'right' : 'wrong';
 }

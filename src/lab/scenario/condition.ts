@@ -3,7 +3,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 
-export const SCENARIO_NODE_STATES = ['up', 'down', 'paused', 'leader', 'candidate', 'follower', 'leaderless'] as const;
+const SCENARIO_NODE_STATES = ['up', 'down', 'paused', 'leader', 'candidate', 'follower', 'leaderless'] as const;
 /** State of a node that a scenario can expect. `leaderless`: the node runs, does not lead and knows no leader. */
 export type ScenarioNodeState = (typeof SCENARIO_NODE_STATES)[number];
 

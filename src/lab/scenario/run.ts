@@ -3,11 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { InvariantViolation } from '../../base/assert.ts';
 import { Cast } from './cast.ts';
-import { ScenarioFailure } from './failure.ts';
 import { ScenarioNodeNames } from './names.ts';
 import { ScenarioInterpreter } from './player.ts';
 import type { ScenarioBlock, ScenarioLine, ScenarioScript } from './script.ts';
-import { ScenarioScriptError } from './script-error.ts';
+import { ScenarioFailure, ScenarioScriptError } from './script-error.ts';
 import { describeRoles } from './show.ts';
 import { ScenarioContext } from './stage.ts';
 import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './world.ts';

@@ -1,12 +1,28 @@
 /** The state of a running scenario: its environment, the names it has given to nodes, and where its entries begin in the log. */
+
+import type { Term } from '../../base/brand.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../base/brand.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioNodeNames } from './names.ts';
-import { ScenarioTermLabels } from './terms.ts';
 import type { ScenarioEnvironment } from './world.ts';
+
+/** Numbers terms in order of appearance. Real terms differ between runs, as the number of failed elections does. */
+class ScenarioTermLabels {
+  readonly #met: Term[] = [];
+
+  meet(terms: Iterable<Term>): void {
+    for (const term of [...new Set(terms)].sort((a, b) => a - b)) if (!this.#met.includes(term)) this.#met.push(term);
+  }
+
+  /** Returns the name of a Raft term in scenario output: `t1`, `t2` and so on. */
+  name(term: Term): string {
+    this.meet([term]);
+    return `t${this.#met.indexOf(term) + 1}`;
+  }
+}
 
 const PAGE = 256;
 

@@ -16,6 +16,7 @@ import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '.
 import { toWatchEvent } from '../../client/watch/event-buffer.ts';
 import { describeRetry, isRetryableWriteMethod } from '../../client/write/exactly-once-writer.ts';
 import { type FlightVerb, isUpkeep } from '../../ops/cluster/trace/debugger.ts';
+import { StateHasher } from '../../store/kv/state-hash.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../store/replica/trace.ts';
@@ -28,7 +29,6 @@ import type { FlightGate, SimFlights } from '../sim/machine/flights.ts';
 import { type SimNode, TURN_MS } from '../sim/machine/node.ts';
 import { SimTrace } from '../sim/trace.ts';
 import { SimulatedClusterDriver } from './virtual-driver.ts';
-import { hashOfCluster } from './virtual-hash.ts';
 import { VirtualConnection, VirtualServer } from './virtual-server.ts';
 import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from './world.ts';
 import { directParams } from './world.ts';
@@ -452,4 +452,12 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       });
     });
   }
+}
+
+/** Covers the time, the state of each node and the messages in flight. `history` stands for all that was delivered before. */
+function hashOfCluster({ network, nodes, queue }: SimCluster, history: string): string {
+  const states = [...nodes.values()].map(({ id, state, replica }) => [id, state, replica?.coreStatus(), replica?.machine.hash()]);
+  const hasher = new StateHasher();
+  hasher.text(JSON.stringify([history, queue.now, states, network.flights?.list()]));
+  return hasher.value().toString(16).padStart(14, '0');
 }

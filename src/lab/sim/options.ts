@@ -10,7 +10,7 @@ import { randomTransactionLoad, type TransactionLoad } from './clients/store-use
 import { type ConfigDifferences, describeDifferences, randomDifferences } from './faults/differences.ts';
 import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
 import { randomFirstStart, SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from './faults/first-start.ts';
-import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock-rate.ts';
+import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock.ts';
 import { randomMemberChangeCount } from './faults/member-changes.ts';
 import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-disks.ts';
 import { DEFAULT_SIM_REPLICA_LIMITS, randomizeSimSmallLimits, type SimReplicaResourceLimits } from './faults/small-limits.ts';

@@ -16,7 +16,7 @@ export const MIN_SEEDS_FOR_RECOVERY_P99 = 1_000;
 const SHARE = 0.99;
 
 /** The recovery time of a seed, divided by the factor that its distances allow; null if it did not recover. */
-export function scaledRecoveryMs({ figures, options }: Pick<SimResult, 'figures' | 'options'>): number | null {
+function scaledRecoveryMs({ figures, options }: Pick<SimResult, 'figures' | 'options'>): number | null {
   return figures.progressMs === null ? null : figures.progressMs / slowdownOf(options.distances);
 }
 

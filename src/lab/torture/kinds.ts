@@ -10,7 +10,7 @@ function tortureKindsOf<Kind extends keyof typeof FAULTS>(kind: Kind): readonly 
   return Object.keys(FAULTS[kind].torture) as DescribedKind<Kind>[];
 }
 
-export const TORTURE_FAULT_GROUPS = {
+const TORTURE_FAULT_GROUPS = {
   process: [...tortureKindsOf('kill'), ...tortureKindsOf('pause'), ...tortureKindsOf('stall')],
   network: [...tortureKindsOf('isolate'), ...tortureKindsOf('partition'), ...tortureKindsOf('link')],
   disk: [...tortureKindsOf('disk'), ...tortureKindsOf('rot')],

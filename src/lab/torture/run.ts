@@ -5,6 +5,9 @@ import { createSeededRandom } from '../../base/random.ts';
 import { pause, poll } from '../../base/wait.ts';
 import type { RecordedOperation } from '../../check/history.ts';
 import { OperationRecorder } from '../../check/recorder.ts';
+import type { ClusterClient } from '../../client/client.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { type ClusterAction, isMembershipChangeAction } from '../../ops/cluster/driver.ts';
 import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
 import { CheckWorker } from '../../ops/cluster/watch/check-worker.ts';
@@ -21,12 +24,22 @@ import { MAX_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
 import { LongLivedClients } from './long-lived.ts';
 import { OperationRateMeter } from './meter.ts';
-import type { TortureEpochReport, TortureFaultResult, TorturePhase } from './progress.ts';
+import type { TortureEpochReport, TortureFaultResult, TorturePhase, TortureProgress } from './progress.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
-import type { TortureResult } from './result.ts';
-import type { TortureRunContext } from './run-context.ts';
+import type { TortureOptions, TortureResult } from './result.ts';
 import { generateTortureEpochs, type TortureEpochFaultPlan } from './schedule.ts';
 import { TortureClusterObserver } from './watcher.ts';
+
+/** What a torture run needs: a cluster, clients for the load, options, and callbacks. */
+export interface TortureRunContext {
+  readonly driver: ClusterDriver;
+  readonly clients: readonly KvClient[];
+  readonly connect: () => ClusterClient;
+  readonly options: TortureOptions;
+  readonly onOperation: (operation: RecordedOperation) => void;
+  readonly onProgress: (progress: TortureProgress) => void;
+  readonly signal: AbortSignal;
+}
 
 const RATE_WINDOW_MS = 1_000;
 const BACK_WINDOW_MS = 500;

@@ -79,7 +79,7 @@ interface BackupSummary {
   readonly mayBeStale: boolean;
 }
 
-export function describeBackup({ keys, revision, time, keysHash }: BackupSummary): string {
+function describeBackup({ keys, revision, time, keysHash }: BackupSummary): string {
   return `${formatCountWithNoun(keys, 'key')} at revision ${revision} of ${new Date(time).toISOString()}, hash ${keysHash}`;
 }
 

@@ -54,7 +54,7 @@ function linesOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): r
   return [...alignTextColumns(rows), ...(log.length === 0 ? [] : ['', 'newest entries', ...alignTextColumns(log, [0])])];
 }
 
-export const describeStorageDamage = ({ file, offset, detail }: StorageDamage): string =>
+const describeStorageDamage = ({ file, offset, detail }: StorageDamage): string =>
   `${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}`;
 
 function describeMembers(configuration: MembershipConfiguration | null): string {

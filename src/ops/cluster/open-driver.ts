@@ -41,7 +41,7 @@ export interface OpenLocalClusterOptions {
 
 export async function openLocalCluster(name: string, options: OpenLocalClusterOptions = {}): Promise<NativeDriver> {
   const { watch = true, ownsNodes = false } = options;
-  const { dir, file } = await findCluster({ name, ...(options.home === undefined ? {} : { home: options.home }) });
+  const { dir, file } = await findCluster({ name, home: options.home });
   const owner = options.owner ?? (watch ? createConsoleOwnerId() : 'cli');
   const guard = options.guard !== undefined ? options.guard : owner === 'cli' ? null : await guardFor(dir, owner, ownsNodes);
   const nodes = file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url }));

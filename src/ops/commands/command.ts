@@ -3,7 +3,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
-import type { LastFailure } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/explanation-context.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';
 
 /** `argv` is the command line. The console and scenarios also accept all commands of the shell. */

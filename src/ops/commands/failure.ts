@@ -3,7 +3,7 @@
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { LastFailure } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/explanation-context.ts';
 import type { CommandResult } from './command.ts';
 
 export interface CommandErrorJson {
@@ -76,7 +76,7 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
   );
 }
 
-export function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {
+function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {
   if (RPC_ERRORS[kind].outcome === 'unknown' || kind === 'NO_QUORUM' || kind === 'NOT_LEADER') return 4;
   if (kind === 'INVALID_PARAMS' || kind === 'TOO_LARGE') return 2;
   return kind === 'LEASE_NOT_FOUND' ? 3 : 1;

@@ -23,7 +23,7 @@ export function promptLineOf(step: RemedyStep, { commands }: RemedyTarget): stri
   return isKnown ? [step.name, ...step.args].join(' ') : null;
 }
 
-export function formatRemedyStep(step: RemedyStep, target: RemedyTarget): string {
+function formatRemedyStep(step: RemedyStep, target: RemedyTarget): string {
   if (step.type === 'manual') return step.machine === undefined ? step.text : `on ${step.machine}: ${step.text}`;
   const line = target.clusterFlags === undefined ? promptLineOf(step, target) : null;
   if (line !== null) return line;

@@ -1,5 +1,7 @@
 /** Polls one etcd member for its status: less than twice a second, and less often while the member responds slowly. */
 
+import { clamp } from '../../base/numbers.ts';
+
 /** Clock and timers for polling etcd members. Tests replace them, so that they need not wait. */
 export interface EtcdMonitorTimers {
   now(): number;
@@ -72,7 +74,7 @@ export class EtcdMemberMonitor {
     }
     if (this.#isStopped) return;
     const wait = Math.min(...Object.values(this.#dueAt)) - timers.now();
-    this.#cancel = timers.after(Math.max(INTERVALS_MS.raft / 2, Math.min(wait, LONGEST_PAUSE_MS)), () => void this.#askDue());
+    this.#cancel = timers.after(clamp(wait, INTERVALS_MS.raft / 2, LONGEST_PAUSE_MS), () => void this.#askDue());
   }
 
   async #ask(question: EtcdMemberPollKind, timeoutMs: number): Promise<boolean> {

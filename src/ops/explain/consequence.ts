@@ -1,7 +1,9 @@
 /** Predicts the effect of an action before it is carried out. Pure, so it can run on every key press. */
 import type { NodeId } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { findFaultDescriptor, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { describeNodeFault, operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import type { ClusterAction, ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
@@ -20,7 +22,6 @@ import { withObservedTroubles } from './diagnosis/margin.ts';
 import { forecastImpact, formatElectionForecast, noticeOf } from './forecast.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault } from './link-rule.ts';
 import { predictMemberChange } from './member-consequence.ts';
-import { describeNodeStallEffect } from './node-consequence.ts';
 
 /**
  * Predicted effect of an action on the cluster.
@@ -77,7 +78,10 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
     case 'disarm':
       return predictEtcdDatabaseAction(status, action);
     case 'stop':
-      return { level: 2, text: `all ${plural(status.nodes.length, 'node')} stop, for all users; the data stays on disk` };
+      return {
+        level: 2,
+        text: `all ${formatCountWithNoun(status.nodes.length, 'node')} stop, for all users; the data stays on disk`,
+      };
   }
 }
 
@@ -323,6 +327,8 @@ function list(ids: readonly NodeId[]): string {
   return ids.join(', ');
 }
 
-function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+function describeNodeStallEffect({ leader }: ClusterStatus, { nodes, stallMs }: ClusterAction & { type: 'stall' }): string {
+  const blocked = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} blocked for ${formatDuration(stallMs)}`;
+  const election = leader !== null && nodes.includes(leader) && stallMs >= LIMITS.electionMs;
+  return election ? `${leader} leads: an election follows; ${blocked}` : blocked;
 }

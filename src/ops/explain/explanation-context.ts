@@ -1,10 +1,10 @@
 /** The data that explanations are based on: a cluster status and the events recorded until then. Pure. */
 import type { NodeId } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
 import { formatAge } from '../../base/text/duration.ts';
 import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import type { LastFailure } from './last-failure.ts';
 
 export interface ExplanationContext {
   readonly status: ClusterStatus;
@@ -59,4 +59,12 @@ export function formatTimeBetween(earlier: number, later: number): string {
   const ms = Math.max(0, Math.round(later - earlier));
   if (ms < 1_000) return `${ms} ms`;
   return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : formatAge(ms);
+}
+
+export interface LastFailure {
+  readonly line: string;
+  /** When the command failed, in wall-clock milliseconds since 1970. */
+  readonly time: number;
+  readonly kind: ErrorKind;
+  readonly message: string;
 }

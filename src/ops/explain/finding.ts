@@ -2,7 +2,7 @@
 import type { ActiveFault } from '../cluster/driver.ts';
 
 /** All kinds. Among findings of one severity, an earlier kind ranks higher. */
-export const FINDING_KINDS = [
+const FINDING_KINDS = [
   'replaced',
   'no-contact',
   'quorum',

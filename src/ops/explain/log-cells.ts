@@ -1,5 +1,6 @@
 /** Computes what each node has at an index of its log, from the node statuses and separately loaded entries. Pure. */
 import type { NodeId } from '../../base/brand.ts';
+import { bisect } from '../../base/numbers.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
@@ -199,7 +200,7 @@ function acknowledged(node: ObservedNode, index: number, logs: ClusterStatusWith
 }
 
 /** Highest log index known to be on a node's disk, by its own status or its leader's; 0 if unknown. */
-export function knownDurableIndex(node: ObservedNode, cluster: ClusterStatus): number {
+function knownDurableIndex(node: ObservedNode, cluster: ClusterStatus): number {
   const { status } = node;
   if (status === null) return 0;
   const leader = findLeaderNode(cluster);
@@ -240,19 +241,13 @@ export function findNodesWithLogEntry(
 }
 
 /** `rows` are sorted by index, and may have gaps. */
-export function findLogRow(rows: readonly LogRow[] | undefined, index: number): LogRow | null {
+function findLogRow(rows: readonly LogRow[] | undefined, index: number): LogRow | null {
   const found = rows?.[placeAtOrBefore(rows, index)];
   return found?.index === index ? found : null;
 }
 
 function placeAtOrBefore(rows: readonly LogRow[], index: number): number {
-  let [low, high] = [0, rows.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((rows[middle]?.index ?? 0) <= index) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return bisect(0, rows.length, (at) => (rows[at]?.index ?? 0) <= index) - 1;
 }
 
 /** The command of an entry, from any node: entries with the same index and term are equal (Log Matching, Raft §5.3). */

@@ -1,7 +1,7 @@
 /** Predicts how a member change affects the quorum and the number of tolerated failures. */
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import { joinWithConjunction } from '../../base/text/wording.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
 import { computeConnectivity, listVoters } from './connectivity.ts';
 import { countTolerated, formatTolerated, observeMargin } from './diagnosis/margin.ts';
@@ -68,6 +68,6 @@ function countVoters(status: ClusterStatus, voters: readonly NodeId[]): string {
   const now = observeMargin(status);
   const after = { ...now, all: [...now.all, NEW_NODE], running: new Set([...now.running, NEW_NODE]), voters, quorums: [voters] };
   const [had, has] = [Math.max(0, countTolerated(now)), Math.max(0, countTolerated(after))];
-  const count = `${voters.length} ${voters.length === 1 ? 'voter' : 'voters'}, quorum ${majority(voters.length)}`;
+  const count = `${formatCountWithNoun(voters.length, 'voter')}, quorum ${majority(voters.length)}`;
   return `${count}: ${formatTolerated(has)} (${had === has ? 'as now' : `now ${had}`})`;
 }

@@ -9,7 +9,7 @@ export function isSavedInHistory(line: string): boolean {
   return line.trim() !== '' && !line.startsWith(' ') && !/(^|\s)--secret(\s|=|$)/.test(line);
 }
 
-export function parseShellHistory(text: string): readonly string[] {
+function parseShellHistory(text: string): readonly string[] {
   return text
     .split('\n')
     .filter((line) => line !== '')

@@ -4,9 +4,10 @@ import { type CommandLineWord, splitCommandLine } from '../../base/text/command-
 import { UsageError } from '../../base/usage-error.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
 import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
+import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
-import { applyOutputFormat, asJsonLine, createResultEmitter, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
+import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
 import {
@@ -17,7 +18,6 @@ import {
   unknownCommandError,
 } from '../commands/registry.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
-import { extractOutputFormatFlag } from './output-flag.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
 
@@ -144,4 +144,23 @@ function errorResult(line: string, error: unknown): CommandResult {
   if (!(error instanceof UsageError) || error.column === null) return result;
   const [first = '', ...others] = result.lines;
   return { ...result, lines: [`${first} (column ${Math.min(error.column, line.length) + 1})`, ...others] };
+}
+
+/** Removes `-w FORM` (as in etcdctl), and returns the other words and the format. Throws a UsageError. */
+function extractOutputFormatFlag(
+  words: readonly CommandLineWord[],
+  { output }: Pick<CommandContext, 'output'>,
+): { readonly words: readonly CommandLineWord[]; readonly form: OutputFormat } {
+  const at = words.findIndex(({ text, quoted }) => !quoted && (text === '-w' || text === '--write-out'));
+  const end = words.findIndex(({ text, quoted }) => !quoted && text === '--');
+  const form = words[at + 1];
+  if (at < 0 || (end >= 0 && end < at)) return { words, form: output?.form() ?? 'simple' };
+  if (form === undefined || !isOutputFormat(form.text)) {
+    const column = form?.start ?? words[at]?.end ?? null;
+    throw new UsageError('-w needs a form', {
+      column,
+      next: `write -w ${OUTPUT_FORMATS.join(', -w ')}; quote "-w" to say just that`,
+    });
+  }
+  return { words: [...words.slice(0, at), ...words.slice(at + 2)], form: form.text };
 }

@@ -4,7 +4,7 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { toLastFailure } from '../commands/failure.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
-import type { LastFailure } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/explanation-context.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';

@@ -9,7 +9,7 @@ import { toLastFailure } from '../commands/failure.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import { formatForTerminal } from '../commands/render-result.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
-import type { LastFailure } from '../explain/last-failure.ts';
+import type { LastFailure } from '../explain/explanation-context.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
 import { commonCompletionPrefix, completeCommandLine, remainingArgumentsHint, suggestFromHistory } from './completion.ts';

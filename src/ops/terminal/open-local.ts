@@ -5,7 +5,7 @@ import { resolveClusterDir } from '../cluster/files/find-cluster.ts';
 import { type OpenLocalClusterOptions, openLocalCluster } from '../cluster/open-driver.ts';
 
 export async function openAnyLocalCluster(name: string, options: OpenLocalClusterOptions): Promise<ClusterDriver> {
-  const dir = resolveClusterDir({ name, ...(options.home === undefined ? {} : { home: options.home }) });
+  const dir = resolveClusterDir({ name, home: options.home });
   const file = await readClusterConfig(dir);
   if (file?.engine !== 'etcd') return openLocalCluster(name, options);
   const { openLocalEtcdCluster } = await import('../etcd/local-etcd.ts');

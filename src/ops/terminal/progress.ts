@@ -1,6 +1,7 @@
 /** Shows the progress of long commands: a bar on a terminal, else a line every few seconds; nothing with --json or --quiet. */
+
+import { renderProgressBar } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { renderProgressBar } from '../../base/text/progress-bar.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { TextSink } from './io.ts';
 import { StderrStatusLine } from './status-line.ts';

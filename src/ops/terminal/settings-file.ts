@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { defined } from '../../base/defined.ts';
 import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { LESSON_LANGUAGES, THEME_NAMES } from '../commands/command.ts';
@@ -102,10 +103,7 @@ export function readUserSettings(env: Environment): UserSettings {
   const ascii = found.get('ascii');
   const wrong = ['cluster', 'home'].find((name) => found.has(name) && text(name) === undefined);
   return {
-    ...(theme === undefined ? {} : { theme }),
-    ...(cluster === undefined ? {} : { cluster }),
-    ...(home === undefined ? {} : { home }),
-    ...(lang === undefined ? {} : { lang }),
+    ...defined({ theme, cluster, home, lang }),
     ...(readOnly === undefined ? {} : { readOnly: (cluster: string) => readOnly.includes(cluster) }),
     ...(found.get('mouse') === false ? { mouse: false } : {}),
     ...(typeof ascii === 'boolean' ? { ascii } : {}),

@@ -3,7 +3,7 @@ import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync }
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import { errorMessageOf } from '../../base/cluster-error.ts';
+import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
 import { type TextSink, writeWithBackpressure } from '../terminal/io.ts';
@@ -46,13 +46,13 @@ function resolveLinks(path: string): string {
   try {
     return realpathSync(path);
   } catch (error) {
-    if (!isCode(error, 'ENOENT')) throw error;
+    if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
   }
   try {
     return resolveLinks(resolve(dirname(path), readlinkSync(path)));
   } catch (error) {
     // EINVAL: the export's path is not a symbolic link; another process created it after the ENOENT above.
-    if (isCode(error, 'ENOENT') || isCode(error, 'EINVAL')) return path;
+    if (systemErrorCodeOf(error) === 'ENOENT' || systemErrorCodeOf(error) === 'EINVAL') return path;
     throw error;
   }
 }
@@ -91,7 +91,7 @@ async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
     try {
       return new Socket({ fd: openSync(path, constants.O_WRONLY | constants.O_NONBLOCK), readable: false, writable: true });
     } catch (error) {
-      if (!isCode(error, 'ENXIO')) throw error;
+      if (systemErrorCodeOf(error) !== 'ENXIO') throw error;
     }
     if (signal.aborted) throw new Error('interrupted: nothing has read the pipe');
     await pause(READER_POLL_MS, signal);
@@ -119,8 +119,4 @@ function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
       pipe.destroy();
     },
   };
-}
-
-function isCode(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code;
 }

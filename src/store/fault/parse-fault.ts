@@ -1,5 +1,6 @@
 /** Ledgers and recordings store an active fault as its command. This is the inverse of `formatFaultCommand`. */
 import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { clamp } from '../../base/numbers.ts';
 import { parseDurationRange } from '../../base/text/duration.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
 import type { ClusterFaultKind, LastingFaultAction, NodeFaultAction } from './cluster-faults.ts';
@@ -35,7 +36,7 @@ export function parseFault(kind: ClusterFaultKind, command: string, nodes: reado
 }
 
 function parseLink([verb, from = '', to = '']: readonly string[], flags: ReadonlyMap<string, string>): ImpairLinkFaultAction {
-  const share = (flag: string): number => Math.max(0, Math.min(1, Number(flags.get(flag)) || 0));
+  const share = (flag: string): number => clamp(Number(flags.get(flag)) || 0, 0, 1);
   const only = MESSAGE_KINDS.find((kind) => kind === flags.get('only'));
   return {
     type: 'link',

@@ -25,7 +25,7 @@ export interface HistoryResult<Value = string> {
 }
 
 /** Default limits of one response that lists a key's versions: their number, and their size in bytes as JSON. */
-export const DEFAULT_KEY_HISTORY_LIMITS: RangeLimits = { rows: LIMITS.historyRows, bytes: DEFAULT_RANGE_LIMITS.bytes };
+const DEFAULT_KEY_HISTORY_LIMITS: RangeLimits = { rows: LIMITS.historyRows, bytes: DEFAULT_RANGE_LIMITS.bytes };
 
 /** Newest first, and at least one even if it exceeds the size limit. `now` is the key's current version. */
 export function readKeyHistory(

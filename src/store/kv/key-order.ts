@@ -3,6 +3,7 @@
  * values are validated before they are proposed.
  */
 import { LIMITS } from '../../base/limits.ts';
+import { bisect } from '../../base/numbers.ts';
 
 /**
  * From this UTF-16 unit on, the UTF-16 order differs from the order of UTF-8 bytes: surrogates, which encode U+10000
@@ -44,17 +45,6 @@ export function canCompareAsUtf16(key: string): boolean {
 export function sortKeys(keys: Iterable<string>): string[] {
   const all = [...keys];
   return all.every(canCompareAsUtf16) ? all.sort() : all.sort(compareKeys);
-}
-
-/** Binary search: the first index in [from, to) for which `isBefore` is false, or `to`. */
-export function bisect(from: number, to: number, isBefore: (at: number) => boolean): number {
-  let low = from;
-  for (let high = to; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** The number of `sorted` keys before `bound`; null is after all keys. */

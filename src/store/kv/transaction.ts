@@ -88,7 +88,7 @@ export function evaluateTransaction(
 }
 
 /** True if two puts have the same key, or a delete includes the key of a put. Two deletes may overlap. */
-export function changesKeyTwice(operations: readonly EtcdOperation[]): boolean {
+function changesKeyTwice(operations: readonly EtcdOperation[]): boolean {
   const puts = operations.filter((operation) => operation.type === 'put');
   const deletes = operations.filter((operation) => operation.type === 'delete');
   if (new Set(puts.map(({ key }) => key)).size < puts.length) return true;

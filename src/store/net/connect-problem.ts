@@ -1,7 +1,7 @@
 /** Describes why a connection failed, with a hint for the user, and verifies the certificates of nodes. */
 import type { PeerCertificate } from 'node:tls';
 import type { NodeId } from '../../base/brand.ts';
-import { errorMessageOf, isError } from '../../base/cluster-error.ts';
+import { errorMessageOf, isError, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 
 const MAX_FAILURE_LENGTH = 400;
@@ -28,7 +28,7 @@ const ABRUPT_END: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'HPE_INV
 /** Describes why a connection to `url` failed. `error` is from the system, from TLS or from the HTTP parser. */
 export function describeConnectError(url: string, error: unknown): string {
   if (!isError(error)) return String(error);
-  const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
+  const code = systemErrorCodeOf(error) ?? '';
   const isSecure = url.startsWith('wss:');
   if (UNKNOWN_AUTHORITY.has(code))
     return `its certificate is from an authority that is not trusted here (${code}); name the authority of the cluster`;

@@ -1,5 +1,6 @@
 /** Decides when the replica's loop runs its next turn: as soon as the sockets are read, or when a deadline is reached. */
 import { asMillis, type Millis } from '../../base/brand.ts';
+import { clamp } from '../../base/numbers.ts';
 import type { CancelFunction, ReplicaClock } from './ports.ts';
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
@@ -37,7 +38,7 @@ export class TurnScheduler {
     this.#timerAt = deadline;
     // The timer only requests a turn of the replica's loop, which runs after the sockets were read once more: a pause of this
     // process may have made the timer late.
-    this.#cancelTimer = this.#clock.after(asMillis(Math.min(LONGEST_TIMER_MS, Math.max(0, deadline - this.#clock.now()))), () => {
+    this.#cancelTimer = this.#clock.after(asMillis(clamp(deadline - this.#clock.now(), 0, LONGEST_TIMER_MS)), () => {
       this.#timerAt = NEVER;
       this.schedule();
     });

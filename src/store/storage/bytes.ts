@@ -39,3 +39,7 @@ export function findEndOfNonZeroBytes(bytes: Buffer): number {
   }
   return end;
 }
+
+export function stripTrailingZeroBytes(bytes: Buffer): Buffer {
+  return bytes.subarray(0, findEndOfNonZeroBytes(bytes));
+}

@@ -18,7 +18,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, linkSync, openSync, readdirSync, rmSync } from 'node:fs';
 import type { Server } from 'node:net';
-import { isError, toError } from '../../base/cluster-error.ts';
+import { systemErrorCodeOf, toError } from '../../base/cluster-error.ts';
 import { procPath } from '../../base/platform.ts';
 import {
   closeServer,
@@ -71,7 +71,7 @@ export async function acquireSocketLock(dir: string, purpose: string): Promise<S
     return { release };
   } catch (error) {
     await letGo();
-    if (UNSUPPORTED.includes(codeOf(error))) return null;
+    if (UNSUPPORTED.includes(systemErrorCodeOf(error) ?? '')) return null;
     throw toStorageError(toError(error), dir);
   }
 }
@@ -137,7 +137,7 @@ class LockNames {
       linkSync(draft, this.path(number));
       return true;
     } catch (error) {
-      if (codeOf(error) === 'EEXIST') return false;
+      if (systemErrorCodeOf(error) === 'EEXIST') return false;
       throw error;
     }
   }
@@ -171,5 +171,3 @@ class LockNames {
       .filter((number) => Number.isSafeInteger(number));
   }
 }
-
-const codeOf = (error: unknown): string => (isError(error) && 'code' in error ? String(error.code) : '');

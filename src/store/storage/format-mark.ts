@@ -7,7 +7,7 @@ import { StorageError } from './storage-error.ts';
 
 export const FORMAT_FILE = 'format.json';
 /** The newest format that this release reads; see the table in docs/architecture.md. */
-export const STORED_FORMAT = 4;
+const STORED_FORMAT = 4;
 
 /** Returns why this release must not open a directory with this mark; null if it may. */
 export function checkFormatMark(bytes: Buffer, file: string): StorageError | null {

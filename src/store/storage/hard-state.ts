@@ -25,7 +25,7 @@ import {
 } from './wal/segment.ts';
 
 export const HARD_STATE_FILE_NAMES = ['meta-a', 'meta-b'] as const;
-export const HARD_STATE_FILE_BYTES = 512;
+const HARD_STATE_FILE_BYTES = 512;
 /**
  * Sequence number of the first copies of term and vote in a new data directory. A higher one shows that the directory was used.
  */

@@ -6,6 +6,7 @@
 import { readlinkSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { hostname } from 'node:os';
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { procPath } from '../../base/platform.ts';
 
 export interface DirectoryLockHolder {
@@ -49,7 +50,7 @@ export function listenOnSocketPath(path: string, answer: string): Promise<Server
       socket.end(answer);
       socket.destroySoon();
     });
-    server.once('error', (error) => ('code' in error && error.code === 'EADDRINUSE' ? resolve(null) : reject(error)));
+    server.once('error', (error) => (systemErrorCodeOf(error) === 'EADDRINUSE' ? resolve(null) : reject(error)));
     server.listen({ path, exclusive: true }, () => {
       // The socket of the lock does not keep the process running.
       server.unref();
@@ -71,7 +72,7 @@ export function queryDirectoryLockHolder(path: string): Promise<DirectoryLockHol
       resolve(state);
     };
     socket.setTimeout(ANSWER_MS, () => settle(UNRESPONSIVE_HOLDER));
-    socket.once('error', (error) => settle(stateAfter('code' in error ? error.code : null)));
+    socket.once('error', (error) => settle(stateAfter(systemErrorCodeOf(error))));
     socket.on('data', (chunk) => {
       text += chunk.toString('utf8');
       if (text.length > MAX_ANSWER_CHARACTERS) settle(UNRESPONSIVE_HOLDER);

@@ -2,6 +2,7 @@
 
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { procPath } from '../../base/platform.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from './disk.ts';
@@ -125,7 +126,7 @@ function syncParents(path: string, first: string, done: ErrorFirstCallback): voi
   const parent = dirname(path);
   syncDir(parent, (error) => {
     // Whether the sync of the parent directory failed. It is no error if this user may not open that directory.
-    const refused = error !== null && !('code' in error && (error.code === 'EACCES' || error.code === 'EPERM'));
+    const refused = error !== null && !['EACCES', 'EPERM'].includes(systemErrorCodeOf(error) ?? '');
     if (refused || path.length <= first.length || parent === path) return done(refused ? error : null);
     syncParents(parent, first, done);
   });

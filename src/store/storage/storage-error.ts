@@ -1,3 +1,5 @@
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+
 /** Errors of a node's disk or of its data files. The message names the file and the next step. */
 export type StorageErrorKind = 'corrupt' | 'suspect' | 'vote' | 'version' | 'full' | 'io' | 'locked' | 'foreign';
 
@@ -51,7 +53,7 @@ const NO_ROOM: readonly string[] = ['ENOSPC', 'EDQUOT', 'EFBIG'];
 /** Converts an error of a system call to a StorageError. */
 export function toStorageError(error: Error, file: string): StorageError {
   if (error instanceof StorageError) return error;
-  const code = 'code' in error ? String(error.code) : '';
+  const code = systemErrorCodeOf(error) ?? '';
   const kind = NO_ROOM.includes(code) ? 'full' : 'io';
   const detail = code === 'ELOOP' ? 'it is a symbolic link, which is refused' : error.message;
   return new StorageError({ kind, file, offset: null, detail });

@@ -3,10 +3,9 @@ import { z } from 'zod';
 import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { exceedsUtf8Bytes, isWellFormedUnicode } from './utf8.ts';
 
 /** Valid names of nodes: 1 to 32 letters, digits, `_` and `-`, beginning with a letter or digit. */
-export const NODE_ID_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
+const NODE_ID_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 
 /** Gives the values of a schema their branded type. Received values get their brands only here, after validation. */
 function branded<Branded>(schema: z.ZodType): z.ZodType<Branded, Branded> {
@@ -33,8 +32,8 @@ type Problem = { readonly kind: ErrorKind; readonly message: string };
 
 function textProblem(text: string, limitBytes: number): Problem | null {
   if (exceedsUtf8Bytes(text, limitBytes)) return { kind: 'TOO_LARGE', message: `is over ${limitBytes} bytes of UTF-8` };
-  if (!isWellFormedUnicode(text))
-    return { kind: 'INVALID_PARAMS', message: 'has a lone surrogate: it is not well-formed Unicode' };
+  // A lone surrogate cannot be encoded as UTF-8, and two keys with one could become equal on disk.
+  if (!text.isWellFormed()) return { kind: 'INVALID_PARAMS', message: 'has a lone surrogate: it is not well-formed Unicode' };
   return null;
 }
 
@@ -57,3 +56,11 @@ export const keyRangeBoundSchema = createBoundedTextSchema(LIMITS.rangeBoundByte
 export const kvValueSchema = createBoundedTextSchema(LIMITS.valueBytes).describe(
   `Well-formed Unicode, up to ${LIMITS.valueBytes} bytes of UTF-8.`,
 );
+
+/** Counts the bytes only if the length of the text does not decide. */
+export function exceedsUtf8Bytes(text: string, limitBytes: number): boolean {
+  // A UTF-16 unit takes one to three bytes of UTF-8, so the length alone often decides.
+  if (text.length > limitBytes) return true;
+  if (text.length * 3 <= limitBytes) return false;
+  return Buffer.byteLength(text) > limitBytes;
+}

@@ -97,7 +97,7 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-export function isJsonRpcId(value: unknown): value is JsonRpcId {
+function isJsonRpcId(value: unknown): value is JsonRpcId {
   if (typeof value === 'string') return value.length <= LIMITS.requestIdLength && value.isWellFormed();
   return Number.isSafeInteger(value);
 }

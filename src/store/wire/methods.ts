@@ -388,8 +388,3 @@ export type RpcMethodParams<M extends RpcMethodName> = z.output<(typeof RPC_METH
 export type RpcMethodParamsInput<M extends RpcMethodName> = z.input<(typeof RPC_METHODS)[M]['params']>;
 export type RpcMethodResult<M extends RpcMethodName> =
   Exclude<(typeof RPC_METHODS)[M]['result'], null> extends infer Result extends z.ZodType ? z.output<Result> : null;
-
-/** Whether a name is an RPC method. `Object.hasOwn` excludes inherited names such as `constructor` and `__proto__`. */
-export function isRpcMethodName(name: string): name is RpcMethodName {
-  return Object.hasOwn(RPC_METHODS, name);
-}

@@ -4,7 +4,7 @@ import { type ErrorKind, RPC_ERRORS } from '../../base/errors.ts';
 import { RPC_METHODS, type RpcMethodSpec } from './methods.ts';
 
 /** Version of the RPC protocol, not of the program. It increases when something is added to the protocol. */
-export const RPC_PROTOCOL_VERSION = '1.0.0';
+const RPC_PROTOCOL_VERSION = '1.0.0';
 
 export const COMMON_RPC_ERRORS: readonly ErrorKind[] = ['INVALID_PARAMS', 'OVERLOADED', 'SHUTTING_DOWN', 'INTERNAL'];
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { renderProgressBar } from '../../../src/base/text/progress-bar.ts';
+import { renderProgressBar } from '../../../src/base/text/columns.ts';
 import { LatencyHistogram } from '../../../src/lab/bench/latency-histogram.ts';
 import { arrangeWordsInColumns, fitLineAroundCursor } from '../../../src/ops/shell/shell-view.ts';
 import { ProgressBar } from '../../../src/ops/terminal/progress.ts';

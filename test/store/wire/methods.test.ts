@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { RPC_ERRORS } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../../src/store/wire/check.ts';
-import { isRpcMethodName, RPC_METHODS } from '../../../src/store/wire/methods.ts';
+import { exceedsUtf8Bytes } from '../../../src/store/wire/fields.ts';
+import { RPC_METHODS, type RpcMethodName } from '../../../src/store/wire/methods.ts';
 import { getOpenRpcDocument } from '../../../src/store/wire/openrpc.ts';
-import { exceedsUtf8Bytes } from '../../../src/store/wire/utf8.ts';
 
 describe('parameters', () => {
   it('get their defaults', () => {
@@ -30,7 +30,7 @@ describe('parameters', () => {
   });
 
   it('never throw anything but an RpcError, whatever they are', () => {
-    const names = Object.keys(RPC_METHODS).filter(isRpcMethodName);
+    const names = Object.keys(RPC_METHODS) as RpcMethodName[];
     fc.assert(
       fc.property(fc.constantFrom(...names), fc.anything({ withNullPrototype: true }), (name, params) => {
         try {
@@ -77,11 +77,6 @@ describe('the size of a text', () => {
 });
 
 describe('the method table', () => {
-  it('knows its own names alone', () => {
-    expect(isRpcMethodName('kv.put')).toBe(true);
-    for (const name of ['constructor', '__proto__', 'toString', '']) expect(isRpcMethodName(name)).toBe(false);
-  });
-
   it('becomes an OpenRPC document, every reference of which leads somewhere', () => {
     const document = getOpenRpcDocument();
     expect(document.methods).toHaveLength(Object.keys(RPC_METHODS).length);

@@ -1,5 +1,6 @@
 /** Draws an edit: the stored value against the new one, and the line on which it is typed. */
 
+import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { valueRows } from '../../drawing/json-rows.ts';
@@ -32,7 +33,7 @@ export function renderEditPanel(
   const diff = diffRows(base === null ? [] : rowsOf(base.value), rowsOf(line.text));
   const room = Math.max(1, height - words.length - 2);
   const firstChange = diff.findIndex((row) => !plainText(row).startsWith(' '));
-  const top = Math.max(0, Math.min(firstChange - 1, diff.length - room));
+  const top = clamp(firstChange - 1, 0, diff.length - room);
   const legend: Row = [
     span(' - ', 'bad'),
     dim('stored  '),

@@ -1,6 +1,7 @@
 /** The fault menu: a list with the effect of each item, or one column for each group where the list does not fit. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { measureTextWidth, padEndToWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import type { LineEditorInputEvent } from '../../../ops/shell/line-editor.ts';
@@ -124,7 +125,7 @@ function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, heigh
     );
     const header = groups.map(([group]) => span(padEndToWidth(`  ${group.toUpperCase()}`, COLUMN_WIDTH), 'dim'));
 
-    const below = fitRows(words, Math.max(0, Math.min(PREVIEW_ROWS, height - rows.length - 2)));
+    const below = fitRows(words, clamp(height - rows.length - 2, 0, PREVIEW_ROWS));
     if (rows.length + 2 <= height) return [title(hint), header, ...rows, ...below];
   }
   const groupWidth = width >= 110 ? GROUP_WIDTH : 0;

@@ -1,3 +1,4 @@
+import { clamp } from '../../../base/numbers.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
@@ -58,7 +59,7 @@ function partsOf(state: State, open: OpenKey, { width, height }: Area, glyphs: G
   const detail = findDetail(state, open.key);
   const versions = versionsOf(open, detail);
   const replicas = renderReplicas(detail, width, glyphs, height >= 26);
-  const listed = Math.max(2, Math.min(versions.length, Math.floor((height - replicas.length) * 0.35)));
+  const listed = clamp(versions.length, 2, Math.floor((height - replicas.length) * 0.35));
   const list = versionPanel(versions, open.version, detail, { width, height: listed + 1 }, glyphs);
   return { versions, list, replicas, room: Math.max(1, height - 1 - list.length - replicas.length) };
 }
@@ -133,7 +134,7 @@ function valuePart(
     return [panelTitle('DELETED', width, glyphs), textRow(' The version below is what was deleted.', 'dim')];
   const { kind, lines, cut } = valueLines(chosen, before, width);
   const room = Math.max(1, height - 1);
-  const from = Math.max(0, Math.min(top, lines.length - room));
+  const from = clamp(top, 0, lines.length - room);
   const shown = lines.slice(from, from + room);
   const part = lines.length > room || cut ? `lines ${from + 1}..${from + shown.length}${cut ? '' : ` of ${lines.length}`}` : '';
   const compared = before?.type === 'put' ? `against rev ${before.revision}` : '';

@@ -13,7 +13,7 @@ export interface LessonKeyBinding {
   readonly on: readonly LessonPageKind[] | null;
 }
 
-export const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
+const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
   {
     key: 'a-d',
     hint: bilingual('predict', '预测'),

@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { clamp } from '../../../base/numbers.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
 import type { ActiveFault, ClusterAction } from '../../../ops/cluster/driver.ts';
 import {
@@ -94,7 +95,7 @@ export const moreLoss = ({ drop }: LinkImpairment): Partial<LinkImpairment> => (
 export function shifted([min, max]: LinkImpairment['delayMs'], direction: 1 | -1): LinkImpairment['delayMs'] {
   const at = direction > 0 ? max : max - 1;
   const step = at < 100 ? 10 : at < 1_000 ? 50 : 500;
-  const shift = (ms: number): number => Math.max(0, Math.min(MAX_DELAY_MS, ms + direction * step));
+  const shift = (ms: number): number => clamp(ms + direction * step, 0, MAX_DELAY_MS);
   return [shift(min), shift(max)];
 }
 

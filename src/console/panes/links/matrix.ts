@@ -1,6 +1,7 @@
 /** The matrix of links, from each node (row) to each other node (column). */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { clamp } from '../../../base/numbers.ts';
 import { padEndToWidth, padStartToWidth } from '../../../base/text/cell-width.ts';
 import { formatDurationMs } from '../../../base/text/duration.ts';
 import { clickable, dim, highlight, type Row, type Span, type Style, span } from '../../drawing/rows.ts';
@@ -17,7 +18,7 @@ export function linkMatrix(state: State, width: number, glyphs: Glyphs, column: 
   const links = linksOf(state);
   const room = Math.max(4, Math.floor((width - 6 - nodes.length) / (nodes.length + 1)));
   const ids = Math.min(8, room, Math.max(2, ...nodes.map(({ id }) => id.length)));
-  const cellWidth = Math.max(ids + 1, Math.min(CELL, Math.floor((width - ids - 6) / Math.max(1, nodes.length))));
+  const cellWidth = clamp(Math.floor((width - ids - 6) / Math.max(1, nodes.length)), ids + 1, CELL);
   const label = (id: string): string => nodeLabel(state, id, glyphs, ids);
   const header: Row = [
     dim(padEndToWidth('  FROM', ids + 6)),

@@ -1,5 +1,6 @@
 /** The cursor on the log's entries, and the entries around it. */
 
+import { clamp } from '../../../base/numbers.ts';
 import { findLeaderNode, listLogBorders, logMatrixCellAt, newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
 import { bodyRows } from '../../drawing/layout.ts';
 import { type LogRange, logsOf, rangesOf } from '../../state/logs.ts';
@@ -23,7 +24,7 @@ export interface LogWindow {
 export function windowOf(state: State): LogWindow {
   const count = Math.max(10, bodyRows(state.size));
   const newest = newestVisibleLogIndex(state.status);
-  return { first: Math.max(1, Math.min(newest - count + 1, cursorIndex(state) - Math.floor(count / 2))), count };
+  return { first: clamp(cursorIndex(state) - Math.floor(count / 2), 1, newest - count + 1), count };
 }
 
 /** Finds the next log index, forwards or backwards, whose term differs from the entry before. The keys `{` and `}` move there. */

@@ -1,5 +1,6 @@
 /** Draws a sequence diagram with a lane for each node, in which time runs downwards. */
 
+import { clamp } from '../../../base/numbers.ts';
 import { formatElectionReason } from '../../../base/text/election-reason.ts';
 import { outcomeOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
 import type { Area } from '../../drawing/layout.ts';
@@ -27,7 +28,7 @@ export function drawDiagram(
   const ids: readonly string[] = state.status.nodes.map(({ id }) => id);
   const [width, room] = [box.width - 2, Math.max(0, box.height - 2)];
   const left = width - TIME_CELLS - 3 * ids.length < TEXT_CELLS - 6 ? 2 : TIME_CELLS;
-  const pitch = Math.max(3, Math.min(10, Math.floor((width - left - TEXT_CELLS) / Math.max(1, ids.length))));
+  const pitch = clamp(Math.floor((width - left - TEXT_CELLS) / Math.max(1, ids.length)), 3, 10);
   const textCells = width - left - pitch * ids.length;
 
   /** Puts the line's arrow or mark on `lanes`, and returns the text beside them. */
@@ -58,7 +59,7 @@ export function drawDiagram(
     return [...fitRow(text, Math.max(8, cells), glyphs.ellipsis), span(` ${word}`, tone === 'plain' ? 'dim' : tone)];
   };
 
-  const top = Math.max(0, Math.min(lines.length - room, cursor - Math.floor(room / 3)));
+  const top = clamp(cursor - Math.floor(room / 3), 0, lines.length - room);
   const rows = lines.slice(top, top + room).map((line, i) => {
     const lane = line.type === 'fold' ? ':' : glyphs.vertical;
     const lanes = Array.from({ length: pitch * ids.length }, (_, x) => dim(x % pitch === 0 ? lane : ' '));

@@ -1,5 +1,6 @@
 /** The Metrics view: as many plots as fit. */
 
+import { clamp } from '../../../base/numbers.ts';
 import { HEAL_KEYS, LAST_VIEW, QUIET_FAULT_MENU, WHY_PROBLEM } from '../../actions/keys.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -22,7 +23,7 @@ export const metricsView: View = {
 export function renderMetricsView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const large = sizeClass(state.size) === 'L';
   const columns = large ? 3 : width >= 76 ? 2 : 1;
-  const rows = columns === 1 ? Math.max(1, Math.min(4, Math.floor(height / 5))) : 2;
+  const rows = columns === 1 ? clamp(Math.floor(height / 5), 1, 4) : 2;
   const each = Math.floor((width - (columns - 1) * 3) / columns);
   const tall = Math.floor(height / rows);
   return Array.from({ length: rows }, (_, y) => {

@@ -1,5 +1,6 @@
 /** Longer output of a command, in a panel over the lower part of the view. */
 
+import { clamp } from '../../../base/numbers.ts';
 import {
   sanitizeUntrustedText,
   wrapTextByGrapheme,
@@ -39,14 +40,14 @@ const WHOLE_LINES = 3;
 function renderOutputPanel(overlay: Output, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const all = brokenLines(overlay, width, glyphs);
   const room = roomFor(all, height);
-  const top = Math.max(0, Math.min(overlay.top, all.length - room));
+  const top = clamp(overlay.top, 0, all.length - room);
   const part: Row = all.length > room ? [dim(`${top + 1}..${top + room} of ${all.length}`)] : [];
   const lines = all.slice(top, top + room).map((line) => textRow(` ${sanitizeUntrustedText(line, width)}`));
   return [panelTitle(sanitizeUntrustedText(overlay.title, Math.floor(width / 2)), width, glyphs, part), ...lines];
 }
 
 function roomFor(lines: readonly string[], height: number): number {
-  return Math.max(1, Math.min(lines.length, height - 2));
+  return clamp(lines.length, 1, height - 2);
 }
 
 function brokenLines({ lines, prose }: Output, width: number, glyphs: Glyphs): readonly string[] {

@@ -1,5 +1,6 @@
 /** The Shell view: earlier commands with their output, the prompt, and completion candidates below it. */
 
+import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { truncateTextToWidth } from '../../../base/text/cell-width.ts';
 import { suggestFromHistory } from '../../../ops/shell/completion.ts';
@@ -87,7 +88,7 @@ export const shellView: View = {
 
 function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs): Drawing {
   const { prompt, back: scrolled } = shell.get(state);
-  const menu = renderCandidates(prompt, width, Math.max(0, Math.min(8, height - 4)), glyphs);
+  const menu = renderCandidates(prompt, width, clamp(height - 4, 0, 8), glyphs);
   const note = previewRow(prompt, width, glyphs);
   const room = transcriptHeight(height, menu.length + note.length);
   const all = state.transcript.length === 0 ? welcome(glyphs) : renderTranscript(state, width - 1, glyphs);

@@ -1,9 +1,8 @@
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonDrawing } from '../figure.ts';
-import type { Lesson, LessonPart } from '../lesson.ts';
+import type { Lesson, LessonAnimationContext, LessonPart } from '../lesson.ts';
 import { LESSON_KEY_PREFIX } from '../part-runner.ts';
-import type { LessonAnimationContext } from '../play.ts';
 import { SkipListDrawing } from '../search/search.ts';
 import { createLessonTableRow, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
 import { countComparisons } from '../structures/comparisons.ts';

@@ -3,8 +3,7 @@ import { setImmediate as otherWork } from 'node:timers/promises';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonObservations } from '../facts.ts';
 import type { LessonDrawing } from '../figure.ts';
-import type { LessonPart, PredictionChoice } from '../lesson.ts';
-import type { LessonAnimationContext } from '../play.ts';
+import type { LessonAnimationContext, LessonPart, PredictionChoice } from '../lesson.ts';
 import { renderTimesTable, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
 import { type MeanTimes, measureStructure, type SampleKeys, sampleKeys } from '../structures/measure.ts';
 import {

@@ -1,10 +1,11 @@
 /** Draws the fault schedule of a simulation run from its seed. */
+
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { createSimNodeIds } from '../machine/node-settings.ts';
 import type { SimOptions } from '../options.ts';
 import { drawAimedFaults } from './aimed-faults.ts';
 import { randomFault, type ScheduledSimFault } from './faults.ts';
-import { randomFileErrors } from './file-errors.ts';
 import { SimFaultRandomizer } from './kinds/draw.ts';
 import { randomMemberChanges, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
 import { randomDiskLosses } from './new-disks.ts';
@@ -50,4 +51,28 @@ export function randomFaultSchedule(options: SimOptions, random: RandomSource): 
     : [...faults, ...randomMemberChanges(options.memberChanges, random.fork('members'), members.all, between)];
   const all = options.leases === null ? changing : isolateSlowLeader(changing, options.differences, options.seconds);
   return [...all, ...drawAimedFaults(options, draw, endMs)].toSorted((a, b) => a.atMs - b.atMs);
+}
+
+const FILE_ERROR_SEED_SHARE = 0.3;
+const MAX_FILE_ERRORS = 6;
+/** File operations that may succeed before the injected error: about as many as a start needs. */
+const MAX_PASSED = 12;
+
+/**
+ * Draws simulated errors of opening, reading and renaming files. Nodes do that mostly when they start, so each error comes with
+ * a restart. `random` must be used for nothing else, so that the seed's other faults do not depend on these.
+ */
+function randomFileErrors(nodes: number, endMs: number, random: RandomSource): readonly ScheduledSimFault[] {
+  if (random.next() >= FILE_ERROR_SEED_SHARE) return [];
+  const kinds = ['open-error', 'read-error', 'rename-error'] as const;
+  return Array.from({ length: random.integer(1, MAX_FILE_ERRORS + 1) }, () => {
+    const node: NodeId | 'leader' = random.next() < 0.3 ? 'leader' : asNodeId(`n${random.integer(1, nodes + 1)}`);
+    return {
+      kind: kinds[random.integer(0, kinds.length)] ?? 'read-error',
+      node,
+      passed: random.integer(0, MAX_PASSED),
+      downMs: random.integer(20, 1_000),
+      atMs: random.integer(0, endMs),
+    };
+  });
 }

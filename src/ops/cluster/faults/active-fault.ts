@@ -1,6 +1,10 @@
 import { parseFault } from '../../../store/fault/parse-fault.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 
+export const MAX_ACTIVE_FAULTS = 64;
+/** Previous settings kept of a changed link fault, for `fault undo`. Beyond this, the oldest is dropped. */
+export const MAX_LINK_FAULT_UNDO_STEPS = 32;
+
 export function parseStoredFault(fault: StoredFault): ActiveFault {
   const { kind, command, nodes, former } = fault;
   const action = parseFault(kind, command, nodes);

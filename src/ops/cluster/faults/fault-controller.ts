@@ -20,6 +20,7 @@ import {
 } from '../../../store/fault/plan.ts';
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
 import type { ClusterActionResult, NodeProcessState } from '../driver.ts';
+import { MAX_ACTIVE_FAULTS } from './active-fault.ts';
 import {
   addFaultToLedger,
   addOrReplaceLinkFault,
@@ -30,7 +31,6 @@ import {
   removeNodesFromLedger,
   restorePreviousLinkFault,
 } from './ledger.ts';
-import { MAX_ACTIVE_FAULTS } from './ledger-limits.ts';
 
 type RuleAction = Exclude<LastingFaultAction, ProcessFaultAction | PowerLossFaultAction>;
 

@@ -6,8 +6,7 @@ import type { ActiveFaultRules } from '../../../store/fault/plan.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
-import { parseStoredFault } from './active-fault.ts';
-import { MAX_LINK_FAULT_UNDO_STEPS } from './ledger-limits.ts';
+import { MAX_LINK_FAULT_UNDO_STEPS, parseStoredFault } from './active-fault.ts';
 
 const LEDGER_BYTES = 1_048_576;
 type ReplacedFault = Pick<LedgerEntry, 'command' | 'links' | 'until'>;

@@ -3,7 +3,7 @@ import { open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { stripTrailingZeroBytes } from '../../../store/node/faults/trailing-zeros.ts';
+import { stripTrailingZeroBytes } from '../../../store/storage/bytes.ts';
 import { parseLogSegmentNumber } from '../../../store/storage/wal/segment.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 

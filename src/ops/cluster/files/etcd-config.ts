@@ -1,4 +1,6 @@
 /** Creates the configuration file of a local etcd member. etcd reads YAML, which includes JSON. */
+
+import { defined } from '../../../base/defined.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 
 const HOST = 'http://127.0.0.1';
@@ -17,10 +19,12 @@ export function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, i
     'initial-cluster': nodes.map((node) => `${node.id}=${peerUrl(node.peerPort)}`).join(','),
     'initial-cluster-token': clusterId,
     'initial-cluster-state': own?.joins === true ? 'existing' : 'new',
-    ...(options.heartbeatMs === undefined ? {} : { 'heartbeat-interval': options.heartbeatMs }),
-    ...(options.electionMs === undefined ? {} : { 'election-timeout': options.electionMs }),
-    ...(options.quotaBytes === undefined ? {} : { 'quota-backend-bytes': options.quotaBytes }),
-    ...(options.snapshotEntries === undefined ? {} : { 'snapshot-count': options.snapshotEntries }),
+    ...defined({
+      'heartbeat-interval': options.heartbeatMs,
+      'election-timeout': options.electionMs,
+      'quota-backend-bytes': options.quotaBytes,
+      'snapshot-count': options.snapshotEntries,
+    }),
     // Enables etcd's HTTP gateway, through which raftkv-tui calls etcd. etcd 3.4 disables it by default when it reads a
     // configuration file.
     'enable-grpc-gateway': true,

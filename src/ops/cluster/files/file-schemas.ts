@@ -11,7 +11,7 @@ import { lazyValue } from '../../../base/once.ts';
 import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan.ts';
 import { clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/wire/fault-schema.ts';
-import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/ledger-limits.ts';
+import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/active-fault.ts';
 import { isClusterName } from './home.ts';
 
 /** A node's name, `n1` to `n9999`. Names are never reused, so the number can exceed the number of nodes. */

@@ -9,7 +9,7 @@ export const DEFAULT_CLUSTER_NAME = 'default';
 
 export interface ClusterSelector {
   /** Folder that contains all clusters of this machine. Default: `$RAFTKV_HOME` or the platform's data folder. */
-  readonly home?: string;
+  readonly home?: string | undefined;
   /** Name of the cluster. Default: `default`. */
   readonly name?: string;
 }

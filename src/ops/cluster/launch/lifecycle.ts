@@ -1,6 +1,7 @@
 /** Creates, starts, stops, lists and removes local clusters. */
 import { randomBytes } from 'node:crypto';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
@@ -98,12 +99,9 @@ export async function createClusterFolder(
     nodes,
     options: {
       basePort: options.basePort ?? null,
-      ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
-      ...(electionMs === undefined ? {} : { electionMs }),
+      ...defined({ heartbeatMs, electionMs }),
       ...(leaseReads === true ? { leaseReads } : {}),
-      ...(snapshotEntries === undefined ? {} : { snapshotEntries }),
-      ...(historyChanges === undefined ? {} : { historyChanges }),
-      ...(quotaBytes === undefined ? {} : { quotaBytes }),
+      ...defined({ snapshotEntries, historyChanges, quotaBytes }),
       ...(operationLog === true ? { operationLog } : {}),
       ...(options.etcdApi && { etcdApi: options.etcdApi }),
     },

@@ -47,7 +47,7 @@ export async function findStartOfLastEtcdKeys({ keysFrom, start, wanted }: EtcdL
 }
 
 /** Returns prefixes with which etcd keys after `key` can begin. Those that share the most bytes with `key` come first. */
-export function listEtcdKeySearchPrefixes(key: Buffer): readonly Buffer[] {
+function listEtcdKeySearchPrefixes(key: Buffer): readonly Buffer[] {
   const branches: Buffer[] = [];
   for (let shared = key.length; shared >= 0; shared -= 1) {
     const min = shared === key.length ? 0 : (key[shared] ?? 0) + 1;

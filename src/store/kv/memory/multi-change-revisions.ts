@@ -3,6 +3,8 @@
  * ordered by revision. Revisions with one change take no memory.
  */
 
+import { bisect } from '../../../base/numbers.ts';
+
 /** Removed entries are freed once there are this many, and they are at least half of all entries. */
 const RELEASED_ENTRIES = 1_024;
 
@@ -22,13 +24,7 @@ export class MultiChangeRevisionIndex {
 
   /** Counts the key changes beyond the first of each revision, in all revisions before `at`. */
   extraChangesBefore(at: number): number {
-    let low = this.#first;
-    let high = this.#revisions.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#revisions[middle] ?? 0) < at) low = middle + 1;
-      else high = middle;
-    }
+    const low = bisect(this.#first, this.#revisions.length, (position) => (this.#revisions[position] ?? 0) < at);
     return low === this.#first ? 0 : (this.#extras[low - 1] ?? 0) - this.#removedExtras;
   }
 

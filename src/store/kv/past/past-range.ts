@@ -3,9 +3,10 @@
  * follows from the ranks of its bounds, so a page does not visit the changes of other keys.
  */
 import type { Revision } from '../../../base/brand.ts';
+import { bisect } from '../../../base/numbers.ts';
 import type { RangeQuery, StoredKeyValue, StoredRange } from '../commands.ts';
 import type { ReadonlyRevisionHistory } from '../history.ts';
-import { bisect, compareKeys, rankIn, smallestKeyAfter } from '../key-order.ts';
+import { compareKeys, rankIn, smallestKeyAfter } from '../key-order.ts';
 import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from '../range.ts';
 import type { VersionedKeyStore } from '../versions.ts';
 

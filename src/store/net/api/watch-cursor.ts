@@ -1,7 +1,7 @@
 import { LIMITS } from '../../../base/limits.ts';
+import { bisect } from '../../../base/numbers.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../../kv/change.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
-import { bisect } from '../../kv/key-order.ts';
 import { type KeyRangeBounds, maxJsonStringBytes, responseBytes } from '../../kv/range.ts';
 import type { RpcMethodParams } from '../../wire/methods.ts';
 import { encodeResponseKeyValue } from './byte-values.ts';

@@ -1,6 +1,7 @@
 /** etcd's bounds of ranges are any bytes; the store's keys are text, in the same order. */
 import { isUtf8 } from 'node:buffer';
-import { bisect, prefixRangeEnd, singleKeyRange } from '../../kv/key-order.ts';
+import { bisect } from '../../../base/numbers.ts';
+import { prefixRangeEnd, singleKeyRange } from '../../kv/key-order.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';
 
 const NO_KEYS: KeyRangeBounds = { start: '\0', end: '\0' };
@@ -18,7 +19,7 @@ export function isOpenEnd(rangeEnd: Buffer): boolean {
 }
 
 /** The least text whose UTF-8 is not before `bytes`; null if all texts are. */
-export function leastTextFrom(bytes: Buffer): string | null {
+function leastTextFrom(bytes: Buffer): string | null {
   if (isUtf8(bytes)) return bytes.toString();
   // Decoding changes nothing before the first invalid sequence.
   const decoded = Buffer.from(bytes.toString());

@@ -3,6 +3,7 @@
 import type { WebSocket } from 'ws';
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
+import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { sameUrl } from '../../../base/same-url.ts';
@@ -281,8 +282,7 @@ export class PeerTransport implements RaftTransport {
       random: random.fork(peer.id),
       ownUrls: () => options.ownUrls?.() ?? [],
       pingMs: this.#options.pingMs ?? PING_MS,
-      ...(memberList === undefined ? {} : { memberList }),
-      ...(onMembersTold === undefined ? {} : { onPeerMembers: onMembersTold }),
+      ...defined({ memberList, onPeerMembers: onMembersTold }),
       isCut: () => options.isCut?.(peer.id) === true,
       onRoundTrip: (ms) => options.onRoundTrip?.(peer.id, ms),
       onDialFailed: () => options.onDialFailed?.(peer.id),

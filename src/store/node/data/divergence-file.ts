@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { asLogIndex, asNodeId } from '../../../base/brand.ts';
+import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import type { StateDivergence } from '../../replica/divergence.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
@@ -18,7 +19,7 @@ export function readDivergenceFile(dataDir: string): StateDivergence | null {
   try {
     text = readFileSync(join(dataDir, NAME), 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
+    if (systemErrorCodeOf(error) === 'ENOENT') return null;
     text = '';
   }
   const { index, from } = parsed(text);

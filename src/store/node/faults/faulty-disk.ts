@@ -2,8 +2,8 @@
 import type { RandomSource } from '../../../base/random.ts';
 import type { DiskFaultEffect } from '../../fault/plan.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
+import { stripTrailingZeroBytes } from '../../storage/bytes.ts';
 import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from '../../storage/disk.ts';
-import { stripTrailingZeroBytes } from './trailing-zeros.ts';
 
 export interface FaultyDiskOptions {
   readonly inner: Disk;

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
-import { stripTrailingZeroBytes } from './trailing-zeros.ts';
+import { stripTrailingZeroBytes } from '../../storage/bytes.ts';
 
 const path = z.string().max(1_024);
 const file = z.int().min(0);

@@ -21,7 +21,7 @@ import type { SnapshotMetadata } from '../../raft/stored-state.ts';
 import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../bytes.ts';
 import { seededCrc32 } from '../wal/record.ts';
 
-export const SNAPSHOT_HEADER_BYTES = 64;
+const SNAPSHOT_HEADER_BYTES = 64;
 const FRAME_HEADER_BYTES = 8;
 const MAGIC = 0x4e53_5233;
 const VERSION = 2;

@@ -361,7 +361,7 @@ const viewOf = (bytes: Buffer): BufferWithView => ({
  * Whether a disk sector, or the part of a sector within these bytes, is all zeros. No valid log record has one, so the sector was
  * not written.
  */
-export function hasZeroedSector(bytes: Buffer, from: number, to: number): boolean {
+function hasZeroedSector(bytes: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to; ) {
     const end = Math.min(to, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
     if (isAllZeros(bytes, at, end)) return true;

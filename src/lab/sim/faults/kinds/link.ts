@@ -9,7 +9,7 @@ import {
   toBidirectionalLinkFaults,
 } from '../../../../store/fault/presets.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
-import { SIM_EXTREME_CLOCK_RATES, setSimNodeClockRate } from './clock-rate.ts';
+import { SIM_EXTREME_CLOCK_RATES, setSimNodeClockRate } from './clock.ts';
 import { defineSimFault, defineSimNodeFault, type SimFaultDescriptor } from './descriptor.ts';
 import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { RPC_METHODS } from '../../../src/store/wire/methods.ts';
-import { renderProtocolMarkdown } from '../../../src/store/wire/protocol-markdown.ts';
+import { RPC_METHODS } from '../../src/store/wire/methods.ts';
+import { renderProtocolMarkdown } from './protocol-markdown.ts';
 
 describe('the protocol reference', () => {
   it('has a heading for every method', () => {

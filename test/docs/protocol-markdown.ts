@@ -1,7 +1,7 @@
 /** Generates the reference part of docs/protocol.md from the method and error tables, so that it is always up to date. */
-import { type ErrorKind, RPC_ERRORS } from '../../base/errors.ts';
-import { RPC_METHODS, type RpcMethodCallerRole, type RpcMethodName } from './methods.ts';
-import { COMMON_RPC_ERRORS, zodToJsonSchema } from './openrpc.ts';
+import { type ErrorKind, RPC_ERRORS } from '../../src/base/errors.ts';
+import { RPC_METHODS, type RpcMethodCallerRole, type RpcMethodName } from '../../src/store/wire/methods.ts';
+import { COMMON_RPC_ERRORS, zodToJsonSchema } from '../../src/store/wire/openrpc.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
 
