@@ -41,7 +41,8 @@ describe('a cluster that takes snapshots', () => {
       return client.logRows(leader, from, 10).catch(() => null);
     });
     expect(first?.index).toBeGreaterThan(compactedIndex);
-    expect((await readdir(join(clusterFilePaths.data(dir, leader), 'snap'))).length).toBeLessThanOrEqual(3);
+    const files = await readdir(join(clusterFilePaths.data(dir, leader), 'snap'));
+    expect(files.filter((name) => !name.includes('history')).length).toBeLessThanOrEqual(3);
 
     await cluster.start();
     await until(async () => {

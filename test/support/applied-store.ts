@@ -2,6 +2,7 @@ import { asLogIndex } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
 import type { KvCommand, KvCommandReply, RangeQuery, TransactionCommand } from '../../src/store/kv/commands.ts';
+import { HistoryRestorer } from '../../src/store/kv/history-records.ts';
 import { KvStateMachine } from '../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../src/store/kv/snapshot.ts';
 
@@ -33,7 +34,7 @@ export class AppliedStore {
     this.transact({ success: keys.map((key) => ({ type: 'put', key, value, lease })) });
   }
 
-  /** Replaces the machine by one from its snapshot, which verifies the hash. Returns the size of the largest chunk. */
+  /** Replaces the machine by one from its snapshot and history, which verifies the hash. Returns the size of the largest chunk. */
   restart(): number {
     using source = createSnapshotChunkSource(this.machine, LIMITS.snapshotChunkBytes);
     const restorer = new SnapshotRestorer();
@@ -43,6 +44,13 @@ export class AppliedStore {
       restorer.add(chunk);
     }
     this.machine = restorer.finish(source.counts);
+    if (source.history === null) return largest;
+    const history = new HistoryRestorer();
+    for (let chunk = source.history.next(); chunk !== null; chunk = source.history.next()) {
+      largest = Math.max(largest, chunk.length);
+      history.add(chunk);
+    }
+    history.finish(this.machine);
     return largest;
   }
 }

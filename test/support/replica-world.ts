@@ -70,6 +70,7 @@ const noSnapshots = (begins: (index: LogIndex) => void): SnapshotStore => ({
     begins(last.index);
     return () => {};
   },
+  offer: (snapshot) => snapshot,
   read: () => {},
   receive: () => {},
   retire: () => {},

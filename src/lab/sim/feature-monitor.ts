@@ -2,14 +2,10 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';
-import {
-  ETCD_RAFT_FEATURE,
-  SUPPORTED_RAFT_FEATURES,
-  TRANSACTIONS_RAFT_FEATURE,
-  WIDE_RAFT_FEATURE,
-} from '../../store/raft/members/features.ts';
+import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
 import type { MemberHello, RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import { listMemberIds } from '../../store/raft/quorum.ts';
+import { HISTORY_FEATURE, REPLICA_FEATURES } from '../../store/replica/features.ts';
 
 export class FeatureMonitor {
   /** Hellos that wait for the next turn of their receiver. */
@@ -29,6 +25,9 @@ export class FeatureMonitor {
 
   delivered(message: RaftMessage): void {
     if (message.type === 'hello') this.#unread.push(message);
+    if (message.type !== 'install-snapshot' || !('historyBytes' in message.snapshot)) return;
+    const isOlder = this.#features.get(message.to)?.includes(HISTORY_FEATURE) === false;
+    assert(!isOlder, 'a history is sent only to nodes that understand it', () => message.to);
   }
 
   turned(id: NodeId): void {
@@ -63,4 +62,4 @@ export class FeatureMonitor {
   }
 }
 
-const isCurrent = (features: readonly string[]): boolean => features.length === SUPPORTED_RAFT_FEATURES.length;
+const isCurrent = (features: readonly string[]): boolean => features.length === REPLICA_FEATURES.length;

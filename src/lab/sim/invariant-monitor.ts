@@ -6,11 +6,11 @@ import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply, StoredKeyValue, StoredRange } from '../../store/kv/commands.ts';
 import { createEmptyStateMachineParts, KvStateMachine } from '../../store/kv/machine.ts';
 import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
-import type { ClientSessionLimits } from '../../store/kv/sessions.ts';
 import type { ClusterInvariantId } from '../../store/raft/invariants/invariant-list.ts';
 import { ClusterInvariantChecker } from '../../store/raft/invariants/invariants.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
+import type { ReplicaOptions } from '../../store/replica/options.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { SimReferenceStoreModel } from './clients/model.ts';
@@ -45,12 +45,16 @@ export class SimInvariantMonitor {
   readonly #mayForget: boolean;
   /** The highest store revision that a finished operation of a simulated client has seen. Later reads must not be older. */
   #newest = 0;
+  /** A node may lack the history up to this revision, whatever its limits are. */
+  #mayLackUpTo = 0;
 
   /** Creates the monitor of a simulation run. `now` returns the virtual time. */
-  constructor(now: () => number, valuesRepeat = false, sessionLimits: ClientSessionLimits = LIMITS) {
+  constructor(now: () => number, valuesRepeat = false, limits: Pick<ReplicaOptions, 'historyLimits' | 'sessionLimits'> = {}) {
+    const { historyLimits, sessionLimits = LIMITS } = limits;
     this.leases = new SimLeaseLifetimeChecker(now);
     this.model = new SimReferenceStoreModel(valuesRepeat, sessionLimits);
     this.#reference = new KvStateMachine(createEmptyStateMachineParts(sessionLimits));
+    this.#reference.limitHistory(historyLimits);
     const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;
     this.#mayForget =
       sessions < LIMITS.sessions || sessionReplies < LIMITS.sessionReplies || sessionReplyUnits < LIMITS.sessionReplyUnits;
@@ -118,6 +122,11 @@ export class SimInvariantMonitor {
     this.features.diskLost(id);
   }
 
+  /** Allows the snapshots that exist now to lose their history. */
+  mayLoseHistory(): void {
+    this.#mayLackUpTo = this.#reference.revision;
+  }
+
   ended(id: NodeId): void {
     this.#lookedBack.delete(id);
     this.#checker.restarted(id);
@@ -142,6 +151,7 @@ export class SimInvariantMonitor {
       if (entry.kind === 'command') this.#reference.apply(entry.index, entry.data, entry.time);
       this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());
     }
+    if (this.features.mayRefuse(status)) this.mayLoseHistory();
     const { appliedIndex } = replica;
     assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({ id, appliedIndex }));
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.machine.hash());
@@ -156,11 +166,13 @@ export class SimInvariantMonitor {
   }
 
   /**
-   * Checks one change in a simulated node's revision history after each applied entry. Watches and reads of old revisions use
-   * this history.
+   * Checks that a node's history is as long as that of a machine which never restarted, and checks one of its changes. Watches
+   * and reads of old revisions use this history.
    */
   #checkPast(id: NodeId, { appliedIndex, machine: { history } }: KvReplica): void {
     const { compactedBelow, newest } = history;
+    const expected = Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo);
+    assert(compactedBelow <= expected, 'the history survives restarts and refills', () => ({ id, compactedBelow, expected }));
     if (newest === compactedBelow) return;
     const at = newest - ((appliedIndex * 7) % (newest - compactedBelow));
     const changes = history.changesOf(at);

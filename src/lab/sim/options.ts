@@ -207,6 +207,8 @@ function vary(usual: SimOptions): SimOptions {
     ...options,
     drawsEdges,
     snapshotEntries: Math.min(snapshotEntries, 40),
+    // The history has room for one of the largest values.
+    memberLimits: { ...options.memberLimits, historyLimits: { changes: 10, units: LIMITS.valueBytes + 10_000 } },
     limits: { ...limits, snapshotPieceBytes: LIMITS.snapshotPieceBytes },
   };
 }

@@ -1,8 +1,8 @@
 /**
  * History of the newest key changes, each with the version that it replaced. It is used to read the store at an older revision,
  * to list the versions of a key, and to send watchers the changes they missed. A revision is dropped with all its changes. The
- * limits count only the changes themselves, so the same log gives the same history. Snapshots contain no history: after loading
- * one, a store knows only later changes.
+ * limits count only the changes themselves, so the same log gives the same history. It is stored beside each snapshot
+ * (history-records.ts).
  *
  * Watches may hold revisions that are compacted for reads. So they get even a revision that is larger than the whole history.
  */
@@ -12,7 +12,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { countKeyChangeUtf16Units, getChangedKey, type KeyChange, type KeyChangeOrigin } from './change.ts';
 import type { KeyValue, StoredKeyValue } from './commands.ts';
 import { MultiChangeRevisionIndex } from './memory/multi-change-revisions.ts';
-import { PackedKeyChanges } from './memory/packed-changes.ts';
+import { type PackedChange, PackedKeyChanges } from './memory/packed-changes.ts';
 
 export type { KeyChange, KeyChangeOrigin } from './change.ts';
 
@@ -54,7 +54,10 @@ export function revisionHistoryLimitsForChanges(changes: number): RevisionHistor
 
 const HISTORY_LIMITS: RevisionHistoryLimits = { changes: LIMITS.historyChanges, units: LIMITS.historyUnits };
 
-export type ReadonlyRevisionHistory = Omit<RevisionHistory, 'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'shared'>;
+export type ReadonlyRevisionHistory = Omit<
+  RevisionHistory,
+  'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'limit' | 'restore' | 'shared'
+>;
 
 /**
  * Maximum number of compacted revisions that one compaction or write removes from the history in memory, so that neither takes
@@ -96,7 +99,7 @@ type LooseRevision = KeyChange | readonly KeyChange[];
 const isSeveral = (loose: LooseRevision): loose is readonly KeyChange[] => Array.isArray(loose);
 
 export class RevisionHistory {
-  readonly #limits: RevisionHistoryLimits;
+  #limits = HISTORY_LIMITS;
   /**
    * The older key changes of the history, packed as bytes. `#loose` has the newer ones as objects, with one element for each
    * revision.
@@ -128,8 +131,7 @@ export class RevisionHistory {
   readonly #deletions = new Map<string, Revision>();
 
   /** Creates an empty history of key changes. `from` is the store's revision at which it begins. */
-  constructor(from: Revision, limits: RevisionHistoryLimits = HISTORY_LIMITS) {
-    this.#limits = limits;
+  constructor(from: Revision) {
     this.#base = from;
     this.#floor = from;
     this.#compacted = from;
@@ -178,6 +180,14 @@ export class RevisionHistory {
     const loose = this.#looseAt(at);
     const change = loose === undefined || isSeveral(loose) ? loose?.[which] : loose;
     return change ?? this.#packed.get(this.#packedPlaceOf(at) + which, asRevision(at), keysOnly);
+  }
+
+  /** Like `changeOf`, in packed form. The result is valid until the history changes. */
+  packedChangeOf(at: number, which: number): PackedChange {
+    if (this.#looseAt(at) === undefined) return this.#packed.packedAt(this.#packedPlaceOf(at) + which);
+    const packed = new PackedKeyChanges();
+    packed.push(this.changeOf(at, which));
+    return packed.packedAt(0);
   }
 
   /** Returns the key changes of revision `at`, in order; empty if the revision is compacted or in the future. */
@@ -251,6 +261,31 @@ export class RevisionHistory {
     const { loose = LIMITS.looseChanges } = this.#limits;
     // Changes that are only held are soon dropped, so they are not packed.
     if (this.#looseChanges > 2 * loose && this.#looseAt(this.#floor) === undefined) this.#packAllBut(loose);
+  }
+
+  /** Adds a change of the next revision from a history file, whatever the limits are. It must precede all calls of `add`. */
+  restore(change: PackedChange, hasMore: boolean): void {
+    const packed = this.#packed;
+    const place = packed.length;
+    const revision = asRevision(this.#newest + 1);
+    packed.pushPacked(change);
+    this.#units += packed.unitsAt(place);
+    this.#changes += 1;
+    if (packed.isDelete(place)) this.#noteDeleted(packed.keyAt(place), revision);
+    else if (packed.isCreate(place)) this.#noteCreated(packed.keyAt(place), revision);
+    this.#partlyPacked += 1;
+    if (hasMore) return;
+    if (this.#partlyPacked > 1) this.#packedMulti.add(revision, this.#partlyPacked);
+    this.#partlyPacked = 0;
+    this.#newest = revision;
+  }
+
+  /** Replaces the limits, and drops the oldest revisions that exceed them. */
+  limit(limits: RevisionHistoryLimits = HISTORY_LIMITS): void {
+    this.#limits = limits;
+    while (this.#floor < this.#newest - 1 && this.#changes > limits.changes) this.#raiseFloor();
+    while (this.#units > limits.units) this.#raiseFloor();
+    this.#release();
   }
 
   /** Adds revision 1 without changes to a history that begins at revision 0. */
@@ -394,13 +429,18 @@ export class RevisionHistory {
   }
 
   #note(change: KeyChange): void {
-    if (change.type === 'delete') {
-      this.#deletions.set(change.key, change.revision);
-      this.#deleted.add(change.key, change.revision);
-    } else if (change.previous === null) {
-      if (this.#deletions.size > 0) this.#deletions.delete(change.kv.key);
-      this.#created.add(change.kv.key, change.revision);
-    }
+    if (change.type === 'delete') this.#noteDeleted(change.key, change.revision);
+    else if (change.previous === null) this.#noteCreated(change.kv.key, change.revision);
+  }
+
+  #noteDeleted(key: string, revision: Revision): void {
+    this.#deletions.set(key, revision);
+    this.#deleted.add(key, revision);
+  }
+
+  #noteCreated(key: string, revision: Revision): void {
+    if (this.#deletions.size > 0) this.#deletions.delete(key);
+    this.#created.add(key, revision);
   }
 
   #packAllBut(most: number): void {

@@ -16,7 +16,14 @@ export interface Lease {
   readonly alias?: string;
 }
 
-export type ReadonlyLeaseTable = Pick<LeaseTable, 'all' | 'find' | 'publicIdOf'>;
+/** A lease with an alias that ended at `revision`. */
+export interface EndedLease {
+  readonly id: number;
+  readonly alias: string;
+  readonly revision: number;
+}
+
+export type ReadonlyLeaseTable = Pick<LeaseTable, 'all' | 'ended' | 'find' | 'publicIdOf'>;
 
 interface HeldLease extends Lease {
   ttlMs: number;
@@ -36,7 +43,7 @@ export class LeaseTable {
   readonly #byAlias = new Map<string, number>();
   /** Leases with an alias that had keys. When one ends, its alias stays for as long as the history has those keys. */
   readonly #used = new Set<number>();
-  readonly #ended = new Map<number, { readonly alias: string; readonly revision: number }>();
+  readonly #ended = new Map<number, EndedLease>();
 
   /**
    * Creates an empty lease table. It adds the hashes of all leases to `sum`, the hash of the store's state, and keeps it up to
@@ -86,6 +93,17 @@ export class LeaseTable {
     return (this.#leases.get(id) ?? this.#ended.get(id))?.alias ?? String(id);
   }
 
+  /** The ended leases that old versions of keys may refer to, in the order of their revisions. */
+  ended(): EndedLease[] {
+    return [...this.#ended.values()];
+  }
+
+  /** Keeps the aliases that a restored history may refer to: those of `ended`, and of any lease that ends later. */
+  restoreEnded(ended: readonly EndedLease[]): void {
+    for (const lease of ended) this.#ended.set(lease.id, lease);
+    for (const id of this.#byAlias.values()) this.#used.add(id);
+  }
+
   /** Drops the aliases of leases that ended up to this revision. */
   compact(revision: number): void {
     for (const [id, ended] of this.#ended) {
@@ -104,7 +122,7 @@ export class LeaseTable {
     if (alias === undefined) return;
     this.#sum.remove(hashLeaseAlias(id, alias));
     this.#byAlias.delete(alias);
-    if (this.#used.delete(id)) this.#ended.set(id, { alias, revision });
+    if (this.#used.delete(id)) this.#ended.set(id, { id, alias, revision });
   }
 
   attach(id: number, key: string): void {

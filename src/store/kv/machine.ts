@@ -28,7 +28,7 @@ import {
   type RevisionHistoryLimits,
 } from './history.ts';
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
-import { type Lease, LeaseTable, type ReadonlyLeaseTable } from './leases.ts';
+import { type EndedLease, type Lease, LeaseTable, type ReadonlyLeaseTable } from './leases.ts';
 import { type StoredValue, unitsOf } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past/past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
@@ -111,14 +111,9 @@ export class KvStateMachine {
     this.#userCompactedBelow = restored.userCompactedBelow;
     this.#revision = restored.revision;
     this.#usesEtcd = restored.usesEtcd;
-    this.#history = this.#createHistory();
-  }
-
-  #createHistory(limits?: RevisionHistoryLimits): RevisionHistory {
     const isFirstEmpty = this.#revision === 1 && this.size === 0;
-    const history = new RevisionHistory(isFirstEmpty ? asRevision(0) : this.#revision, limits);
-    if (isFirstEmpty) history.addEmptyFirst();
-    return history;
+    this.#history = new RevisionHistory(isFirstEmpty ? asRevision(0) : this.#revision);
+    if (isFirstEmpty) this.#history.addEmptyFirst();
   }
 
   /** The store's revision: 0 at first, one more with every command that changes keys (as in etcd, which starts at 1). */
@@ -231,8 +226,8 @@ export class KvStateMachine {
   }
 
   /**
-   * History of the newest key changes, read-only. With the same limits, replicas that loaded the same snapshot and applied the
-   * same entries since have the same history.
+   * History of the newest key changes, read-only. With the same limits, replicas that applied the
+   * same entries have the same history.
    */
   get history(): ReadonlyRevisionHistory {
     return this.#history;
@@ -243,9 +238,15 @@ export class KvStateMachine {
     return { ...result, compactedBelow: this.compactedBelow };
   }
 
-  /** Clears the history of key changes, and applies these limits to later changes. */
-  limitHistory(limits: RevisionHistoryLimits): void {
-    this.#history = this.#createHistory(limits);
+  /** Sets the limits of the history, by default those of base/limits.ts, and drops what exceeds them. */
+  limitHistory(limits?: RevisionHistoryLimits): void {
+    this.#history.limit(limits);
+  }
+
+  /** Gives a machine that was just restored from a snapshot the history of that snapshot. */
+  restoreHistory(history: RevisionHistory, endedLeases: readonly EndedLease[]): void {
+    this.#history = history;
+    this.#leases.restoreEnded(endedLeases);
   }
 
   /** Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use. */

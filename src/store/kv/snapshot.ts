@@ -5,6 +5,7 @@
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { HistoryEncoder } from './history-records.ts';
 import { smallestKeyAfter } from './key-order.ts';
 import type { Lease } from './leases.ts';
 import { createEmptyStateMachineParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
@@ -28,6 +29,8 @@ const NOT_YET = Buffer.alloc(0);
 /** The chunks of one snapshot. Dispose of it after use: until then the store keeps old versions for it. */
 export interface SnapshotChunkSource extends Disposable {
   readonly counts: SnapshotCountsAndHash;
+  /** The chunks of the history up to the same revision; null if it is empty. */
+  readonly history: Pick<HistoryEncoder, 'next'> | null;
   /**
    * Returns the next chunk of the snapshot, of about `chunkBytes` and valid until the next call; null after the last one. An
    * empty chunk means that the scan has paused: continue in the next turn of the event loop. Chunk borders depend only on the
@@ -38,11 +41,12 @@ export interface SnapshotChunkSource extends Disposable {
 
 /** Begins a snapshot of the present state of `machine`, in chunks of about `chunkBytes`. */
 export function createSnapshotChunkSource(machine: KvStateMachine, chunkBytes: number): SnapshotChunkSource {
-  return new PinnedCut(machine.parts(), chunkBytes);
+  return new PinnedCut(machine, chunkBytes);
 }
 
 class PinnedCut implements SnapshotChunkSource {
   readonly counts: SnapshotCountsAndHash;
+  readonly history: HistoryEncoder | null;
   readonly #versions: VersionedKeyStore;
   readonly #pin: RevisionPin;
   readonly #chunkBytes: number;
@@ -63,7 +67,8 @@ class PinnedCut implements SnapshotChunkSource {
   /** Number of leases written to the snapshot; -1 until the `transactions` record, which precedes them, is written. */
   #leasesDone = -1;
 
-  constructor(parts: KvStateMachineParts, chunkBytes: number) {
+  constructor(machine: KvStateMachine, chunkBytes: number) {
+    const parts = machine.parts();
     const { versions, sessions, sum, revision: at, leases, userCompactedBelow } = parts;
     this.#versions = versions;
     this.#chunkBytes = chunkBytes;
@@ -75,6 +80,7 @@ class PinnedCut implements SnapshotChunkSource {
     this.#userCompactedBelow = userCompactedBelow;
     this.#usesEtcd = parts.usesEtcd;
     this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: combineKvHashSumWithRevision(sum, at) };
+    this.history = machine.history.compactedBelow < at ? new HistoryEncoder(machine, chunkBytes) : null;
     this.#writer.state(at);
   }
 

@@ -534,6 +534,7 @@ class NodeParts implements RunningNode {
         if (event.role === 'leader') this.#tellServing();
       },
       onTrouble: (error) => this.#snapshotFailed(error),
+      onHistoryLost: (error) => this.#historyLost(error),
       halted: this.#opened.ownDisk.halt,
       onHalt: (halt) => {
         this.#guard.halted(halt);
@@ -551,6 +552,13 @@ class NodeParts implements RunningNode {
       if (this.#guard.isHalted) return;
     }
     this.#hooks.onFatal(error);
+  }
+
+  #historyLost(error: Error): void {
+    const text = error instanceof StorageError ? `${error.file}: ${error.detail}` : error.message;
+    this.#log('warn', 'a snapshot has no usable history: after it is loaded, earlier revisions count as compacted', {
+      error: text,
+    });
   }
 
   #snapshotFailed({ message }: Error): void {

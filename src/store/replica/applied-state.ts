@@ -97,8 +97,7 @@ export class ReplicaAppliedState {
   }
 
   #withHistory(machine: KvStateMachine): KvStateMachine {
-    const { historyLimits } = this.#options;
-    if (historyLimits !== undefined) machine.limitHistory(historyLimits);
+    machine.limitHistory(this.#options.historyLimits);
     return machine;
   }
 }

@@ -1,4 +1,5 @@
 import { RaftCore } from '../raft/core.ts';
+import { REPLICA_FEATURES } from './features.ts';
 import type { ReplicaOptions } from './options.ts';
 import { originOf } from './origin.ts';
 import { trimLogToSnapshot } from './snapshotter.ts';
@@ -26,7 +27,7 @@ export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
     limits: options.limits ?? {},
     ...(incarnation === undefined ? {} : { incarnation }),
     ...(version === undefined ? {} : { version }),
-    ...(features === undefined ? {} : { features }),
+    features: features ?? REPLICA_FEATURES,
     ...(knownFeatures === undefined ? {} : { knownFeatures }),
     isNewCluster: options.isNewCluster === true,
   });

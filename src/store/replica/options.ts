@@ -89,6 +89,8 @@ export interface ReplicaOptions {
   readonly onEvent: (event: RaftEvent) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
   readonly onTrouble?: (error: Error) => void;
+  /** Called when a snapshot is used without its history, because that could not be stored or read. */
+  readonly onHistoryLost?: (error: Error) => void;
   /** Called when the disk fails or a Raft invariant is violated. The process must exit. */
   readonly onFatal: (error: Error) => void;
 }

@@ -27,11 +27,25 @@ export interface LogDamageReport {
   readonly quarantined: readonly string[];
 }
 
+/** The size of a snapshot's history file, or why there is none. Both are absent if no history was to be kept. */
+export interface HistoryOutcome {
+  readonly historyBytes?: number;
+  readonly historyError?: Error;
+}
+
+/** `sizeBytes` includes `historyBytes`: Raft sends the snapshot file and then the history file as one sequence of bytes. */
+export type SnapshotWithHistory = StoredSnapshot & HistoryOutcome;
+
+/** Identifies such a sequence of bytes. */
+export interface SentSnapshot extends SnapshotContentId {
+  readonly historyBytes?: number;
+}
+
 /** State that a node reads from its disk at startup. */
 export interface RecoveredNodeState {
   readonly hardState: HardState;
   /** The newest snapshot on the disk and its state; null if the store starts empty. */
-  readonly snapshot: { readonly snapshot: StoredSnapshot; readonly machine: KvStateMachine } | null;
+  readonly snapshot: { readonly snapshot: SnapshotWithHistory; readonly machine: KvStateMachine } | null;
   /** Index and term of the log entry before the first of `entries`. It is not after the last entry of the snapshot. */
   readonly offset: LogEntryId;
   /** All recovered log entries after `offset`, without gaps. */
@@ -74,7 +88,7 @@ export interface RaftLogStore {
 
 /** A part of a snapshot, as a leader sends it to a follower. */
 export interface SnapshotPiece {
-  readonly snapshot: SnapshotContentId;
+  readonly snapshot: SentSnapshot;
   /** Byte offset of this piece in the snapshot. */
   readonly offset: number;
   readonly data: Buffer;
@@ -87,19 +101,25 @@ export interface SnapshotReceiveResult {
    * The received snapshot and its state, once the last piece is stored, the file is durable and its checksums are valid; null
    * before.
    */
-  readonly loaded: { readonly snapshot: StoredSnapshot; readonly machine: KvStateMachine } | null;
+  readonly loaded: { readonly snapshot: SnapshotWithHistory; readonly machine: KvStateMachine } | null;
 }
 
 /** The snapshots in a member's directory. The process survives errors of these methods, since the log still has all entries. */
 export interface SnapshotStore {
-  readonly newest: StoredSnapshot | null;
+  readonly newest: SnapshotWithHistory | null;
   /**
    * Writes a snapshot of the store from the chunks of `cut`. Calls back when the file is durable and was read back without
    * errors, or with null if the write was cancelled. Only one snapshot is written at a time.
    */
-  write(head: SnapshotMetadata, cut: SnapshotChunkSource, done: ErrorFirstResultCallback<StoredSnapshot | null>): CancelFunction;
-  /** Reads up to `count` bytes of a snapshot; fewer at its end. */
-  read(snapshot: SnapshotContentId, offset: number, count: number, done: ErrorFirstResultCallback<Buffer>): void;
+  write(
+    head: SnapshotMetadata,
+    cut: SnapshotChunkSource,
+    done: ErrorFirstResultCallback<SnapshotWithHistory | null>,
+  ): CancelFunction;
+  /** Returns what to send of a snapshot: with its history if that is wanted and can be read, or else without it. */
+  offer(snapshot: SnapshotContentId, wantsHistory: boolean): SentSnapshot;
+  /** Reads up to `count` bytes of what `offer` returned; fewer at its end. */
+  read(snapshot: SentSnapshot, offset: number, count: number, done: ErrorFirstResultCallback<Buffer>): void;
   /**
    * Stores the next piece of a snapshot that a leader sends. A piece with another offset changes nothing, and the result contains
    * the expected offset.

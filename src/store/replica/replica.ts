@@ -15,12 +15,14 @@ import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
 import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../raft/members/features.ts';
 import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftReady, RaftStatus } from '../raft/messages.ts';
+import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
 import { ProposalAndReadQueue } from './call-queue.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import { CommitWait } from './commit-wait.ts';
 import { createReplicaRaftCore } from './create-core.ts';
+import { HISTORY_FEATURE, REPLICA_FEATURES } from './features.ts';
 import { FullDiskHandler } from './full-disk.ts';
 import type { Halt } from './halt.ts';
 import { LeaseExpiryScheduler } from './lease-keeper.ts';
@@ -90,9 +92,11 @@ export class KvReplica {
       policy: options.snapshotPolicy ?? {},
       log: this.#core,
       isBusy: () => this.#state.progress.isFarBehind || this.#core.hasStragglers,
+      sendsHistory: () => this.#allSupport(HISTORY_FEATURE),
       send: (message) => transport.send(message),
       accept,
       onTrouble: options.onTrouble ?? (() => {}),
+      onHistoryLost: options.onHistoryLost ?? (() => {}),
     });
     this.states = new StateHashExchange(options, this, this.#core, () => {
       accept({ type: 'state-diverged' });
@@ -159,6 +163,14 @@ export class KvReplica {
     this.#core.step(now, input);
     report?.(this.#core.verdict);
     if (input.type === 'message' && this.#core.verdict === 'contradicts-committed') this.#conflictsWith(input.message.from);
+  }
+
+  #allSupport(feature: string): boolean {
+    const { features = REPLICA_FEATURES, id } = this.#options;
+    const { configuration, knownFeatures } = this.#core;
+    return listMemberIds(configuration).every((member) =>
+      (member === id ? features : knownFeatures.get(member))?.includes(feature),
+    );
   }
 
   #conflictsWith(peer: NodeId): void {
@@ -300,7 +312,7 @@ export class KvReplica {
   }
 
   /** The state machine with all applied entries, for reading. Installing a snapshot replaces the object. */
-  get machine(): Omit<KvStateMachine, 'apply' | 'parts' | 'limitHistory'> {
+  get machine(): Omit<KvStateMachine, 'apply' | 'parts' | 'limitHistory' | 'restoreHistory'> {
     return this.#state.machine;
   }
 

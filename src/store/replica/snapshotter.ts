@@ -9,7 +9,7 @@ import { createSnapshotChunkSource } from '../kv/snapshot.ts';
 import { PackedLogEntrySequence } from '../raft/log/packed-row.ts';
 import type { InstallSnapshot, RaftCoreInput, RaftMessage, SnapshotPieceToSend } from '../raft/messages.ts';
 import type { LogEntry, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
-import type { CancelFunction, RaftLogStore, RecoveredNodeState, SnapshotStore } from './ports.ts';
+import type { CancelFunction, RaftLogStore, RecoveredNodeState, SnapshotStore, SnapshotWithHistory } from './ports.ts';
 
 /** When a replica takes snapshots, and how much of the log before them it keeps; see base/limits.ts. */
 export interface SnapshotPolicy {
@@ -86,10 +86,13 @@ export interface SnapshotManagerOptions {
   };
   /** Whether this member lags far behind, or leads a follower that does. It then takes snapshots later than usual. */
   readonly isBusy: () => boolean;
+  /** Whether every member has reported that it takes the history with a snapshot. */
+  readonly sendsHistory: () => boolean;
   readonly send: (message: RaftMessage) => void;
   readonly accept: (input: RaftCoreInput) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
   readonly onTrouble: (error: Error) => void;
+  readonly onHistoryLost: (error: Error) => void;
 }
 
 export class SnapshotManager {
@@ -109,6 +112,7 @@ export class SnapshotManager {
     this.#parts = parts;
     this.#policy = { ...POLICY, ...parts.policy };
     this.#triedAt = parts.store.newest?.last.index ?? asLogIndex(0);
+    this.#checkHistory(parts.store.newest);
   }
 
   stop(): void {
@@ -152,7 +156,11 @@ export class SnapshotManager {
     // The queue of snapshot pieces to send gets longer than this only while the disk hangs. The piece is then dropped, and the
     // Raft core repeats its request.
     if (this.#toSend.length >= LIMITS.inflightPieces * LIMITS.maxNodes) return;
-    this.#toSend.push(piece);
+    const snapshot = this.#parts.store.offer(piece.snapshot, this.#parts.sendsHistory());
+    // The core counts the history even if it is left out. For a piece of it, the last byte is sent again: the follower's reply
+    // then tells the core where to continue.
+    const offset = Math.min(piece.offset, snapshot.sizeBytes - 1);
+    this.#toSend.push({ ...piece, snapshot, offset, count: Math.min(piece.count, snapshot.sizeBytes - offset) });
     if (this.#toSend.length === 1) this.#sendNext();
   }
 
@@ -189,6 +197,7 @@ export class SnapshotManager {
         send({ type: 'install-snapshot-reply', from, to, term, last: snapshot.last, next });
         return;
       }
+      this.#checkHistory(loaded.snapshot);
       this.#received.set(loaded.snapshot.last.index, loaded.machine);
       accept({ type: 'snapshot-received', snapshot: loaded.snapshot });
     });
@@ -219,7 +228,12 @@ export class SnapshotManager {
     return isLong && this.#bytesSince >= factor * share * (this.#parts.store.newest?.sizeBytes ?? 0);
   }
 
-  #taken(snapshot: StoredSnapshot, bytesBefore: number): void {
+  #checkHistory(snapshot: SnapshotWithHistory | null): void {
+    if (snapshot?.historyError !== undefined) this.#parts.onHistoryLost(snapshot.historyError);
+  }
+
+  #taken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
+    this.#checkHistory(snapshot);
     this.#bytesSince -= bytesBefore;
     this.#parts.accept({ type: 'snapshot-taken', snapshot, upTo: this.#beforeTail(snapshot.last.index) });
     this.#retire();

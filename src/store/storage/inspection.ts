@@ -12,6 +12,7 @@ import { planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
 import { mergeSalvaged } from './repair.ts';
 import { type Procedure, run, wait } from './sequence.ts';
 import { readSnapshot } from './snapshots/find-snapshots.ts';
+import { stateBytesOf } from './snapshots/history-file.ts';
 import { StorageError } from './storage-error.ts';
 import { lastScannedLogEntryId } from './wal/scan-result.ts';
 import { parseLogSegmentNumber, readLogSegmentOwner, type StorageOwner } from './wal/segment.ts';
@@ -123,7 +124,10 @@ function summarize(
   const whole = copies.flatMap(({ copy }) => (copy === null ? [] : [copy]));
   const { offset, entries, last } = logOf(plan, newest?.snapshot.last ?? null);
   const commitIndex = asLogIndex(Math.max(plan.scanned.commitHint, newest?.snapshot.last.index ?? 0));
-  const newestFile = newest === null ? [] : [{ ...newest.snapshot, file: `${snapDir}/${names.at(-1) ?? ''}` }];
+  const newestFile =
+    newest === null
+      ? []
+      : [{ last: newest.snapshot.last, sizeBytes: stateBytesOf(newest.snapshot), file: `${snapDir}/${names.at(-1) ?? ''}` }];
   const { torn, damage } = plan.scanned;
   return {
     dir,

@@ -11,6 +11,7 @@ import { isNewDataDirectory, type LogDamagePolicy, planStorageRecovery, type Sto
 import { createLogDamageReport, mergeSalvaged, repairDirectory, repairLogEnd, resetMark, rewriteHardState } from './repair.ts';
 import { type Procedure, run, waitForAll } from './sequence.ts';
 import { cleanUpSnapshots, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
+import { stateBytesOf } from './snapshots/history-file.ts';
 import { snapshotFileName } from './snapshots/snapshot-format.ts';
 import { SnapshotFileStore } from './snapshots/snapshot-store.ts';
 import { StorageError, toStorageError } from './storage-error.ts';
@@ -139,10 +140,10 @@ function listNeededFiles(
   writer: LogSegmentWriter,
   { newest }: SnapshotStore,
 ): readonly NeededFile[] {
-  const snapshots = (newest === null ? [] : [newest]).map(({ last, sizeBytes }) => ({
-    path: `${snapDir}/${snapshotFileName(last.index, last.term)}`,
+  const snapshots = (newest === null ? [] : [newest]).map((snapshot) => ({
+    path: `${snapDir}/${snapshotFileName(snapshot.last.index, snapshot.last.term)}`,
     isOpen: false,
-    endBytes: sizeBytes,
+    endBytes: stateBytesOf(snapshot),
   }));
   return [
     { path: writer.lastSegmentPath, isOpen: true, endBytes: writer.endBytes },

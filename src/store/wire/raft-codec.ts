@@ -9,6 +9,7 @@ import { RpcError } from '../../base/errors.ts';
 import { validateMembershipConfiguration } from '../raft/log/membership.ts';
 import type { AppendRequest, InstallSnapshot, MemberHello, RaftMessage } from '../raft/messages.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
+import type { SentSnapshot } from '../replica/ports.ts';
 import { parseRpcParams } from './check.ts';
 import type { RpcMethodParams } from './methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
@@ -85,8 +86,9 @@ function encodeHello({ type: _, answers, members, ...fields }: MemberHello): Par
 }
 
 function encodePiece({ from, to, term, snapshot, offset, data }: InstallSnapshot): Params {
-  const { last, sizeBytes, hash } = snapshot;
-  return { from, to, term, lastIncludedIndex: last.index, lastIncludedTerm: last.term, sizeBytes, hash, offset, data };
+  const { last, sizeBytes, hash, historyBytes }: SentSnapshot = snapshot;
+  const piece = { from, to, term, lastIncludedIndex: last.index, lastIncludedTerm: last.term, sizeBytes, hash, offset, data };
+  return historyBytes === undefined ? piece : { ...piece, historyBytes };
 }
 
 function encodeAppend({ from, to, term, previous, entries, commit, readRound }: AppendRequest): Params {
@@ -155,11 +157,13 @@ const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) =
   'raft.readIndex': (fields) => ({ type: 'read-index-request', ...fields }),
   'raft.readIndexReply': (fields) => ({ type: 'read-index-reply', ...fields }),
   'raft.timeoutNow': (fields) => ({ type: 'timeout-now', ...fields }),
-  'raft.installSnapshot': ({ lastIncludedIndex, lastIncludedTerm, sizeBytes, hash, ...fields }) => {
+  'raft.installSnapshot': ({ lastIncludedIndex, lastIncludedTerm, sizeBytes, historyBytes, hash, ...fields }) => {
     demand(lastIncludedTerm <= fields.term, 'the snapshot is ahead of the term');
     demand(fields.offset < sizeBytes, 'a piece begins beyond the snapshot');
+    demand((historyBytes ?? 0) < sizeBytes, 'the history leaves no room for the snapshot');
     const last = { index: lastIncludedIndex, term: lastIncludedTerm };
-    return { type: 'install-snapshot', snapshot: { last, sizeBytes, hash }, ...fields };
+    const snapshot: SentSnapshot = { last, sizeBytes, hash, ...(historyBytes !== undefined && { historyBytes }) };
+    return { type: 'install-snapshot', snapshot, ...fields };
   },
   'raft.installSnapshotReply': ({ lastIncludedIndex, lastIncludedTerm, nextOffset, ...fields }) => {
     const last = { index: lastIncludedIndex, term: lastIncludedTerm };

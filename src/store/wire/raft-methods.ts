@@ -163,7 +163,10 @@ export const RAFT_METHOD_SPECS = {
       z.strictObject({
         ...routed,
         ...included,
-        sizeBytes: positiveIntSchema.max(LIMITS.snapshotBytes).describe('Of the whole snapshot.'),
+        sizeBytes: positiveIntSchema.max(LIMITS.snapshotBytes).describe('Of the whole snapshot, with its history.'),
+        historyBytes: positiveIntSchema
+          .optional()
+          .describe('How many of these bytes, at the end, are the history file. Sent only once every member reports `history`.'),
         hash: z
           .string()
           .regex(/^[0-9a-f]{64}$/)

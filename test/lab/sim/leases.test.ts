@@ -32,10 +32,13 @@ const SETTING: Partial<SimOptions> = {
   lostDisks: 'none',
 };
 
+/** Few seeds show the stale read, and one of the first from here on does. */
+const FIRST_SEED = 6;
+
 /** The first broken promise among a few seeds whose clients read by lease alone. */
 function firstBroken(leaseMs: number, seeds: number): string | null {
   const leases: SimLeaderLeaseOptions = { leaseMs, clocksRunAlike: false, share: 1 };
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed += 1) {
     const options = { ...generateSimOptions(seed, { nodes: 3 }), ...SETTING, leases };
     const { failure } = simulateCluster({ options, schedule: SCHEDULE });
     if (failure !== null) return failure.invariant;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type LogIndex } from '../../../src/base/brand.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import type { SnapshotMetadata, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
-import type { SnapshotStore } from '../../../src/store/replica/ports.ts';
+import type { SentSnapshot, SnapshotStore } from '../../../src/store/replica/ports.ts';
 import {
   SnapshotManager,
   type SnapshotPolicy,
@@ -53,8 +53,10 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
     ...parts,
     isBusy: () => applied <= busyTo,
     send: nothing,
+    sendsHistory: () => true,
     accept: nothing,
     onTrouble: nothing,
+    onHistoryLost: nothing,
   });
   const machine = new KvStateMachine();
   for (let index = 1; index <= entries; index += 1) {
@@ -101,12 +103,12 @@ describe('a member with more urgent things to do', () => {
 });
 
 describe('snapshots and the log', () => {
-  const snapshot = { last: { index: 20, term: 1 } } as StoredSnapshot;
+  const snapshot = { last: { index: 20, term: 1 }, sizeBytes: 10 } as StoredSnapshot;
   const machine = new KvStateMachine();
   const error = new Error('EIO');
 
   /** A manager whose disk operations wait until `finish` completes the oldest one. Each entry has 10 units. */
-  function manual(policy: Partial<SnapshotPolicy> = {}) {
+  function manual(policy: Partial<SnapshotPolicy> = {}, sendsHistory = true) {
     const pending: { readonly name: string; readonly args: unknown[] }[] = [];
     const later =
       (name: string) =>
@@ -120,6 +122,7 @@ describe('snapshots and the log', () => {
     const store = {
       newest: null,
       write: later('write'),
+      offer: (offered: SentSnapshot, wantsHistory: boolean) => (wantsHistory ? offered : { ...offered, sizeBytes: 5 }),
       read: later('read'),
       receive: later('receive'),
       retire: later('retire'),
@@ -130,9 +133,11 @@ describe('snapshots and the log', () => {
       logStore: { compact: later('compact') },
       policy: { entries: 20, ...policy },
       isBusy: () => false,
+      sendsHistory: () => sendsHistory,
       send: tell,
       accept: tell,
       onTrouble: tell,
+      onHistoryLost: tell,
     } as never);
     const finish = (name: string, ...result: unknown[]): unknown => {
       const { args = [], name: oldest } = pending.shift() ?? {};
@@ -202,6 +207,19 @@ describe('snapshots and the log', () => {
     manager.stop();
     finish('read', null, Buffer.alloc(2));
     expect(out).toMatchObject([{ offset: 0, data: 'AAA=' }, expect.any(Error), { type: 'snapshot-unreadable' }]);
+  });
+
+  it('sends an older member no byte of the history, and still a piece for each that the core asks for', () => {
+    const { finish, manager, out, pending } = manual({}, false);
+    for (const offset of [0, 3, 6]) {
+      manager.sendPiece({ snapshot, offset, count: 3 } as never);
+      finish('read', null, Buffer.alloc(Number(pending[0]?.args[2])));
+    }
+    expect(out).toMatchObject([
+      { snapshot: { sizeBytes: 5 }, offset: 0, data: 'AAAA' },
+      { snapshot: { sizeBytes: 5 }, offset: 3, data: 'AAA=' },
+      { snapshot: { sizeBytes: 5 }, offset: 4, data: 'AA==' },
+    ]);
   });
 
   it.each([

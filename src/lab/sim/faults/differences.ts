@@ -6,7 +6,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import { SUPPORTED_RAFT_FEATURES } from '../../../store/raft/members/features.ts';
+import { HISTORY_FEATURE, REPLICA_FEATURES } from '../../../store/replica/features.ts';
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
 export interface ConfigDifferences {
@@ -16,7 +16,7 @@ export interface ConfigDifferences {
   readonly timeouts: 'none' | 'each process' | NodeId;
   /** The simulated node with a wrong member list; null: all nodes have the same list. */
   readonly wrongList: SimWrongMemberListFault | null;
-  /** A node that does not report one feature until it is updated, as one of an older release. */
+  /** A node that reports neither `lacks` nor `history` until it is updated, as one of an older release. */
   readonly older?: { readonly node: NodeId; readonly lacks: string };
 }
 
@@ -87,7 +87,7 @@ export class SimNodeRaftSettingsSource {
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
-    const features = SUPPORTED_RAFT_FEATURES.filter((feature) => feature !== lacks);
+    const features = REPLICA_FEATURES.filter((feature) => lacks === null || (feature !== lacks && feature !== HISTORY_FEATURE));
     return {
       ...times,
       members: listed.map((member) => ({ id: member, url: `ws://${member}` })),

@@ -18,7 +18,8 @@ const { sessions, sessionReplies, sessionReplyUnits, proposalQueue, readQueue } 
 
 export const DEFAULT_SIM_REPLICA_LIMITS: SimReplicaResourceLimits = {
   sessionLimits: { sessions, sessionReplies, sessionReplyUnits },
-  historyLimits: { changes: LIMITS.historyChanges, units: LIMITS.historyUnits },
+  // Shorter than on a real node: simulated nodes take snapshots every few entries, and each one writes the history.
+  historyLimits: { changes: 20, units: 8_000, loose: 4 },
   queueLimits: { proposalQueue, readQueue },
   tailEntries: LIMITS.logTailKept,
 };

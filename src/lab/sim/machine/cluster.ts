@@ -74,7 +74,7 @@ export class SimCluster {
   constructor(parts: SimClusterOptions) {
     this.#parts = parts;
     this.#highestNumber = parts.nodes;
-    this.referee = new SimInvariantMonitor(() => this.queue.now, parts.valuesRepeat, parts.replicaSettings?.sessionLimits);
+    this.referee = new SimInvariantMonitor(() => this.queue.now, parts.valuesRepeat, parts.replicaSettings);
     this.network = this.#createNetwork();
     const ids = createSimNodeIds(parts.nodes);
     const differences = parts.differences ?? ({ timeouts: 'none', wrongList: null } as const);
@@ -379,7 +379,15 @@ export class SimCluster {
         onRole?.(id, event.role);
         note(id, `becomes ${event.role} of term ${event.term}: ${event.reason}`);
       },
-      onTrouble: (_, error) => note(id, `snapshot failed: ${error.message}`),
+      onTrouble: (_, error) => {
+        // After a failed read of the history, the leader sends the snapshot alone.
+        if (this.#nodes.get(id)?.disk.failed === true) this.referee.mayLoseHistory();
+        note(id, `snapshot failed: ${error.message}`);
+      },
+      onHistoryLost: (error) => {
+        this.referee.mayLoseHistory();
+        note(id, `a snapshot lost its history: ${error.message}`);
+      },
       onDown: (node, why, byItself) => this.#onDown(node, why, byItself),
     });
   }

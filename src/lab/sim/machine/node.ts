@@ -51,6 +51,8 @@ export interface SimNodeOptions {
   readonly onEvent: (id: NodeId, event: RaftEvent) => void;
   /** Called when a snapshot of the simulated node failed for an acceptable reason, such as an injected disk error. */
   readonly onTrouble: (id: NodeId, error: Error) => void;
+  /** Called when a snapshot has lost its history through an injected disk error. */
+  readonly onHistoryLost: (error: Error) => void;
   /** Called when the process of the simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
   readonly onDown: (node: SimNode, why: string, byItself: boolean) => void;
 }
@@ -309,6 +311,11 @@ export class SimNode {
       onTrouble: (error) => {
         if (this.#mayFail(error)) onTrouble(id, error);
         else this.#fatal(error);
+      },
+      onHistoryLost: (error) => {
+        const isInjected = 'code' in error && (error.code === 'EIO' || error.code === 'ENOSPC');
+        assert(isInjected, 'only a disk error loses the history of a snapshot', () => [id, error.message]);
+        this.#parts.onHistoryLost(error);
       },
       onFatal: (error) => this.#fatal(error),
     });

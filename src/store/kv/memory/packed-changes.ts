@@ -10,6 +10,8 @@
  *
  * If the written or the previous version has a lease, `kind` has a flag for it, and the ids of both leases follow the texts, f64
  * each; 0 stands for none. Large and binary values are not copied into the record: `#values` refers to them.
+ *
+ * History files store these records as they are (../history-records.ts), so a change of the layout is a new stored format.
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asRevision, asWallClockTime, type Revision } from '../../../base/brand.ts';
@@ -45,6 +47,12 @@ const PUT = 1;
 const DELETE = 2;
 const LEASED = 4;
 const LEASES_BYTES = 16;
+
+/** The record of a change, and the values that it does not contain. */
+export interface PackedChange {
+  readonly record: Buffer;
+  readonly values: readonly [value: StoredValue, former: StoredValue] | undefined;
+}
 
 export class PackedKeyChanges {
   readonly #rows = new PackedRecordQueue();
@@ -102,6 +110,20 @@ export class PackedKeyChanges {
     writeTextToPackedRecord(spot, valueAt + byteLengthFromPackedTextSize(valueSize), former, formerSize);
   }
 
+  /** Appends a copy of the record. */
+  pushPacked({ record, values }: PackedChange): void {
+    if (values !== undefined) this.#values.set(this.#dropped + this.length, values);
+    const { bytes, at } = this.#rows.push(record.length);
+    bytes.set(record, at);
+  }
+
+  /** The record is valid until the next change is added. */
+  packedAt(place: number): PackedChange {
+    const spot = this.#rows.spot(place);
+    const end = leasesAtOf(spot) + (hasLeases(spot) ? LEASES_BYTES : 0);
+    return { record: spot.bytes.subarray(spot.at, end), values: this.#values.get(this.#dropped + place) };
+  }
+
   /** Returns the key's change at index `place`, which belongs to revision `at`. With `keysOnly` its values are empty. */
   get(place: number, at: Revision, keysOnly = false): KeyChange {
     const spot = this.#rows.spot(place);
@@ -143,6 +165,11 @@ export class PackedKeyChanges {
     return isDeletion(this.#rows.spot(place));
   }
 
+  isCreate(place: number): boolean {
+    const { view, at } = this.#rows.spot(place);
+    return view.getFloat64(at + PREVIOUS_CREATED_AT, true) === NULL;
+  }
+
   /** Size of the change at index `place`, as counted by `countKeyChangeUtf16Units`. */
   unitsAt(place: number): number {
     const { view, at } = this.#rows.spot(place);
@@ -164,11 +191,18 @@ function isDeletion({ view, at }: PackedRecordLocation): boolean {
  * Returns the lease id in a packed change: that of the written version if `which` is 0, of the previous version if it is 1. The
  * result is 0 for none.
  */
-function leaseIn({ view, at }: PackedRecordLocation, which: number): number {
-  if ((view.getUint8(at + KIND_AT) & LEASED) === 0) return 0;
-  const sizes = [KEY_SIZE_AT, VALUE_SIZE_AT, FORMER_SIZE_AT];
-  const textBytes = sizes.reduce((sum, sizeAt) => sum + byteLengthFromPackedTextSize(view.getUint32(at + sizeAt, true)), 0);
-  return view.getFloat64(at + TEXTS_AT + textBytes + 8 * which, true);
+function leaseIn(spot: PackedRecordLocation, which: number): number {
+  return hasLeases(spot) ? spot.view.getFloat64(leasesAtOf(spot) + 8 * which, true) : 0;
+}
+
+function hasLeases({ view, at }: PackedRecordLocation): boolean {
+  return (view.getUint8(at + KIND_AT) & LEASED) !== 0;
+}
+
+/** The offset in the page at which the texts of a record end. */
+function leasesAtOf({ view, at }: PackedRecordLocation): number {
+  const bytesAt = (sizeAt: number): number => byteLengthFromPackedTextSize(view.getUint32(at + sizeAt, true));
+  return at + TEXTS_AT + bytesAt(KEY_SIZE_AT) + bytesAt(VALUE_SIZE_AT) + bytesAt(FORMER_SIZE_AT);
 }
 
 function keyOf(spot: PackedRecordLocation): string {

@@ -1,22 +1,23 @@
 /** Loads the newest valid snapshot of a node when it starts, and cleans up damaged and incomplete ones. */
 import { assert } from '../../../base/assert.ts';
 import type { KvStateMachine } from '../../kv/machine.ts';
-import type { StoredSnapshot } from '../../raft/stored-state.ts';
+import type { HistoryOutcome, SnapshotWithHistory } from '../../replica/ports.ts';
 import type { DirectoryContext } from '../directory-context.ts';
 import { type Procedure, wait } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
+import { findOrphanedHistories, historyFileName, loadHistory, withHistory } from './history-file.ts';
 import { type LoadedSnapshot, readVerifiedSnapshotFile, type SnapshotLoadOptions } from './snapshot-file.ts';
 import { filterSnapshotFileNames } from './snapshot-store.ts';
 
 export interface SnapshotSearchResult {
   /** The newest valid snapshot and the state machine restored from it; null if no snapshot is valid. */
-  readonly newest: { readonly snapshot: StoredSnapshot; readonly machine: KvStateMachine } | null;
+  readonly newest: { readonly snapshot: SnapshotWithHistory; readonly machine: KvStateMachine } | null;
   /** File names of the loaded snapshot and of older ones, the oldest first. */
   readonly names: readonly string[];
   /** File names of damaged snapshots, which are moved to quarantine. */
   readonly damaged: readonly string[];
   readonly damage: StorageError | null;
-  /** File names of incomplete snapshots, which are deleted. */
+  /** Incomplete files, and histories without a snapshot. A starting node deletes them. */
   readonly unfinished: readonly string[];
 }
 
@@ -27,7 +28,7 @@ export function* loadNewestSnapshot(context: DirectoryContext): Procedure<Snapsh
   const names = [...filterSnapshotFileNames(all)];
   // After a crash the names may not be durable yet, and the log is about to be shortened because these snapshots exist.
   if (names.length > 0) yield (done) => disk.syncDir(snapDir, done);
-  const unfinished = all.filter((name) => name.endsWith('.tmp'));
+  const listUnfinished = (): string[] => [...all.filter((name) => name.endsWith('.tmp')), ...findOrphanedHistories(all, names)];
   const damaged: string[] = [];
   let damage: StorageError | null = null;
   for (const name of names.toReversed()) {
@@ -44,13 +45,28 @@ export function* loadNewestSnapshot(context: DirectoryContext): Procedure<Snapsh
     if (!(loaded instanceof StorageError)) {
       const { snapshot, machine } = loaded;
       assert(machine !== null, 'a restored snapshot has a state machine');
-      return { newest: { snapshot, machine }, names, damaged, damage, unfinished };
+      const history = all.includes(historyFileName(name)) ? yield* readHistory(context, name, machine) : {};
+      return {
+        newest: { snapshot: withHistory(snapshot, history), machine },
+        names,
+        damaged,
+        damage,
+        unfinished: listUnfinished(),
+      };
     }
     damage ??= loaded;
     damaged.push(name);
     names.pop();
   }
-  return { newest: null, names, damaged, damage, unfinished };
+  return { newest: null, names, damaged, damage, unfinished: listUnfinished() };
+}
+
+function readHistory(context: DirectoryContext, snapshotName: string, machine: KvStateMachine): Procedure<HistoryOutcome> {
+  const { disk, snapDir, identity, onProgress } = context;
+  const path = `${snapDir}/${historyFileName(snapshotName)}`;
+  const report = (readBytes: number): void => onProgress({ reading: 'snapshot', file: path, readBytes });
+  const options = { disk, path, clusterId: identity.clusterId, onProgress: report };
+  return wait((done) => loadHistory(options, machine, (outcome) => done(null, outcome)));
 }
 
 /** Returns the damage if the snapshot is corrupt. */

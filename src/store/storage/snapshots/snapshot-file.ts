@@ -36,10 +36,12 @@ const READ_BYTES = 256 * 1_024;
  */
 const FIRST_BYTES = 32 * 1_024;
 
+export type FileContent = Pick<SnapshotChunkSource, 'counts' | 'next'>;
+
 /** Writes the chunks of one snapshot to a new file, one at a time. */
 export class SnapshotFileWriter {
   readonly #file: DiskFile;
-  readonly #cut: SnapshotChunkSource;
+  readonly #cut: FileContent;
   readonly #head: SnapshotMetadata;
   readonly #hash = createHash('sha256');
   #chain = 0;
@@ -49,7 +51,7 @@ export class SnapshotFileWriter {
   /** Buffer with the snapshot's frame that is being written. It is reused for the next one. */
   #frame = Buffer.alloc(0);
 
-  constructor(file: DiskFile, head: SnapshotMetadata, cut: SnapshotChunkSource) {
+  constructor(file: DiskFile, head: SnapshotMetadata, cut: FileContent) {
     this.#file = file;
     this.#head = head;
     this.#cut = cut;
@@ -135,6 +137,8 @@ export interface SnapshotLoadOptions {
   readonly restores: boolean;
   /** Limits of the client sessions in the restored state. Default: base/limits.ts. */
   readonly sessionLimits?: ClientSessionLimits | undefined;
+  /** Receives the chunks of a file from which no state machine is restored. */
+  readonly onChunk?: (chunk: Buffer) => void;
   readonly onProgress?: (readBytes: number) => void;
 }
 
@@ -172,7 +176,7 @@ class SnapshotReading {
     this.#options = options;
     const restore = options.restores ? new SnapshotRestorer(options.sessionLimits) : null;
     this.#restore = restore;
-    this.#parser = new SnapshotParser(options.clusterId, (chunk) => restore?.add(chunk));
+    this.#parser = new SnapshotParser(options.clusterId, options.onChunk ?? ((chunk) => restore?.add(chunk)));
   }
 
   run(done: ErrorFirstResultCallback<LoadedSnapshot>): void {

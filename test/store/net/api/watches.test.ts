@@ -7,6 +7,7 @@ import { getChangedKey, type KeyChange } from '../../../../src/store/kv/change.t
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../../src/store/kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../../../../src/store/kv/history.ts';
+import { RevisionHistory } from '../../../../src/store/kv/history.ts';
 import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
 import { KeyWatchRegistry } from '../../../../src/store/net/api/watches.ts';
 import type { RpcMethodParams } from '../../../../src/store/wire/methods.ts';
@@ -463,10 +464,10 @@ describe('a watch', () => {
       },
     ],
     [
-      'a snapshot replaces the history',
+      'a snapshot comes without its history',
       (world: World) => {
         world.put('a');
-        world.machine.limitHistory({ changes: 2, units: 1e9 });
+        world.machine.restoreHistory(new RevisionHistory(world.machine.revision), []);
       },
     ],
   ])('ends at once when %s', (_, happen) => {

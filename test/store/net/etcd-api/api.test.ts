@@ -1,10 +1,13 @@
 /** What the comparison with etcd cannot show: followers, restarts, limits, and the two protocols together. */
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import { request } from 'node:http';
+import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { messageFromJson, messageToJson } from '../../../../src/store/etcd-proto/json.ts';
+import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const ALL = { key: Buffer.of(0), range_end: Buffer.of(0) };
@@ -128,23 +131,33 @@ describe('a watch', () => {
     }
   });
 
-  it('is told where it can start after a restart has dropped the history, and chosen lease ids are kept', async () => {
-    await using nodes = await new EtcdNodes().start(1, {}, { snapshotEntries: 5 });
-    const { ID } = await nodes.client().call('LeaseGrant', { TTL: 600, ID: 2n ** 63n - 1n });
-    for (let at = 0; at < 12; at += 1) await nodes.client().call('Put', { key: bytes('k'), lease: ID });
-    await expect.poll(() => nodes.own(0, 'node.status', {})).not.toMatchObject({ snapshotIndex: 0 });
-    await nodes.stopNode(0);
-    await nodes.startNode(0);
-    const etcd = nodes.client();
-    await etcd.call('LeaseRevoke', { ID });
-    const watch = etcd.stream('Watch');
-    watch.send({ create_request: { ...ALL, start_revision: 2 } });
-    await watch.next();
-    const { canceled, compact_revision } = await watch.next();
-    expect(canceled).toBe(true);
-    watch.send({ create_request: { ...ALL, start_revision: compact_revision, prev_kv: true, filters: ['NOPUT'] } });
-    await watch.next();
-    expect(await watch.next()).toMatchObject({ events: [{ type: 'DELETE', prev_kv: { lease: ID } }] });
+  it('resumes on a node that has restarted, and on one that was refilled, with the chosen lease ids', async () => {
+    await using nodes = await new EtcdNodes().start(3, {}, { snapshotEntries: 5 });
+    const leader = nodes.client();
+    const { ID } = await leader.call('LeaseGrant', { TTL: 600, ID: 2n ** 63n - 1n });
+    await leader.call('Put', { key: bytes('quiet'), lease: ID });
+    await leader.call('LeaseRevoke', { ID });
+    const writeUntil = (at: number, isDone: (status: MemberStatus) => boolean): Promise<void> =>
+      expect
+        .poll(async () => {
+          await leader.call('Put', { key: bytes('k') });
+          return isDone((await nodes.own(at, 'node.status', {})) as MemberStatus);
+        })
+        .toBe(true);
+    await writeUntil(0, ({ compactedIndex }) => compactedIndex > 10);
+    await writeUntil(1, ({ snapshotIndex }) => snapshotIndex > 10);
+    for (const at of [1, 2]) {
+      await nodes.stopNode(at);
+      if (at === 2) rmSync(join(nodes.folder, 'n2'), { recursive: true });
+      await nodes.startNode(at);
+      const etcd = nodes.client(at);
+      await expect.poll(() => etcd.call('Range', { key: bytes('quiet'), revision: 2 })).toMatchObject({ kvs: [{ lease: ID }] });
+      const watch = etcd.stream('Watch');
+      watch.send({ create_request: { key: bytes('quiet'), start_revision: 1, prev_kv: true, filters: ['NOPUT'] } });
+      await watch.next();
+      expect(await watch.next()).toMatchObject({ events: [{ type: 'DELETE', prev_kv: { lease: ID } }] });
+      expect(await nodes.own(at, 'kv.watch', { key: 'quiet', fromRevision: 1 })).toMatchObject({ watch: 1 });
+    }
   });
 });
 

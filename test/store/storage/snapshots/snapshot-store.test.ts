@@ -66,7 +66,9 @@ function take(
 ): StoredSnapshot | null {
   let taken: StoredSnapshot | null = null;
   using cut = createSnapshotChunkSource(machine, 100);
-  store.write(headAt(index), cut, (error, snapshot) => {
+  // history-file.test.ts covers the history.
+  const state = { counts: cut.counts, history: null, next: () => cut.next(), [Symbol.dispose]: () => {} };
+  store.write(headAt(index), state, (error, snapshot) => {
     if (error !== null) throw error;
     taken = snapshot;
   });
