@@ -31,7 +31,7 @@ const lives = fc.record({
 
 // The bug: the search gave up on one history in eight when many clients wrote at once. The order of the revisions explains them.
 describe('the order that revisions suggest', () => {
-  it('is right whenever it explains all, whatever the revisions say, and mostly does for an honest copy', () => {
+  it('is accepted only for linearizable histories, and for most histories of a correct store', () => {
     const runs = searchSize(4_000);
     const seen = { honest: 0, explained: 0, liesExplained: 0, liesRefused: 0 };
     fc.assert(
@@ -59,14 +59,14 @@ describe('a long chain of writes of unknown outcome', () => {
     get('reader', [length, length + 1], 'k', `v${length - 1}`, { revision: length }),
   ];
 
-  it('is found without a search, as far as it is looked for', () => {
+  it('is ordered without a search, up to the limit', () => {
     expect(splitByKeys(chain(2_000)).every(isLinearizableByRevision)).toBe(true);
     expect(splitByKeys(chain(2_001)).every(isLinearizableByRevision)).toBe(false);
   });
 });
 
 describe('the search', () => {
-  it('agrees with the trying of every order, on thousands of small histories', () => {
+  it('agrees with brute force on thousands of small histories', () => {
     const runs = searchSize(4_000);
     let rejected = 0;
     fc.assert(
@@ -86,7 +86,7 @@ describe('the search', () => {
   }, 60_000);
 
   it.each(Object.keys(LIES))(
-    'sees through %s, wherever the trying of every order does',
+    'detects %s wherever brute force does',
     (kind) => {
       const seen = { rejected: 0, accepted: 0 };
       const seeds = searchSize(1_200);
@@ -106,7 +106,7 @@ describe('the search', () => {
     60_000,
   );
 
-  it('accepts what clients of one honest copy saw', () => {
+  it('accepts the histories of a correct store', () => {
     fc.assert(
       fc.property(
         fc.integer(),
@@ -136,7 +136,7 @@ describe('the search', () => {
   }, 60_000);
 
   // The bug: ranges over many keys and many unknown outcomes took a million configurations, and the search gave up.
-  it('does not try every subset of the deletes that nobody has seen yet', () => {
+  it('does not try every subset of the deletes that no read has observed', () => {
     const keys = Array.from({ length: 12 }, (_, at) => `k${String(at).padStart(2, '0')}`);
     const rows = (from: number) => ({ kvs: keys.slice(from).map((key) => ({ key, value: key })), more: false });
     const history = [

@@ -26,7 +26,7 @@ function walk(seed: number, visit: (placed: LinearizedOperationSet, model: Reado
   }
 }
 
-describe('the set of what is placed', () => {
+describe('the set of placed operations', () => {
   it('writes equal words for equal sets, and only for them, within its size', () => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
@@ -51,7 +51,7 @@ describe('the set of what is placed', () => {
 });
 
 describe('the cache of configurations', () => {
-  it('knows each again, and none that it has not seen', () => {
+  it('recognises each visited configuration, and no other', () => {
     for (const seed of [1, 2, 3]) {
       const cache = new VisitedStates();
       const known = new Set<string>();
@@ -67,7 +67,7 @@ describe('the cache of configurations', () => {
     }
   });
 
-  it('tells apart what has the same hash', () => {
+  it('distinguishes configurations with the same hash', () => {
     const cache = new VisitedStates();
     const forged = (word: number) => ({
       hash: 42,
@@ -84,7 +84,7 @@ describe('the cache of configurations', () => {
 });
 
 describe('free revisions', () => {
-  it('are the lowest that nobody has, each once', () => {
+  it('are the lowest unclaimed ones, each returned once', () => {
     const free = new UnclaimedRevisions([1, 2, 4, 5, 8]);
     expect(free.firstIn(0, 2)).toBeNull();
     expect(free.firstIn(0, 9)).toBe(3);

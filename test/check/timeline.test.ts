@@ -25,8 +25,8 @@ function bad(seed: number): readonly RecordedOperation[] {
   return history;
 }
 
-describe('the picture in a terminal', () => {
-  it('shows who overlapped, how far an order goes, and what has no place in it', () => {
+describe('the timeline in a terminal', () => {
+  it('shows overlapping operations, the longest valid order and the operations outside of it', () => {
     expect(`\n${renderTimelineText(checkLinearizability(disagreeing), { width: 64, ascii: true }).join('\n')}\n`).toBe(`
 c1  |----1-----|                                |====!A====|
 c2  |--------------------------2---------------------------|
@@ -67,7 +67,7 @@ No place was found for
     );
   });
 
-  it('gives an operation without an end no end', () => {
+  it('draws an operation without a response as open-ended', () => {
     const history = [put('c1', [0, null], 'x', '1'), get('c2', [5, 6], 'x', '1'), get('c2', [7, 8], 'x', null)];
     const [first] = renderTimelineText(checkLinearizability(history), { width: 60, ascii: true });
     expect(first).toMatch(/^c1 {2}\|-*1[-.]+\.$/);
@@ -78,12 +78,12 @@ describe('hostile texts', () => {
   const nasty = '\x1b]52;c;evil\x07<script>alert("&")</script>\u202e"\'';
   const report = checkLinearizability([put(nasty, [0, 1], nasty, 'a'), get(nasty, [2, 3], nasty, nasty)]);
 
-  it('reach no terminal', () => {
+  it('are escaped for a terminal', () => {
     const text = renderTimelineText(report, { width: 200, ascii: false }).join('');
     expect(escapeForTerminal(text)).toBe(text);
   });
 
-  it('become no markup', () => {
+  it('are escaped in HTML', () => {
     const page = renderTimelineHtml(report, { title: nasty, lines: [nasty] });
     for (const live of ['<script', '\x1b', '\u202e', 'alert("']) expect(page).not.toContain(live);
     expect(page).toContain('&lt;script&gt;');
@@ -107,7 +107,7 @@ describe('the page', () => {
     expect(page).toContain('The longest order has 3 of 4 operations');
   });
 
-  it('of a history that passes has the verdict and no picture', () => {
+  it('of a history that passes has the verdict and no timeline', () => {
     const page = renderTimelineHtml(checkLinearizability([put('c1', [0, 1], 'x', '1')]), {
       title: 't',
       lines: ['linearizable'],

@@ -63,8 +63,8 @@ function record(random: RandomSource, count: number): RecordedOperation[] {
   }
 }
 
-describe('windows of a history among others', () => {
-  it('never blame a correct store, whatever it held before and whoever else writes', () => {
+describe('windows of a history with other writers', () => {
+  it('accept a correct store, with any initial state and other writers', () => {
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 80 }), (seed, count) => {
         const verdict = checkInWindows(record(createSeededRandom(seed), count), BUDGET);
@@ -75,7 +75,7 @@ describe('windows of a history among others', () => {
     );
   });
 
-  it('hold every answer that names its revision', () => {
+  it('contain every response that has a revision', () => {
     const history = record(createSeededRandom(5), 200);
     const told = history.filter(({ outcome, op }) => outcome === 'ok' && op !== 'range');
     const windows = splitHistoryIntoWindows(history);
@@ -86,7 +86,7 @@ describe('windows of a history among others', () => {
     for (const operation of told) expect(held).toContain(operation);
   });
 
-  it('blame most answers that were changed to another value', () => {
+  it('detect most responses with a changed value', () => {
     let found = 0;
     let changed = 0;
     for (let seed = 0; seed < 300; seed += 1) {
@@ -103,7 +103,7 @@ describe('windows of a history among others', () => {
     expect(found / changed).toBeGreaterThan(0.5);
   });
 
-  it('know a lost write, and do not take it for somebody else’s', () => {
+  it('detect a lost write, and do not attribute it to another writer', () => {
     const base = { process: 'c1', outcome: 'ok', stale: false } as const;
     const put: RecordedOperation = { ...base, op: 'put', key: 'k', value: 'x', call: 0, return: 10, revision: 5 };
     const get = (value: string | null, revision: number): RecordedOperation => {
@@ -115,7 +115,7 @@ describe('windows of a history among others', () => {
     expect(checkInWindows([put, get(null, 6)], BUDGET).culprit).toBeNull();
   });
 
-  it('leave aside what was allowed to be old', () => {
+  it('ignore permitted stale reads', () => {
     const base = { process: 'c1', outcome: 'ok', call: 0, return: 10, revision: 3 } as const;
     const history: RecordedOperation[] = [
       { ...base, stale: false, op: 'get', key: 'k', result: { value: 'new' } },

@@ -15,7 +15,7 @@ import { cli } from './fake-io.ts';
 const visible = completionEntries().map((entry) => entry.path);
 
 describe('help', () => {
-  it('is what the program says without arguments, and lists every command', async () => {
+  it('is printed without arguments, and lists every command', async () => {
     const run = await cli([]);
     expect(run.exit).toBe(0);
     for (const path of visible.filter((each) => !each.includes(' '))) expect(run.out).toMatch(new RegExp(`^  ${path}\\b`, 'm'));
@@ -35,13 +35,13 @@ describe('help', () => {
     expect(run.out).toMatch(/Examples:\n {2}raftkv-tui /);
   });
 
-  it('tells the version', async () => {
+  it('prints the version', async () => {
     expect((await cli(['--version'])).out).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 });
 
 describe('start-up', () => {
-  it('loads neither a screen nor a network before they are needed', () => {
+  it('loads the console and network modules only when needed', () => {
     const seen = new Set<string>();
     const visit = (file: string): void => {
       if (seen.has(file)) return;
@@ -61,7 +61,7 @@ describe('start-up', () => {
   });
 });
 
-describe('a cluster elsewhere', () => {
+describe('a remote cluster', () => {
   const ELSEWHERE = ['--url', 'ws://127.0.0.1:1/', '--token-file', 'token'];
   const BY_URL =
     'attach backup bench can-stop cas claim compact defragment del disarm doctor elect export get history import keys lease lock locks member nodes put range refill sh snapshot status transfer txn usage watch why'.split(
@@ -79,7 +79,7 @@ describe('a cluster elsewhere', () => {
     for (const name of BY_URL) expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
   });
 
-  it('is reached by all others', async () => {
+  it('is reached by all other commands', async () => {
     const found = commands.map(([path]) => path).filter((path) => BY_URL.includes(path));
     expect(found.toSorted()).toEqual(BY_URL);
     const opened: (ClusterTarget & CliDriverOptions)[] = [];
@@ -101,7 +101,7 @@ describe('a cluster elsewhere', () => {
   });
 });
 
-describe('wrong words', () => {
+describe('invalid arguments', () => {
   it.each([
     [['gte', 'k'], /unknown command 'gte' \(did you mean get\?\)/],
     [['del'], /del needs KEY/],
@@ -137,14 +137,14 @@ describe('wrong words', () => {
     expect(JSON.parse(run.out)).toMatchObject({ error: { kind: 'USAGE', outcome: 'definite' } });
   });
 
-  it('shows where it happened only to those who debug', async () => {
+  it('shows a stack trace only in debug mode', async () => {
     const run = await cli(['attach', 'a', 'b'], { env: { RAFTKV_DEBUG: '1' } });
     expect(run.err).toContain('    at ');
   });
 });
 
 describe('one-shots', () => {
-  it('say at once that no node runs, with what to do, and send nothing', async () => {
+  it('fail at once with advice if no node runs, and send nothing', async () => {
     const states = { n1: 'down', n2: 'down' } as const;
     const stopped = fakeCluster(clusterStatusOf(2, { states, leader: null }));
     for (const argv of [
@@ -161,7 +161,7 @@ describe('one-shots', () => {
     expect((await cli(['put', 'k', 'v'], { cluster: half })).exit).toBe(0);
   });
 
-  it('print text to a pipe, and JSON in the promised shapes', async () => {
+  it('print text to a pipe, and JSON in the documented shapes', async () => {
     const cluster = fakeCluster();
     expect(await cli(['put', 'user:1', 'ann'], { cluster })).toMatchObject({ exit: 0, out: 'OK\n', err: '' });
     expect(JSON.parse((await cli(['put', 'user:2', 'bo', '--json'], { cluster })).out)).toEqual({
@@ -226,7 +226,7 @@ describe('one-shots', () => {
     expect((await cli(['cas', 'logo', 'a', 'b'], { cluster, tty: true })).out).toContain(`the value is ${shown}`);
   });
 
-  it('say unknown when it is unknown', async () => {
+  it('report an unknown outcome as unknown', async () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('UNKNOWN_OUTCOME');
     const run = await cli(['put', 'k', 'v'], { cluster });
@@ -292,14 +292,14 @@ describe('sh', () => {
     expect(cluster.store.has('never')).toBe(false);
   });
 
-  it('knows in a script what was refused before', async () => {
+  it('remembers an earlier refusal within a script', async () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('OVERLOADED');
     const run = await cli(['sh'], { cluster, input: 'put a 1\nwhy refused\n' });
     expect(run.out).toContain('The queue of the node was full');
   });
 
-  it('tells a script of the faults that outlive it, and how to end them', async () => {
+  it('lists the faults that outlive a script, and how to heal them', async () => {
     const cluster = fakeCluster();
     let [faults, last] = [[faultOf(1, 'kill', 'kill n5', ['n5'])], 1];
     cluster.status = () => clusterStatusOf(5, { faults });

@@ -8,13 +8,13 @@ import { ClientCallDeadline, TIMED_OUT } from '../../src/client/deadline.ts';
 const never = new Promise<never>(() => undefined);
 
 describe('a deadline', () => {
-  it('lets a promise settle as it does', async () => {
+  it('passes on the result of a promise that settles in time', async () => {
     const deadline = new ClientCallDeadline(60_000, new AbortController().signal);
     expect(await deadline.within(Promise.resolve(1))).toBe(1);
     await expect(deadline.within(Promise.reject(new Error('no')))).rejects.toThrow('no');
   });
 
-  it('ends what takes longer, by its own time or by the patience given', async () => {
+  it('expires at its own time or after the given timeout', async () => {
     expect(await new ClientCallDeadline(5).within(never)).toBe(TIMED_OUT);
     const patient = new ClientCallDeadline(60_000);
     expect(await patient.within(never, 5)).toBe(TIMED_OUT);

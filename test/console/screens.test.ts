@@ -171,8 +171,8 @@ describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, row
 
 const kvOf = (of: KeyVersion): KeyValue | null => (of.type === 'put' ? of.kv : null);
 
-describe.each(SIZES)('a fault and what was predicted of it at %ix%i', (columns, rows) => {
-  it('stands in the faults, in the events, and under the event', async () => {
+describe.each(SIZES)('a fault and its forecast at %ix%i', (columns, rows) => {
+  it('appears in the faults, in the events, and under the event', async () => {
     const driver = new FakeDriver(fakeClusterStatus(5, [1, 1, 1, 1]));
     const bench = new ConsoleBench(driver, columns, rows);
     driver.wall = () => bench.clock.wall();
@@ -222,7 +222,7 @@ const ENDS: readonly (readonly [string, TortureRunOutcome])[] = [
 ];
 
 describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
-  it('stands above the checks, and on the status line of every other view', async () => {
+  it('appears above the checks, and on the status line of every other view', async () => {
     const driver = sceneDriver();
     driver.setChecks(fakeChecks());
     driver.capabilities = new Set();
@@ -248,7 +248,7 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
     expect(await bench.ended).toEqual({ exitCode: 0, reason: '' });
   });
 
-  it('is asked for before it is ended early', async () => {
+  it('asks for confirmation before it ends early', async () => {
     const torture: ConsoleOptions['torture'] = (tell) => {
       tell({ progress: PROGRESS, end: null });
       return () => {};
@@ -298,7 +298,7 @@ describe('the console', () => {
     await bench.output.until(() => !bench.output.alternate);
   });
 
-  it('lets nothing from a key, a value, an event or an error reach the terminal as a control', async () => {
+  it('escapes control characters in keys, values, events and errors', async () => {
     const driver = new FakeDriver(withNode(fakeClusterStatus(3), 'n2', { url: HOSTILE.join('') }));
     for (const [i, text] of HOSTILE.entries()) driver.kv.set(text, HOSTILE[HOSTILE.length - 1 - i] ?? '');
     const bench = new ConsoleBench(driver, 120, 40);
@@ -319,7 +319,7 @@ describe('the console', () => {
     expect(strayBytes(bench.output.written).match(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu)).toBeNull();
   });
 
-  it('gives the terminal back when something in it breaks, and says what', async () => {
+  it('restores the terminal after a crash, and prints the error', async () => {
     const driver = sceneDriver();
     const bench = new ConsoleBench(driver, 80, 24);
     await bench.output.until(has('4/5 up'));
@@ -335,7 +335,7 @@ describe('the console', () => {
     expect(driver.listeners).toBe(0);
   });
 
-  it('refuses politely where there is no terminal', async () => {
+  it('prints an error if there is no terminal', async () => {
     const bench = new ConsoleBench(sceneDriver(), 80, 24, {
       stdin: Object.assign(new (await import('node:stream')).PassThrough(), { isTTY: false, setRawMode: () => {} }),
     });

@@ -64,8 +64,8 @@ function recording(): ClusterRecording {
   return made;
 }
 
-describe('travelling', () => {
-  it('steps from event to event, each with the picture that came with it', () => {
+describe('time travel', () => {
+  it('steps from event to event, each with its status', () => {
     const traveller = new Traveller(recording());
     const steps = ['event-back', 'event-back', 'event-back', 'event-back', 'event-back', 'event-on', 'event-on'] as const;
     const seen = steps.map((move) => {
@@ -92,7 +92,7 @@ describe('travelling', () => {
     expect(traveller.go('end')?.wall).toBe(FAKE_NOW + 4_000);
   });
 
-  it('keeps its place while the recording goes on', () => {
+  it('keeps its position while the recording grows', () => {
     const made = recording();
     const traveller = new Traveller(made);
     expect(traveller.go('event-back')?.events.at(-1)?.seq).toBe(5);
@@ -108,7 +108,7 @@ describe('the past in the state', () => {
     return send(start, { type: 'moment', move: 'here', moment: new Traveller(recording()).go('event-back') }).state;
   };
 
-  it('stands still while the present goes on, and returns to what the present has become', () => {
+  it('stays fixed while the cluster changes, and returns to the newest status', () => {
     const state = send(frozen(), {
       type: 'data',
       status: led('n3', 3),
@@ -127,7 +127,7 @@ describe('the past in the state', () => {
     expect(back.effects).toMatchObject([{ type: 'present' }, { name: 'recent-keys' }, { name: 'logs' }]);
   });
 
-  it('says where the recording begins, to one who looks for more', () => {
+  it('reports the start of the recording when the user steps beyond it', () => {
     const from = { type: 'moment', moment: null, begins: FAKE_NOW } as const;
     expect(send(frozen(), { ...from, move: 'election-back' }).state.flash?.text).toBe(
       'No earlier election is recorded: the recording starts at 12:04:31.',
@@ -135,7 +135,7 @@ describe('the past in the state', () => {
     expect(send(frozen(), { ...from, move: 'event-on' }).state.flash?.text).toBe('No later event is recorded.');
   });
 
-  it('changes nothing: not by key, not by the fault menu', () => {
+  it('refuses changes by key and from the fault menu', () => {
     for (const keys of [['R'], ['u'], ['f'], ['3', 'space'], ['3', 's'], ['4', 'n']]) {
       const { state, effects } = press(frozen(), keys);
       expect(effects.filter(({ type }) => type === 'act')).toEqual([]);
@@ -155,7 +155,7 @@ describe('the past in the state', () => {
     expect(press(frozen(), ['2']).effects).toEqual([]);
   });
 
-  it('shows what had been checked by then, and what has been since on return', () => {
+  it('shows the checks of that moment, and the newest ones on return', () => {
     const now = fakeChecks({ 'one-vote': 'n1 voted twice' });
     const live = { ...consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3)), checks: now };
     const moment = {
@@ -179,7 +179,7 @@ describe('the past in the state', () => {
     expect(press(seen, ['escape']).state.checks).toEqual(later);
   });
 
-  it('lets an attached console look only, until W', () => {
+  it('keeps an attached console read-only until W is pressed', () => {
     const attached = { ...consoleState(undefined, fakeClusterStatus(3)), writable: false };
     expect(press(attached, ['R']).effects).toEqual([]);
     expect(press(attached, ['R']).state.flash?.text).toContain('Read-only.');

@@ -45,7 +45,7 @@ function checkTable(status: ClusterStatus, real: ReadonlyMap<NodeId, readonly Lo
   return rows.length;
 }
 
-it('draws of each log only what is stored, and calls only entries lost that are never committed', async () => {
+it('draws only stored entries, and marks as lost only those that are never committed', async () => {
   const seen = { doomed: 0, rivals: 0, inferred: 0, commands: 0, holders: 0 };
   for (const seed of SEEDS) {
     const random = createSeededRandom(seed);

@@ -62,7 +62,7 @@ describe('faults on processes', () => {
     await leaderOf(await cluster.client(), ids(3));
   });
 
-  it('a link that is changed in place is one fault, and undo goes back through what it was', async () => {
+  it('a link that is changed in place is one fault, and undo restores its earlier settings', async () => {
     const { dir } = cluster;
     const driver = await open({ watch: false });
     const [from, to] = [asNodeId('n1'), asNodeId('n2')];
@@ -111,7 +111,7 @@ describe('faults on links', () => {
     expect((await client.get('during')).kv?.value).toBe('the partition');
   });
 
-  it('partition: the larger side goes on, the smaller refuses, also after a node of it restarts', async () => {
+  it('partition: the larger side continues and the smaller refuses, also after a restart in it', async () => {
     const client = await cluster.client();
     const leader = await leaderOf(client, ids(3));
     const majority = ids(3).filter((id) => id !== leader);
@@ -132,7 +132,7 @@ describe('faults on links', () => {
 });
 
 describe('faults that end by themselves', () => {
-  it('when their time is over, though the command that set them has ended', async () => {
+  it('at their expiry, although the command that set them has ended', async () => {
     const { dir } = cluster;
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     await driver.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: 400 });
@@ -161,7 +161,7 @@ describe('faults that end by themselves', () => {
 });
 
 describe('a driver that watches', () => {
-  it('tells what happens in words, and keeps its picture', async () => {
+  it('reports events in words, and keeps its status up to date', async () => {
     const driver = await open({ watch: true });
     const events: ClusterEvent[] = [];
     driver.onEvent((event) => events.push(event));
@@ -186,7 +186,7 @@ describe('a driver that watches', () => {
     expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `healed: kill ${leader}` }));
   });
 
-  it('hands leadership over, and refuses what cannot be', async () => {
+  it('transfers the leadership, and refuses an impossible transfer', async () => {
     const leader = await cluster.leader();
     const driver = await open({ watch: true });
     const target = ids(3).find((id) => id !== leader) ?? asNodeId('n1');

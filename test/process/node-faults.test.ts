@@ -93,7 +93,7 @@ describe('a clock', () => {
 });
 
 describe('an event loop', () => {
-  it('that stands still is told, and costs a leader its place when it is long', async () => {
+  it('that stalls is reported, and a long stall deposes a leader', async () => {
     const { driver, client, leader } = await open();
     const { term } = await client.status(leader);
     await driver.act({ type: 'stall', nodes: [leader], stallMs: 2_000 });
@@ -118,7 +118,7 @@ describe('a power loss', () => {
     expect(kvs).toHaveLength(50);
   });
 
-  it('after a real one, which has taken the notes of the disk, keeps every acknowledged write too', async () => {
+  it('after a real one, which has removed the operation log, keeps every acknowledged write too', async () => {
     const { dir, client } = await open();
     for (let i = 0; i < 20; i += 1) await client.put(`second ${i}`, String(i));
     await cluster.stop();
@@ -134,7 +134,7 @@ describe('a power loss', () => {
     expect((await again.client.range({ prefix: 'second ' })).kvs).toHaveLength(20);
   });
 
-  it('needs the notes of the disk', async () => {
+  it('needs the operation log', async () => {
     const cluster = await testCluster({ nodes: 1 });
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => driver.close());

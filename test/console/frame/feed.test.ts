@@ -64,7 +64,7 @@ function bench(status = fakeClusterStatus(3)) {
 }
 
 describe('the feed', () => {
-  it('merges what comes within a tenth of a second into one frame', () => {
+  it('merges the updates of a tenth of a second into one frame', () => {
     const { driver, clockwork, store, counts } = bench();
     const before = counts().drawn;
     for (let i = 0; i < 500; i += 1) {
@@ -77,7 +77,7 @@ describe('the feed', () => {
     expect(store.state.events.items).toHaveLength(500);
   });
 
-  it('draws at most ten times a second, however much comes', () => {
+  it('draws at most ten times a second under any load', () => {
     const { driver, clockwork, counts } = bench();
     const before = counts().drawn;
     for (let ms = 0; ms < 1_000; ms += 5) {
@@ -87,7 +87,7 @@ describe('the feed', () => {
     expect(counts().drawn - before).toBeLessThanOrEqual(11);
   });
 
-  it('draws less often where a frame is dear, and never less than twice a second', () => {
+  it('draws less often when frames are expensive, but at least twice a second', () => {
     expect(frameIntervalMs(2)).toBe(100);
     expect(frameIntervalMs(20)).toBe(400);
     expect(frameIntervalMs(1_000)).toBe(500);
@@ -101,7 +101,7 @@ describe('the feed', () => {
     expect(counts().painted).toBe(painted);
   });
 
-  it('looks once a second at numbers that waver, and at once when something moves', () => {
+  it('updates measurements once a second, and real changes at once', () => {
     const { driver, clockwork, store, counts } = bench();
     clockwork.pass(1_000);
     const before = counts().drawn;
@@ -119,7 +119,7 @@ describe('the feed', () => {
     expect(store.state.status.nodes[1]?.status?.term).toBe(2);
   });
 
-  it('takes what a quiet cluster tells each second, and draws it each fifth, but for views that run with the time', () => {
+  it('reads an idle cluster each second and draws every fifth, except in time-dependent views', () => {
     const { driver, clockwork, store, counts } = bench();
     const repeat = (seconds: number): void => {
       for (let i = 0; i < seconds; i += 1) {
@@ -172,7 +172,7 @@ describe('the feed', () => {
     expect(store.screen().lines[0]).toContain(String(index));
   });
 
-  it('bounds what waits and counts what it drops', () => {
+  it('limits its queue and counts what it drops', () => {
     const { driver, clockwork, store } = bench();
     for (let i = 0; i < 5_000; i += 1) driver.emit({ text: `event ${i}` });
     clockwork.pass(100);
@@ -180,7 +180,7 @@ describe('the feed', () => {
     expect(store.state.events.dropped).toBe(904);
   });
 
-  it('needs a quick clock while an election timer runs, and a slow one otherwise', () => {
+  it('uses a fast clock while an election timer runs, and a slow one otherwise', () => {
     const waiting = withNode(
       fakeClusterStatus(3),
       'n2',
@@ -197,7 +197,7 @@ describe('the feed', () => {
     expect(idle.counts().drawn - calm).toBe(0);
   });
 
-  it('leaves nothing behind when it stops', () => {
+  it('cancels its timers when it stops', () => {
     const { driver, clockwork, stop } = bench();
     driver.emit({ text: 'last' });
     stop();

@@ -205,7 +205,7 @@ describe('the debugger', () => {
     expect(await on(2, 't')).toMatch(/n2 pre-candidate T1: no heartbeat from n1 *│/);
   });
 
-  it('cuts no line of figure 8, and shows case (e) as no mistake once the exercise is solved', async () => {
+  it('cuts no line of figure 8, and does not mark case (e) as a mistake in the solved exercise', async () => {
     const { move, on } = await open(await loadScenario(readScenarioScript(resolveScenarioPath('try-figure-8'), null).script));
     for (const [key = '', node] of 'w1 r2 K1 e5 w5 K5 K1 e1 r3 K1 K5 e5 r2 r3'.split(' '))
       expect(await on(Number(node), key)).not.toContain('…');

@@ -25,7 +25,7 @@ function listening(driver: FakeDriver): { readonly said: string[]; readonly spea
 }
 
 describe('the spoken console', () => {
-  it('begins with how it is, and says it again only when that has changed for good', () => {
+  it('announces the state at first, and again only after a lasting change', () => {
     const healthy = fakeClusterStatus(3);
     const driver = new FakeDriver(healthy);
     const { said, speaker } = listening(driver);
@@ -41,7 +41,7 @@ describe('the spoken console', () => {
     expect(driver.listeners).toBe(0);
   });
 
-  it('says what is expected of a fault, and how it came out', () => {
+  it('announces the forecast of a fault and its outcome', () => {
     const said: string[] = [];
     let wall = FAKE_NOW;
     const spoken = createPredictionAnnouncer(

@@ -18,8 +18,8 @@ const down = (status: ClusterStatus, ...ids: string[]): ClusterStatus =>
     status,
   );
 
-describe('the standing diagnosis', () => {
-  it('says how much may fail while all is well', () => {
+describe('the diagnosis on the status line', () => {
+  it('says how many nodes may fail in a healthy cluster', () => {
     expect(summarize(fakeClusterStatus(5))).toEqual({
       severity: 'info',
       text: 'All nodes follow n1. Writes survive 2 more failures.',
@@ -44,19 +44,19 @@ describe('the standing diagnosis', () => {
     );
   });
 
-  it('says that writes are stopped, and what brings them back', () => {
+  it('reports stopped writes and their remedy', () => {
     expect(summarize(down(fakeClusterStatus(5), 'n3', 'n4', 'n5'))).toEqual({
       severity: 'error',
       text: 'Writes are stopped: 2 of 5 nodes connected, 3 needed. Next: restart n3,n4,n5',
     });
   });
 
-  it('points to the faults where faults are the reason', () => {
+  it('names the faults that cause a problem', () => {
     const status = { ...fakeClusterStatus(3), faults: [fakeFault(1, 'isolate n1,n2,n3')] };
     expect(summarize(status).text).toContain('Next: heal 1');
   });
 
-  it('says who stands for election', () => {
+  it('names the candidates', () => {
     const status = { ...withNode(fakeClusterStatus(5), 'n2', {}, { role: 'candidate' }), leader: null };
     expect(summarize(status)).toEqual({
       severity: 'error',
@@ -64,7 +64,7 @@ describe('the standing diagnosis', () => {
     });
   });
 
-  it('sees a leader on the wrong side', () => {
+  it('detects a leader in the minority', () => {
     const status = { ...fakeClusterStatus(5), faults: [fakeFault(1, 'isolate n1')] };
     expect(summarize(status)).toEqual({
       severity: 'error',
@@ -72,7 +72,7 @@ describe('the standing diagnosis', () => {
     });
   });
 
-  it('names a node with other data before all that still works, and the command that mends it', () => {
+  it('names a diverged node first, with the command that fixes it', () => {
     const divergence = { index: asLogIndex(5), from: ['n1', 'n3'].map(asNodeId), stopped: true };
     const status = withNode(fakeClusterStatus(3), 'n2', {}, { divergence });
     expect(summarize(status)).toEqual({
@@ -90,14 +90,14 @@ describe('the standing diagnosis', () => {
     expect(summarize(undecided).text).toBe('n2 has other data than n1, and no majority agrees. Next: refill n2');
   });
 
-  it('tells of entries that will be truncated', () => {
+  it('reports entries that will be truncated', () => {
     const status = withNode(fakeClusterStatus(5, [1, 1, 3], 3), 'n2', {}, fakeLog([1, 1, 2, 2], 2));
     expect(summarize(status).text).toBe(
       'n2 holds 2 entries of T2 that will be deleted once n1 reaches it. Writes survive 2 more failures.',
     );
   });
 
-  it('says who repairs a log, and that too many damaged ones stop the cluster', () => {
+  it('names repairing nodes, and reports that too many damaged logs stop the cluster', () => {
     const one = withNode(fakeClusterStatus(5), 'n2', {}, { repairing: true });
     expect(summarize(one)).toEqual({
       severity: 'warn',
@@ -116,11 +116,11 @@ describe('the standing diagnosis', () => {
     });
   });
 
-  it('knows the cluster of one', () => {
+  it('describes a cluster of one node', () => {
     expect(summarize(fakeClusterStatus(1)).text).toBe('A single node: while it is down, there are no reads and no writes.');
   });
 
-  it('says who is behind, and the fault that is why', () => {
+  it('names the lagging node and its fault', () => {
     const terms = Array.from({ length: 400 }, () => 1);
     const peers = [fakePeer('n2', 400), fakePeer('n3', 100)];
     const configuration = { voters: fakeIds(5), outgoing: [], learners: [] };
@@ -134,7 +134,7 @@ describe('the standing diagnosis', () => {
     );
   });
 
-  it('names who does not hear the leader, and the fault that is why', () => {
+  it('names the node that does not hear the leader, and its fault', () => {
     const alone = withNode(fakeClusterStatus(5), 'n4', {}, { leader: null, role: 'pre-candidate' });
     const cut = { ...alone, faults: [fakeFault(7, 'link n1 n4 --drop 1')] };
     expect(summarize(cut)).toEqual({
@@ -146,7 +146,7 @@ describe('the standing diagnosis', () => {
     );
   });
 
-  it('names who does not run, and why', () => {
+  it('names stopped nodes and the cause', () => {
     const lost = down(fakeClusterStatus(5), 'n2');
     expect(summarize({ ...lost, faults: [fakeFault(24, 'kill n2', { kind: 'kill', nodes: [asNodeId('n2')] })] })).toEqual({
       severity: 'warn',
@@ -155,12 +155,12 @@ describe('the standing diagnosis', () => {
     expect(summarize(withNode(fakeClusterStatus(5), 'n3', {}, null)).text).toContain('n3 is starting.');
   });
 
-  it('has a sentence for a cluster that is not there', () => {
+  it('reports a cluster that does not run', () => {
     expect(summarize({ ...fakeClusterStatus(3), nodes: [] }).text).toBe('No node is known yet.');
     expect(summarize(down(fakeClusterStatus(3), 'n1', 'n2', 'n3')).severity).toBe('error');
   });
 
-  it('never throws, whoever is down, paused or leading', () => {
+  it('never throws for any combination of stopped, paused and leading nodes', () => {
     for (const count of [1, 2, 3, 5, 9]) {
       for (let mask = 0; mask < 3 ** Math.min(count, 5); mask += 1) {
         const nodes = fakeClusterStatus(count).nodes.map((node, i) => ({

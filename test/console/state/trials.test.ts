@@ -75,20 +75,20 @@ const KILL: readonly Frame[] = [
   [350, at(123, killed, 'n3')],
 ];
 
-describe('a fault and what was predicted of it', () => {
-  it('comes out as predicted: another leads in time and commits go on', () => {
+describe('the forecast of a fault', () => {
+  it('is confirmed when a new leader is elected in time and commits continue', () => {
     const { verdict, predicted, observed } = judged(KILL, 400);
     expect(verdict).toBe('kept');
     expect(predicted).toBe('n1 drops out, a new leader (n2 or n3) within 0.5 s, writes pause meanwhile');
     expect(observed).toBe('n3 leads term 2 after 96 ms, no gap in commits');
   });
 
-  it('measures the longest gap in commits that came steadily', () => {
+  it('measures the longest gap in steady commits', () => {
     const slow: readonly Frame[] = [...BUSY, [80, at(115, killed, null)], [480, at(116, killed, 'n3'), won(96, 'n3')]];
     expect(judged(slow, 500).observed).toBe('n3 leads term 2 after 96 ms, longest gap in commits 400 ms');
   });
 
-  it('waits for the end of a gap before it tells how long it was', () => {
+  it('reports the length of a gap only after it has ended', () => {
     const frames: readonly Frame[] = [...BUSY, [80, at(115, killed, null)], [200, at(117, killed, 'n3', 3), won(96, 'n3')]];
     expect(judged(frames, 250).verdict).toBe('kept');
     expect(judged(frames, 900).verdict).toBe('open');
@@ -115,7 +115,7 @@ describe('a fault and what was predicted of it', () => {
     expect(judged(frames, 3_000).observed).toBe('n3 leads term 2 after 96 ms, no writes meanwhile');
   });
 
-  it('waits before it speaks', () => {
+  it('stays open until there is evidence', () => {
     expect(judged(KILL.slice(0, 16), 90)).toMatchObject({ verdict: 'open', observed: 'no gap in commits' });
   });
 
@@ -127,7 +127,7 @@ describe('a fault and what was predicted of it', () => {
     expect(judged([...BUSY, [80, at(115, killed, null)], ...more], 3_100)).toMatchObject({ verdict: 'broken', wrong: [wrong] });
   });
 
-  it('sees writes stop where that was predicted, and go on where it was not', () => {
+  it('sees writes stop or continue as predicted', () => {
     const both = [set('kill n1,n2')];
     const stopped: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3', 4)], [3_000, at(115, both, 'n3', 5)]];
     expect(judged(stopped, 3_000)).toMatchObject({
@@ -161,7 +161,7 @@ describe('a fault and what was predicted of it', () => {
     expect(judged(fought, 3_000)).toMatchObject({ verdict: 'broken', wrong: ['n2 was elected'] });
   });
 
-  it('says what stays unknown: nobody wrote, or something else was done first', () => {
+  it('stays undecided without writes, or after another action', () => {
     const idle = [set('isolate n3')];
     expect(
       judged(
@@ -179,7 +179,7 @@ describe('a fault and what was predicted of it', () => {
     expect(judged(handed, 4_000).verdict).toBe('cut short');
   });
 
-  it('ends when its time is over, not when that is noticed', () => {
+  it('ends at its expiry, not when the expiry is noticed', () => {
     const paused = [set('pause n1,n2', { until: FAKE_NOW + 3_000 })];
     const frames: readonly Frame[] = [
       ...BUSY,
@@ -190,7 +190,7 @@ describe('a fault and what was predicted of it', () => {
     expect(judged(frames, 4_000)).toMatchObject({ verdict: 'kept', observed: 'no election, no commit for 2.9 s' });
   });
 
-  it('knows nothing of a fault that was there before, nor of one whose beginning was not seen', () => {
+  it('is not made for a fault whose start was not seen', () => {
     expect(
       play([
         [0, at(5, [set('kill n2')])],
@@ -206,14 +206,14 @@ describe('a fault and what was predicted of it', () => {
     ).toEqual([]);
   });
 
-  it('reads the outcome of a moment in the past from the same trial', () => {
+  it('gives the outcome at a past moment from the same prediction', () => {
     const { trials, events } = play(KILL);
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
     expect(evaluatePrediction(trial, events, FAKE_NOW + 50)).toMatchObject({ verdict: 'open', observed: '' });
   });
 
-  it('comes out the same in a recording', () => {
+  it('has the same outcome in a recording', () => {
     const made = new ClusterRecording();
     for (const [ms, status, ...events] of KILL) made.append(status, events, ms, FAKE_NOW + ms);
     let trials = NO_PREDICTIONS;
@@ -250,7 +250,7 @@ describe('the console', () => {
     wall: FAKE_NOW + ms,
   });
 
-  it('tells once how a fault came out, and keeps it in the recording, whoever set the fault', () => {
+  it('reports and records the outcome of any fault once', () => {
     const start = consoleState(undefined, at(90));
     const { state, effects } = send(start, ...[...KILL, [900, at(130, killed, 'n3')] as const].map(data));
     const told = state.events.items.filter(({ kind }) => kind === 'note');
@@ -264,7 +264,7 @@ describe('the console', () => {
     expect(effects.filter(({ type }) => type === 'record')).toEqual([{ type: 'record', event: told[0] }]);
   });
 
-  it('tells it while the past is shown, for when one returns', () => {
+  it('keeps an outcome for the return to the present while the past is shown', () => {
     const start = consoleState(undefined, at(90));
     const moment = { wall: FAKE_NOW - 2_000, status: start.status, events: [], checks: null, place: { count: 0, of: 0 } };
     const past = send(start, ...BUSY.map(data), { type: 'moment', move: 'here', moment }).state;

@@ -57,7 +57,7 @@ describe('failed operations', () => {
 });
 
 describe('an open loop', () => {
-  it('counts a stall for all that were due in it, not for the one call that met it', async () => {
+  it('counts a stall for every operation that was due during it', async () => {
     const stalling = store((call) => (call === 100 ? 1_000 : 1));
     const { latency, neverSent, operations, perSecond } = await measured(stalling, options());
     expect([operations, neverSent, stalling.calls]).toEqual([400, 0, 400]);
@@ -77,7 +77,7 @@ describe('an open loop', () => {
   });
 
   // The bug: when the cluster was gone, an open loop worked off its backlog for hours after its time.
-  it('ends soon under ten times what the store can take, and hides nobody who was never served', async () => {
+  it('ends soon under a tenfold overload, and counts the operations that were never sent', async () => {
     const { latency, neverSent, operations, perSecond } = await measured(
       store(() => 100),
       options(),
@@ -90,7 +90,7 @@ describe('an open loop', () => {
     expect(performance.now()).toBeLessThan(5_500);
   });
 
-  it('groups what is left over, however much it is', () => {
+  it('groups any number of unsent operations', () => {
     const groups = [...createOpenLoopPacer(1_000_000, 0, 10_000).leftOver()];
     expect(groups.length).toBeLessThanOrEqual(1_000);
     expect(groups.reduce((sum, { times }) => sum + times, 0)).toBe(10_000_000);

@@ -40,7 +40,7 @@ function resultWith(changes: Partial<BenchmarkResult> = {}): BenchmarkResult {
 }
 
 describe('--compare', () => {
-  it('takes what was saved, and refuses another load naming all that differs', () => {
+  it('reads a saved result, and refuses another load with all differences', () => {
     const file = join(folder, 'saved.json');
     writeFileSync(file, JSON.stringify(resultWith()));
     const saved = readBenchmarkBaseline(file);
@@ -72,7 +72,7 @@ describe('--compare', () => {
 });
 
 describe('the report', () => {
-  it('says what the nodes used, and how far the load can be believed', () => {
+  it('reports the resource usage of the nodes and the delay of the load generator', () => {
     const tally = new BenchmarkRecorder(0, 1_000);
     tally.succeeded(10, 12);
     tally.wasNeverSent(20, 1_000, 3);
@@ -94,7 +94,7 @@ describe('the report', () => {
     ]);
   });
 
-  it('draws values over time from nought upwards', () => {
+  it('plots values over time from zero', () => {
     const slices = [0, 5, 10, 10].map((perSecond) => ({ perSecond, p99Ms: 1 }));
     expect(plotBenchmarkTimeline('x', slices, ({ perSecond }) => perSecond, true)).toEqual([
       'x, over time',
@@ -125,7 +125,7 @@ describe('UsageMeter', () => {
     expect(report?.rolesChanged).toBe(false);
   });
 
-  it('tells no share of a node that was started anew or does not say, and that the roles changed', async () => {
+  it('omits the share of a node that restarted or reports none, and notes changed roles', async () => {
     const views = [fakeStatus(asNodeId('n1'), { uptimeMs: asMillis(9_000), processor: { userMs: 500, systemMs: 0 } })];
     const driver = { status: () => ({ ...fakeClusterStatus(), nodes: views.map(viewOf) }), refresh: () => Promise.resolve() };
     const meter = new ResourceUsageMeter(driver);

@@ -17,7 +17,7 @@ import { shrinkFaultSchedule } from '../../../src/lab/sim/shrink.ts';
 import { cli } from '../../cli/fake-io.ts';
 
 describe('simulate', () => {
-  it('shows what a seed stands for and what came of it', async () => {
+  it('prints the options and the result of a seed', async () => {
     const { exit, out } = await cli(['simulate', '--seed', '7', '--seconds', '2', '--nodes', '3']);
     expect(exit).toBe(0);
     expect(out).toMatch(/^seed +7$/m);
@@ -39,7 +39,7 @@ describe('simulate', () => {
     expect(out).toMatch(/^transactions +\d+ % of the operations, leases of \d+ to \d+ ms/m);
   });
 
-  it('gives machines one object, the same hash each time', async () => {
+  it('prints one JSON object, with the same hash each time', async () => {
     const argv = ['simulate', '--seed', '7', '--seconds', '2', '--json'];
     const [first, second] = [JSON.parse((await cli(argv)).out), JSON.parse((await cli(argv)).out)];
     expect(first).toMatchObject({ verdict: 'kept', seeds: 1, historiesGivenUp: 0, options: { seed: 7, seconds: 2 } });
@@ -119,7 +119,7 @@ describe('simulate', () => {
     expect(formatSimulationResults([], totalsOf(300)).join()).toContain('full-quota: 0 reached, 0 hit, which is not a pass');
   });
 
-  it('says of a broken promise which one, when, by which faults, and how to see it again', () => {
+  it('reports a violated invariant with its time, its faults and the replay command', () => {
     // Many answers come too late, so there are retries whatever the seed draws.
     const options = { ...generateSimOptions(1, { seconds: 5 }), strayShare: 0.3, attemptMs: 60 };
     const setting = { options, plants: { request: () => null } };

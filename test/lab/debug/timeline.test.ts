@@ -101,7 +101,7 @@ describe('a timeline', () => {
     await fc.assert(property, { numRuns: searchSize(20) });
   });
 
-  it('does not trace the early steps again, and drops the copies of a way that was left', async () => {
+  it('does not trace the early steps again, and drops the copies of an abandoned branch', async () => {
     const timeline = await Timeline.open('cluster 3 led by n1');
     await forwardTo(timeline, 600);
     const [first] = timeline.run.log.trace.rows;

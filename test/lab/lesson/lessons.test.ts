@@ -55,7 +55,7 @@ function expectBoth({ en, zh }: BilingualText): void {
 const isQuestion = (step: LessonStep): step is ChoicePredictionStep | NumberPredictionStep =>
   step.type === 'ask' || step.type === 'guess';
 
-it('has the lessons that were promised', () => {
+it('has the expected lessons', () => {
   expect(LESSONS.map(({ name }) => name)).toEqual(LESSON_NAMES);
 });
 
@@ -97,7 +97,7 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
 
   // In `npm test` every other lesson is in English, and the rest in Chinese.
   it.each(searchCases([1, 2, 3, 4], [1 + (LESSONS.indexOf(lesson) % 2)]))(
-    'goes through with seed %i, and every page fits',
+    'completes with seed %i, and every page fits',
     async (seed) => {
       const world = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);
       const language = seed % 2 === 0 ? 'zh' : 'en';

@@ -39,7 +39,7 @@ function lessonOf(...parts: readonly (readonly LessonStep[])[]): Lesson {
 /** Goes on at every page but notes the pages that end in this kind. */
 const kinds = (pages: readonly LessonPage[]): readonly string[] => pages.map(({ kind }) => kind);
 
-it('compares what was predicted with what came, and says what was overlooked', async () => {
+it('compares the prediction with the outcome, and explains a wrong one', async () => {
   const compare: LessonStep = {
     type: 'compare',
     of: 'what',
@@ -57,7 +57,7 @@ it('compares what was predicted with what came, and says what was overlooked', a
   expect(right.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({ verdict: 'right', predicted: '二', because: null });
 });
 
-it('says so when the run went another way, or when nothing was predicted', async () => {
+it('reports an unexpected outcome, and a missing prediction', async () => {
   const other: LessonStep = { type: 'compare', of: 'what', text, outcome: () => ({ choice: null, text }) };
   const { pages } = await learn(lessonOf([ASK, other]), await open(), { react: choosing(0) });
   expect(pages.find(({ kind }) => kind === 'outcome')).toMatchObject({ verdict: 'other', repeats: true });
@@ -77,7 +77,7 @@ it('judges a number by its ratio', async () => {
   expect(await Promise.all(verdicts)).toEqual(['right', 'close', 'wrong', 'close', 'wrong']);
 });
 
-it('leafs back through the pages without undoing anything', async () => {
+it('pages back without undoing anything', async () => {
   const lesson = lessonOf([
     { type: 'explain', text: bilingual('first', '一') },
     { type: 'explain', text: bilingual('second', '二') },
@@ -113,7 +113,7 @@ it('leafs back through the pages without undoing anything', async () => {
   expect(seen.slice(0, 8)).toEqual(['first', 'second', 'third', '(second)', '(first)', '(first)', '(second)', 'third']);
 });
 
-it('begins a part as its pages say, whoever came to lead while they were read', async () => {
+it('starts a part with the required leader, even if the leader has changed', async () => {
   const lesson = lessonOf([
     { type: 'do', text, statements: ['expect n1 is leader', 'expect n2 has no entries', 'put lesson:x 1'] },
   ]);
@@ -143,7 +143,7 @@ it('begins a part as its pages say, whoever came to lead while they were read', 
   expect(seen).toEqual(['busy', 'ready', 'busy', 'done', 'end']);
 });
 
-it('does a part again from its beginning when it is wished, on a cluster that is whole again', async () => {
+it('repeats a part on request, on a healed cluster', async () => {
   let rounds = 0;
   const lesson = lessonOf([
     { type: 'do', text, statements: ['isolate n2'] },
@@ -161,7 +161,7 @@ it('does a part again from its beginning when it is wished, on a cluster that is
   expect(kinds(pages)).toEqual(['busy', 'busy', 'outcome', 'busy', 'busy', 'outcome', 'end']);
 });
 
-it('removes the nodes that a lesson has added, before a part is done again and in the end', async () => {
+it('removes the added nodes before a repetition and at the end', async () => {
   let rounds = 0;
   const lesson = lessonOf([
     { type: 'do', text, statements: ['member add'] },
@@ -187,7 +187,7 @@ it('removes the nodes that a lesson has added, before a part is done again and i
   expect(names()).toBe('n1,n2,n3');
 });
 
-it('goes on where it was left: what had been done is done again, what had been asked is not', async () => {
+it('resumes by replaying the commands, without repeating the questions', async () => {
   const lesson = lessonOf(
     [{ type: 'explain', text }],
     [
@@ -231,20 +231,20 @@ it('goes on where it was left: what had been done is done again, what had been a
   expect(world.driver.status().faults.map(({ command }) => command)).toEqual(['isolate n2']);
 });
 
-it('offers to repeat where something does not come about, and names what the cluster would not do', async () => {
+it('offers a repetition after a timeout, and names the failed command', async () => {
   const never = lessonOf([{ type: 'observe', text, until: () => false }]);
   await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow('This step timed out');
   const refused = lessonOf([{ type: 'do', text, statements: ['heal 99'] }]);
   await expect(learn(refused, await open(), { react: choosing(0) })).rejects.toThrow('Step failed: there is no');
 });
 
-it('says that it cannot compare when no event has told', async () => {
+it('says that it cannot compare when no event shows the outcome', async () => {
   const lesson = lessonOf([ASK, { type: 'compare', of: 'what', text, outcome: () => null }]);
   const { pages } = await learn(lesson, await open(), { react: choosing(0) });
   expect(pages.find(({ kind }) => kind === 'outcome')).toMatchObject({ verdict: 'other', repeats: true });
 });
 
-it('leaves the cluster as it was: nothing broken, no key of a lesson', async () => {
+it('leaves no faults and no keys of the lesson behind', async () => {
   const world = await open();
   await world.run(world.driver.kv.put('mine', '1'));
   const steps: readonly LessonStep[] = [
@@ -259,7 +259,7 @@ it('leaves the cluster as it was: nothing broken, no key of a lesson', async () 
   expect(LESSON_KEY_PREFIX).toBe('lesson:');
 });
 
-it('believes nothing that is wrong in a file of progress', () => {
+it('ignores invalid fields in the progress file', () => {
   const lesson = lessonOf([ASK, ASK], [ASK]);
   for (const json of [null, 7, 'x', [], { part: -1 }, { part: 5, step: 1.5 }, { part: '1', predictions: 3, verdicts: null }]) {
     expect(parseLessonProgress(json, lesson)).toEqual(INITIAL_LESSON_PROGRESS);
@@ -280,7 +280,7 @@ it('believes nothing that is wrong in a file of progress', () => {
   });
 });
 
-it('speaks the language that is asked for, else that of the environment', () => {
+it('uses the requested language, else that of the environment', () => {
   expect(detectUserLanguage('zh', { LANG: 'en_US.UTF-8' })).toBe('zh');
   expect(detectUserLanguage(undefined, { LANG: 'zh_CN.UTF-8' })).toBe('zh');
   expect(detectUserLanguage(undefined, { LANG: 'zh_CN.UTF-8', LC_ALL: 'de_DE.UTF-8' })).toBe('en');
@@ -288,7 +288,7 @@ it('speaks the language that is asked for, else that of the environment', () => 
   expect(detectUserLanguage(undefined, {})).toBe('en');
 });
 
-it('sums up in whole sentences, however few came true', () => {
+it('summarises in whole sentences for any number of right predictions', () => {
   const { score, allRight } = LESSON_INTERFACE_TEXTS;
   expect([score(0, 1), score(0, 3), score(2, 3), score(1, 3), allRight(1), allRight(2)].map(({ en }) => en)).toEqual([
     '0 of 1 correct.',

@@ -8,7 +8,7 @@ const tell = (lines: readonly string[], seed = 1): Promise<ScenarioResult> =>
   runScenarioScript(parseScenarioScript('a.txt', lines.join('\n')), (shape) => VirtualEnvironment.open(shape, seed));
 
 describe('a scenario', () => {
-  it('fails where the output is another one, with both', async () => {
+  it('fails on unexpected output, and shows both versions', async () => {
     const { failure } = await tell(['cluster 3', 'put x 1', 'get x', '----', 'OK', '"2"']);
     expect(failure?.message.split('\n')).toEqual([
       'a.txt:4: the output differs from the expected output',
@@ -19,7 +19,7 @@ describe('a scenario', () => {
     ]);
   });
 
-  it('fails where something is expected that is not so, with what is', async () => {
+  it('fails on a false expectation, and shows the actual state', async () => {
     const { failure } = await tell(['cluster 3 led by n2', 'expect n1 is leader']);
     expect(failure?.message.split('\n')).toEqual([
       'a.txt:2: expect n1 is leader: the condition is false',
@@ -34,7 +34,7 @@ describe('a scenario', () => {
     expect(failure?.message.split('\n').slice(-2)).toEqual(['  actual    (integer) 1', '  actual    (integer) 1']);
   });
 
-  it('fails where it waits in vain', async () => {
+  it('fails when a wait times out', async () => {
     const { failure } = await tell(['cluster 3 led by n1', 'kill n2,n3', 'wait for a leader in n2,n3']);
     expect(failure?.message).toContain('a.txt:3: wait for a leader in n2,n3: still false after 20 s');
   });
@@ -97,17 +97,17 @@ describe('a scenario', () => {
     expect(outputs).toEqual([['p: OK', 'OK', expect.stringContaining('first'), expect.stringContaining('second')]]);
   });
 
-  it('fails where a command cannot be carried out', async () => {
+  it('fails when a command cannot be executed', async () => {
     const { failure } = await tell(['cluster 3', 'kill n7']);
     expect(failure?.message).toContain('a.txt:2: kill n7: there is no node "n7"');
   });
 
-  it('knows no name that was not given', async () => {
+  it('refuses an undefined name', async () => {
     const { failure } = await tell(['cluster 3', 'let old = leader', 'kill $odl']);
     expect(failure?.message).toBe('a.txt:3: nothing is called $odl; did you mean old?');
   });
 
-  it.each([1, 2, 3, 4, 5])('prints the same whoever leads and whenever: seed %i', async (seed) => {
+  it.each([1, 2, 3, 4, 5])('prints the same for any leader and timing: seed %i', async (seed) => {
     const { failure, outputs } = await tell(
       ['cluster 5', 'put x 1', 'let old = leader', 'kill $old', 'wait for a leader', 'put x 2', 'restart $old']
         .concat(['wait until all agree', 'let new = leader', 'show roles', 'show log'])
@@ -139,7 +139,7 @@ describe('a scenario', () => {
     expect(times.slice(2)).toEqual(times.slice(0, 2));
   });
 
-  it('gives a request that is sent again the answer of the first time', async () => {
+  it('returns the first response to a repeated request', async () => {
     const { failure } = await tell(
       ['cluster 3 led by n1', 'begin w: at n1 put x 1', 'finish w', 'put x 2', 'retry w at n1', 'get x', '----'].concat([
         'w: OK',
@@ -151,7 +151,7 @@ describe('a scenario', () => {
     expect(failure).toBeNull();
   });
 
-  it('heals the fault that a sentence has set, and no other', async () => {
+  it('heals the fault that a statement has injected, and no other', async () => {
     const { failure } = await tell([
       'cluster 3 led by n1',
       'pause n2',

@@ -16,7 +16,7 @@ describe('a script', () => {
     expect(blocks[0]?.sentences.map(({ line, text }) => `${line} ${text}`)).toEqual(['2 cluster 3', '3 put x 1']);
   });
 
-  it('takes new output in the place of the old', () => {
+  it('replaces the expected output', () => {
     const text = STORY.join('\n');
     const told = replaceExpectedOutputs(parseScenarioScript('a.txt', text), text, [['OK', 'too'], ['"1"']]);
     expect(told.split('\n')).toEqual([...STORY.slice(0, 5), 'too', '', 'say The end.', 'get x', '----', '"1"', '']);
@@ -52,7 +52,7 @@ describe('a script', () => {
       'a.txt:2: this goal has no expect; add one, such as: expect n2 is leader',
     ],
     ['cluster 3\n\n----\nOK', 'a.txt:3: ---- has no statement above it'],
-  ])('says where and what is wrong: %j', (text, message) => {
+  ])('reports the line and the cause of an error: %j', (text, message) => {
     expect(() => parseScenarioScript('a.txt', text)).toThrow(expect.objectContaining({ message }));
   });
 });

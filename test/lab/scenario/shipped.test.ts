@@ -16,7 +16,7 @@ async function expectTheSame(script: ScenarioScript): Promise<void> {
   expect(failure?.message, `seed ${OTHER_SEED}`).toBeUndefined();
 }
 
-describe('a shipped story', () => {
+describe('a bundled scenario', () => {
   for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.txt'))) {
     it(name, async () => {
       const file = join(FOLDER, name);

@@ -29,7 +29,7 @@ const entry = (index: number, inTerm = 1, data = ''): LogEntry => ({
 });
 
 describe('virtual time', () => {
-  it('comes in order, and for the same moment in the order of asking', () => {
+  it('runs events by time, and those of one time in the order of scheduling', () => {
     const random = createSeededRandom(3);
     const queue = new VirtualTimeQueue();
     const seen: (readonly [number, number])[] = [];
@@ -43,7 +43,7 @@ describe('virtual time', () => {
     expect(queue.now).toBe(Math.max(...seen.map(([at]) => at)));
   });
 
-  it('leaves out what was cancelled, and stops at the end it was given', () => {
+  it('skips cancelled events, and stops at the given end', () => {
     const queue = new VirtualTimeQueue();
     const seen: string[] = [];
     const cancel = queue.after(1, () => seen.push('cancelled'));
@@ -54,7 +54,7 @@ describe('virtual time', () => {
     expect(seen).toEqual(['kept']);
   });
 
-  it('runs at each machine as its clock does', () => {
+  it('follows the clock rate of each machine', () => {
     const queue = new VirtualTimeQueue();
     const clock = new SimClock(queue, 100);
     const pass = (ms: number): void => {
@@ -105,7 +105,7 @@ describe('a simulated disk', () => {
     expect(world.queue.now).toBeGreaterThan(1);
   });
 
-  it('does nothing while it hangs, and all of it afterwards', () => {
+  it('delays operations while it hangs, and completes them afterwards', () => {
     const world = diskOf();
     world.disk.hang(true);
     const results = written(world);
@@ -115,7 +115,7 @@ describe('a simulated disk', () => {
     expect(results).toEqual([null, null]);
   });
 
-  it('is full for what grows, and fails when told to', () => {
+  it('refuses growth when full, and fails on request', () => {
     const full = diskOf();
     full.disk.fill(true);
     expect(written(full)[0]).toMatch(/ENOSPC/);
@@ -125,7 +125,7 @@ describe('a simulated disk', () => {
     expect(written(broken)).toEqual([null, expect.stringMatching(/EIO/)]);
   });
 
-  it('lets as many operations of a kind pass as it is told to before one fails', () => {
+  it('fails after the given number of operations of a kind', () => {
     const { disk, settle } = diskOf();
     disk.failNext('rename', 2);
     const results: (string | null)[] = [];
@@ -193,7 +193,7 @@ describe('the ledger of a disk', () => {
       expect(() => ledgerAfter(history, 1).checkRecovered(recovered(entries, 1), false)).not.toThrow();
   });
 
-  it('misses an entry, a replacement and a vote', () => {
+  it('detects a missing entry, replacement or vote', () => {
     expect(() => ledgerAfter(history, 1).checkRecovered(recovered([entry(1)], 1), false)).toThrow(/what the disk acknowledged/);
     expect(() => ledgerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2)], 2), false)).toThrow(
       /what the disk acknowledged/,
@@ -201,7 +201,7 @@ describe('the ledger of a disk', () => {
     expect(() => ledgerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2, 2)], 1), false)).toThrow(/term and vote/);
   });
 
-  it('lets rot alone take the end of a log, and only into a new term', () => {
+  it('accepts a lost end of the log only after bit rot, and only in a new term', () => {
     const damage = { file: 'x', offset: 0, detail: 'x', firstLost: asLogIndex(2), quarantined: [] };
     const repairing = (entries: readonly LogEntry[], inTerm: number): RecoveredNodeState => ({
       ...recovered(entries, inTerm),
@@ -293,7 +293,7 @@ describe('the model of the store', () => {
 });
 
 describe('the trace', () => {
-  it('is another number for any other history, and keeps the last lines', () => {
+  it('has another hash for any other history, and keeps the last lines', () => {
     const traced = (words: readonly string[]): SimTrace => {
       const trace = new SimTrace(() => 1, null);
       for (const word of words) trace.note('n1', word);

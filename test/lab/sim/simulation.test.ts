@@ -9,7 +9,7 @@ import { searchSize } from '../../support/search-size.ts';
 const SEEDS = searchSize(20, 12);
 
 describe('a simulated cluster', () => {
-  it('keeps every promise through all kinds of faults, and works again when they are healed', () => {
+  it('keeps every invariant under all kinds of faults, and recovers when they are healed', () => {
     const results: SimResult[] = [];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const result = simulateCluster({ options: generateSimOptions(seed) });
@@ -28,7 +28,7 @@ describe('a simulated cluster', () => {
     expect(results.every(({ figures }) => figures.historyChecked)).toBe(true);
   }, 60_000);
 
-  it('lets transactions change several keys at once, and leases end', () => {
+  it('lets transactions change several keys at once, and leases expire', () => {
     const done = new Map<string, number>();
     for (let seed = 1; seed <= 6; seed += 1) {
       const { failure, figures, operations } = simulateCluster({ options: generateSimOptions(seed, { transactions: true }) });
@@ -44,7 +44,7 @@ describe('a simulated cluster', () => {
   }, 60_000);
 
   it.each([1, 2, 9])(
-    'has any size: %i nodes',
+    'runs with %i nodes',
     (nodes) => {
       for (let seed = 1; seed <= 2; seed += 1) {
         const { failure, figures } = simulateCluster({ options: generateSimOptions(seed, { nodes, seconds: 4 }) });
@@ -55,7 +55,7 @@ describe('a simulated cluster', () => {
     30_000,
   );
 
-  it('goes the same way for the same seed, to the last microsecond', () => {
+  it('is deterministic for a seed', () => {
     const lines: string[] = [];
     const options = generateSimOptions(7, { seconds: 6 });
     const first = simulateCluster({ options, onTrace: (line) => lines.push(JSON.stringify(line)) });
@@ -72,7 +72,7 @@ describe('a simulated cluster', () => {
     expect(simulateCluster({ options: generateSimOptions(8, { seconds: 6 }) }).hash).not.toBe(first.hash);
   }, 30_000);
 
-  it('has fewer than a majority of rotten disks, whatever is drawn', () => {
+  it('damages the disks of at most a minority, for any seed', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const options = { ...generateSimOptions(seed), faultKinds: ['bit-rot' as const] };
       const schedule = randomFaultSchedule(options, createSeededRandom(seed));

@@ -34,7 +34,7 @@ async function hold(
 }
 
 describe('a holder of leases', () => {
-  it('records the end of its lease no earlier than half of its time after the last keep-alive', async () => {
+  it('records an expiry no earlier than half of the TTL after the last keep-alive', async () => {
     const { keys, operations } = await hold(Number.POSITIVE_INFINITY);
     expect(keys).toEqual(['k0']);
     const end = operations.find(({ op }) => op === 'revoke');
@@ -44,7 +44,7 @@ describe('a holder of leases', () => {
     expect(checkLinearizability(operations).verdict).toBe('linearizable');
   });
 
-  it('makes a key that ends early a violation', async () => {
+  it('reports a key that expires early as a violation', async () => {
     const { operations } = await hold(2);
     expect(checkLinearizability(operations).verdict).toBe('not-linearizable');
   });

@@ -22,7 +22,7 @@ const put = (key: string, value: string, outcome: RecordedOperation['outcome']):
   stale: false,
 });
 
-describe('the last look', () => {
+describe('the final check', () => {
   const settled = allowedFinalValues(
     new Map([
       ['a', 'one'],
@@ -32,7 +32,7 @@ describe('the last look', () => {
     [put('a', 'one', 'ok'), put('b', 'late', 'unknown'), put('c', 'never', 'failed')],
   );
 
-  it('takes what was read last, or an unknown write that came late', () => {
+  it('accepts the last value read, or a late write of unknown outcome', () => {
     expect(
       describeUnexpectedValues(
         settled,
@@ -54,7 +54,7 @@ describe('the last look', () => {
     ).toEqual([]);
   });
 
-  it('names what is lost, changed or come from nowhere', () => {
+  it('names lost, changed and unexpected keys', () => {
     expect(
       describeUnexpectedValues(
         settled,
@@ -74,7 +74,7 @@ describe('the last look', () => {
 describe('a healed cluster', () => {
   const level = fakeClusterStatus(3, [1, 1, 1], 3);
 
-  it('is whole once all nodes are up, follow one leader and have applied enough', () => {
+  it('has converged once all nodes are up, follow one leader and have applied enough', () => {
     expect(findConvergenceObstacle(level, 3)).toBeNull();
     expect(findConvergenceObstacle(level, 4)).toBe('n1 has applied 3 of 4');
     expect(findConvergenceObstacle({ ...level, leader: null }, 3)).toBe('nobody leads');
@@ -144,7 +144,7 @@ const result = (changes: Partial<TortureResult>): TortureResult => ({
 });
 
 describe('the report', () => {
-  it('passes a run that kept its promises and did something', () => {
+  it('passes a run that kept its invariants and tested enough', () => {
     const report = createTortureReport(result({}));
     expect(report).toMatchObject({
       verdict: 'kept',

@@ -21,14 +21,14 @@ describe('the schedule', () => {
     expect(epochs(7, 50)).not.toEqual(epochs(8, 50));
   });
 
-  it('has every kind before any comes again', () => {
+  it('has every kind before any repeats', () => {
     const kinds = epochs(3, 200).flatMap(({ faults }) => faults.map(({ kind }) => kind));
     for (let round = 0; round + TORTURE_FAULT_KINDS.length <= kinds.length; round += TORTURE_FAULT_KINDS.length) {
       expect(new Set(kinds.slice(round, round + TORTURE_FAULT_KINDS.length)).size).toBe(TORTURE_FAULT_KINDS.length);
     }
   });
 
-  it('lets some kinds come together, and those that must be alone never', () => {
+  it('combines some kinds, but never the exclusive ones', () => {
     const drawn = epochs(5, 300);
     expect(drawn.filter(({ faults }) => faults.length === 2).length).toBeGreaterThan(30);
     for (const { faults } of drawn) {
@@ -38,7 +38,7 @@ describe('the schedule', () => {
 });
 
 describe('the kinds', () => {
-  it('are named one by one, by group and by beginning', () => {
+  it('are selected by name, by group and by prefix', () => {
     expect(parseTortureFaultKinds('rot, kill-leader')).toEqual({ kinds: ['kill-leader', 'rot'] });
     expect(parseTortureFaultKinds('clock')).toEqual({ kinds: ['clock-rate', 'clock-jump'] });
     expect(parseTortureFaultKinds('partition')).toEqual({ kinds: ['partition-leader', 'partition-follower'] });
@@ -57,7 +57,7 @@ describe('a planned fault', () => {
     expect(actions(kind, 5)).toEqual(actions(kind, 5));
   });
 
-  it.each(TORTURE_FAULT_KINDS)('%s names only nodes that there are, in any size of cluster', (kind) => {
+  it.each(TORTURE_FAULT_KINDS)('names only existing nodes, for any cluster size', (kind) => {
     for (let nodes = 1; nodes <= 9; nodes += 1) {
       const known = new Set(clusterStatusOf(nodes).nodes.map(({ id }) => String(id)));
       const named = JSON.stringify(actions(kind, nodes)).match(/n\d\b/g) ?? [];
@@ -72,7 +72,7 @@ describe('a planned fault', () => {
     expect(new Set(actions('rot', 2))).toEqual(new Set([null]));
   });
 
-  it('hits whom its name says', () => {
+  it('hits the nodes that its name says', () => {
     for (const action of actions('kill-leader', 5)) expect(action).toMatchObject({ nodes: ['n1'] });
     for (const action of actions('kill-minority', 5)) expect(action).toMatchObject({ nodes: { length: 2 } });
     for (const action of actions('partition-follower', 5)) {

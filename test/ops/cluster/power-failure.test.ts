@@ -87,7 +87,7 @@ it('a new cluster survives a power failure, with the folders that lead to it', a
   expect([...unsynced]).toEqual([]);
 });
 
-it('so do new ports and new tokens', async () => {
+it('new ports and new tokens survive a power failure', async () => {
   const dir = await createClusterDir(parent, FILE);
   await fsyncClusterDir(dir, []);
   unsynced.clear();

@@ -4,7 +4,7 @@ import { computeConnectivity, maxVotersReachableByLeader, withoutUnready } from 
 import type { PeerReplicationStatus } from '../../../src/store/raft/messages.ts';
 import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
 
-it('is the same answer until the state of a node or the faults change', () => {
+it('is cached until the state of a node or the faults change', () => {
   const status = fakeClusterStatus(3);
   const [first] = [computeConnectivity(status)];
   expect(computeConnectivity({ ...status, nodes: status.nodes.map((node) => ({ ...node, seenAt: 7 })) })).toBe(first);

@@ -40,7 +40,7 @@ describe('a learner', () => {
     expect(preview({ type: 'campaign', node: n4 })).toBe('n4 is a learner: it cannot start an election');
   });
 
-  it('does not keep a leader in office', () => {
+  it('does not count for the quorum that keeps a leader', () => {
     expect(explainLeadership(context).join(' ')).toContain('n2 and n3 follow it: 3 of 3 nodes');
   });
 
@@ -49,11 +49,11 @@ describe('a learner', () => {
     expect(explainLogEntry({ ...context, status: ahead }, 4)[0]).toContain('on n1 and n4, 1 of the 2 that are needed');
   });
 
-  it('is no voter while there is no leader', () => {
+  it('is not a voter while there is no leader', () => {
     expect(listVoters({ ...status, leader: null })).toEqual([n1, n2, n3]);
   });
 
-  it('is no voter while it is down and there is no leader', () => {
+  it('is not a voter while it is down and there is no leader', () => {
     const down = withNode(status, 'n4', { state: 'down' }, null);
     expect(listVoters({ ...down, leader: null })).toEqual([n1, n2, n3]);
   });

@@ -17,7 +17,7 @@ async function offers(line: string): Promise<string[]> {
 }
 
 describe('complete', () => {
-  it('offers commands, also behind "fault"', async () => {
+  it('offers commands, also after "fault"', async () => {
     expect(await offers('pa')).toEqual(['pause', 'partition']);
     expect(await offers('fault iso')).toEqual(['isolate']);
     expect(await offers('po')).toEqual(['power-loss']);
@@ -25,7 +25,7 @@ describe('complete', () => {
     expect(await offers('')).toContain('help');
   });
 
-  it('offers other names for the same where none of ours begins so', async () => {
+  it('offers aliases only if no command name matches', async () => {
     expect(await offers('se')).toEqual(['set', 'setnx', 'setex']);
     expect(await offers('exi')).toEqual(['exists']);
     expect(await offers('exists us')).toEqual(['"user 3"', 'user:1', 'user:2']);
@@ -58,13 +58,13 @@ describe('complete', () => {
     expect(remainingArgumentsHint('get -w json ')).toMatch(/^KEY /);
   });
 
-  it('offers nothing where nothing can stand', async () => {
+  it('offers nothing where no argument is valid', async () => {
     expect(await offers('nosuch x')).toEqual([]);
     expect(await offers('put k v ')).toEqual([]);
     expect(await offers('put k "\\q')).toEqual([]);
   });
 
-  it('knows only what this cluster can do', async () => {
+  it('offers only what this cluster supports', async () => {
     const plain = fakeCluster(clusterStatusOf(3), []);
     const completion = await completeCommandLine('ki', 2, plain);
     expect(completion.candidates).toEqual([]);
@@ -75,7 +75,7 @@ describe('complete', () => {
     expect(await offers('get us')).toEqual([]);
   });
 
-  it('finds what all candidates have in common', async () => {
+  it('finds the common prefix of all candidates', async () => {
     const line = 'get user:';
     expect(commonCompletionPrefix(await completeCommandLine('get us', 6, cluster), 'get us')).toBeNull();
     expect(
@@ -108,7 +108,7 @@ describe('hints', () => {
     expect(remainingArgumentsHint('pu')).toBe('');
   });
 
-  it('goes on naming it while a word is written', () => {
+  it('keeps naming it while a word is typed', () => {
     expect(remainingArgumentsHint('put')).toBe('KEY VALUE [--ttl] [--lease] [--deadline] [--secret]');
     expect(remainingArgumentsHint('put k')).toBe('VALUE [--ttl] [--lease] [--deadline] [--secret]');
     expect(remainingArgumentsHint('put k "two wor')).toBe('[--ttl] [--lease] [--deadline] [--secret]');

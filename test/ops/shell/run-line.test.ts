@@ -63,7 +63,7 @@ describe('runLine', () => {
     expect(first.json).toMatchObject({ count: 2_500, more: true });
   });
 
-  it('says unknown when it is unknown, and only then', async () => {
+  it('reports an unknown outcome exactly when it is unknown', async () => {
     const cluster = fakeCluster();
     const context = contextOf(cluster);
     cluster.failWith = new RpcError('UNKNOWN_OUTCOME');
@@ -160,7 +160,7 @@ describe('runLine', () => {
     expect(result.lines.join('\n')).toMatch(message);
   });
 
-  it('does nothing for an empty line or a remark, and helps when asked', async () => {
+  it('ignores empty lines and comments, and prints the help', async () => {
     const context = contextOf(fakeCluster());
     expect(await runShellLine('  ', context)).toEqual({ lines: [], json: null, exit: 0 });
     expect(await runShellLine('# put k v', context)).toEqual({ lines: [], json: null, exit: 0 });
@@ -189,7 +189,7 @@ describe('runLine', () => {
 const HOSTILE = 'a\x1b]52;c;eA==\x07\x9d\u202e\u200b\ufeff\ud83d\ude00\u2028\t\n\u{e0041}';
 
 describe('rendering', () => {
-  it('lets nothing dangerous through to a terminal, as text or as JSON', async () => {
+  it('escapes unsafe characters for a terminal, in text and in JSON', async () => {
     const context = contextOf(fakeCluster());
     await context.driver.kv.put(HOSTILE, HOSTILE);
     const unsafe = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
@@ -206,7 +206,7 @@ describe('rendering', () => {
     }
   });
 
-  it('lets nothing dangerous through from the words of a node either', async () => {
+  it('escapes unsafe characters in the messages of a node', async () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('STORAGE_FULL', { detail: HOSTILE });
     const result = await runShellLine('put k v', contextOf(cluster));

@@ -24,7 +24,7 @@ function environmentWith(settings: string): { readonly XDG_CONFIG_HOME: string }
 }
 
 describe('config read-only', () => {
-  it('closes the clusters that it names, for all commands, and no others', async () => {
+  it('protects the named clusters from all commands, and no others', async () => {
     const env = environmentWith('{ "read-only": "prod,demo" }');
     const driver = protectWrites(new FakeDriver(), { env, isOpen: true });
     await expect(driver.kv.put('k', 'v')).rejects.toThrow(/demo is read-only by configuration/);
@@ -89,7 +89,7 @@ describe('config read-only', () => {
     expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
   });
 
-  it('closes every cluster when its file cannot be read', () => {
+  it('protects every cluster when its file cannot be read', () => {
     const env = environmentWith('{ "read-only": "prod", }}');
     expect(() => assertClusterNotReadOnly(env, 'staging')).toThrow(/read-only/);
   });

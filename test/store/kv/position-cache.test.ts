@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KeyPositionCache } from '../../../src/store/kv/position-cache.ts';
 
-describe('the cache of places', () => {
-  it('never names a place where another key stands, and knows most keys that were just added', () => {
+describe('the cache of key positions', () => {
+  it('never returns the position of another key, and finds most recent keys', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat({ max: 400 }), fc.nat({ max: 2_000 })), { maxLength: 600 }), (moves) => {
         const keys = new Map<number, string>();
@@ -21,7 +21,7 @@ describe('the cache of places', () => {
     );
   });
 
-  it('forgets nothing but a few while it grows, and knows where a key stands now when its former place comes over', () => {
+  it('keeps 99 % of its entries while growing, and returns no stale position', () => {
     const places = new Map<number, string>();
     const cache = new KeyPositionCache((place) => places.get(place) ?? '');
     const stand = (key: string, place: number): void => {
@@ -38,7 +38,7 @@ describe('the cache of places', () => {
     for (let moved = 2_000; moved < 2_400; moved += 1) expect([0, 10_000 + moved]).toContain(cache.find(`k${moved}`));
   });
 
-  it('knows what was gathered once that is settled, in any number', () => {
+  it('finds any number of gathered keys after settle', () => {
     fc.assert(
       fc.property(fc.nat(1_000), fc.nat(1_000), (first, second) => {
         const cache = new KeyPositionCache((place) => `k${place}`);

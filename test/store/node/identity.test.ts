@@ -53,7 +53,7 @@ it('guards a restored folder that is copied again like an empty disk', async () 
   await has('n2', 'precious');
 });
 
-it('stops the outdated folder of a first node for good, and fills the current one', async () => {
+it('stops the outdated folder of a first node permanently, and fills the current one', async () => {
   await restore('n1', ['n1']);
   await create(['n1']);
   await add('n2', ['n1', 'n2']);

@@ -35,7 +35,7 @@ describe('members in node.json', () => {
     expect(chooseInitialMembers(at('n4', 'n3', 'n2'), known)).toEqual(at('n4', 'n3', 'n2'));
   });
 
-  it('are no way to add or remove nodes', () => {
+  it('cannot add or remove nodes', () => {
     expect(describeManualEdit(at('n2', 'n3', 'n5'), known)).toBe(
       'members: was edited. Members change while the cluster runs, with: raftkv-tui member add n5=n5.example:7000; raftkv-tui member remove n4. Put n1, n2, n3 back here',
     );
@@ -49,7 +49,7 @@ describe('members.json', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('has the newest list, however quickly they follow each other', async () => {
+  it('has the newest list after any series of quick changes', async () => {
     const log = vi.fn();
     const writer = new MembersFileWriter(folder, at('n1'), log);
     for (const count of [1, 2, 3]) {
@@ -62,7 +62,7 @@ describe('members.json', () => {
     expect(readFileSync(join(folder, 'members.json'), 'utf8')).toContain('n3');
   });
 
-  it('is not there where it cannot be written, which the log says', async () => {
+  it('logs a failure to write it', async () => {
     const log = vi.fn();
     new MembersFileWriter(join(folder, 'missing'), at('n1'), log).update(new Map());
     await vi.waitFor(() => expect(log).toHaveBeenCalledWith('warn', expect.stringContaining('node.json'), expect.anything()));

@@ -13,7 +13,7 @@ function quiet(lowest: LogLevel = 'info') {
 }
 
 describe('the log of a node', () => {
-  it('writes what repeats ever more seldom: a day without quorum takes kilobytes', () => {
+  it('writes repeated lines less and less often, so a day without quorum takes kilobytes', () => {
     const { lines, clock, log } = quiet();
     for (let second = 0; second < 86_400; second += 1) {
       clock.now = second * 1_000;
@@ -24,7 +24,7 @@ describe('the log of a node', () => {
     expect(lines.at(-1)).toMatchObject(['info', 'role', { repeated: 65_536 }]);
   });
 
-  it('writes each thing that differs', () => {
+  it('writes each distinct line', () => {
     const { lines, log } = quiet();
     for (const role of ['leader', 'follower', 'candidate', 'pre-candidate', 'learner', 'x', 'y']) log('info', 'role', { role });
     expect(lines).toHaveLength(7);

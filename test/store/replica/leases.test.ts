@@ -82,7 +82,7 @@ describe('a lease of a cluster', () => {
     expect(answer).toEqual({ ok: false, error: 'NO_QUORUM' });
   });
 
-  it('is granted once all members have told that they understand leases, and refused when one stays away', () => {
+  it('is granted once all members have reported that they support leases, and refused while one is missing', () => {
     const world = cluster();
     const [away] = world.members.filter(({ id }) => id !== world.elect()).map(({ id }) => id) as [NodeId];
     const early = new ReplicaWorld(3, 1, {}, true);

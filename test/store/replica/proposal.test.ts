@@ -61,7 +61,7 @@ describe('a proposal', () => {
   });
 });
 
-it('tells the writes that grow the store from those that a full store still takes', () => {
+it('distinguishes writes that grow the store from those that a full store accepts', () => {
   const [write, remove] = [
     { type: 'put', key: 'k', value: 'v', lease: null },
     { type: 'delete', key: 'k', start: 'k', end: null },

@@ -230,7 +230,7 @@ describe('damage', () => {
     expect(openOn(disk.copy(), asNodeId('n1'), CLUSTER.replace('0', 'f')).error).toMatchObject({ kind: 'foreign' });
   });
 
-  it('names the file, the place and the lost entry', () => {
+  it('names the file, the offset and the lost entry', () => {
     const { disk } = image(3);
     const path = segments(disk)[0] ?? '';
     const bytes = disk.peek(path);

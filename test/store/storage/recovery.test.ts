@@ -61,7 +61,7 @@ describe('the last batch', () => {
   const UNPROMISED = logOf(BATCHES, 1);
   const PROMISED = logOf(BATCHES, 2);
 
-  it('zeroed from any eighth byte on is cut whole if nobody was promised it, and refused if somebody was', () => {
+  it('zeroed from any eighth byte on is cut if it was not acknowledged, and refused if it was', () => {
     const records = recordsOf(UNPROMISED.peek(LOG));
     const [from, to] = [records[1]?.at ?? 0, records[3]?.end ?? 0];
     for (let at = from; at < to; at += 8) {
@@ -104,7 +104,7 @@ describe('the last batch', () => {
     }
   });
 
-  it('with any byte changed is refused, promised or not: it cannot be told apart', () => {
+  it('with any byte changed is refused, acknowledged or not', () => {
     const records = recordsOf(UNPROMISED.peek(LOG));
     const [from, to] = [records[1]?.at ?? 0, records[3]?.end ?? 0];
     for (let at = from; at < to; at += 1) {
@@ -120,7 +120,7 @@ describe('the last batch', () => {
     }
   });
 
-  it('is not cut when the mark is damaged: then nobody knows what was promised', () => {
+  it('is not cut when the mark is damaged, since it may have been acknowledged', () => {
     const disk = logOf(BATCHES, 1);
     disk.put('/data/mark', Buffer.alloc(64, 1));
     const last = recordsOf(disk.peek(LOG))[3];
@@ -128,7 +128,7 @@ describe('the last batch', () => {
     expect(textsIn(disk)).toBe('suspect');
   });
 
-  it('a damaged mark alone is no trouble: it is written anew', () => {
+  it('a damaged mark alone is rewritten', () => {
     const disk = logOf(BATCHES, 2);
     disk.put('/data/mark', Buffer.alloc(64, 1));
     expect(textsIn(disk)).toHaveLength(4);
@@ -171,7 +171,7 @@ describe('a directory', () => {
     expect(textsIn(disk)).toBe('vote');
   });
 
-  it('with one bad copy of the vote uses the other and writes both anew', () => {
+  it('with one bad copy of the vote uses the other and rewrites both', () => {
     for (const name of ['meta-a', 'meta-b']) {
       const disk = logOf([['first']], 1);
       const path = `/data/${name}`;
@@ -197,7 +197,7 @@ describe('a directory', () => {
 });
 
 describe('after a failed sync', () => {
-  it('what the next life reads back is made durable again before it counts', () => {
+  it('what the next process reads back is synced again before it counts', () => {
     const disk = new CrashableMemoryDisk();
     const { store } = openOn(disk);
     if (store === null) throw new Error('not opened');
@@ -210,7 +210,7 @@ describe('after a failed sync', () => {
     expect(textsIn(next.afterPowerLoss(createSeededRandom(1), 0))).toEqual(['first', 'second']);
   });
 
-  it('a vote that the next life reads back is made durable again too', () => {
+  it('a vote that the next process reads back is synced again too', () => {
     const disk = new CrashableMemoryDisk();
     const { store } = openOn(disk);
     if (store === null) throw new Error('not opened');
@@ -236,7 +236,7 @@ describe('a cut that never reached the disk', () => {
     return disk.afterProcessCrash();
   }
 
-  it('is made again, so that what was torn does not stand behind what is acknowledged later', () => {
+  it('is repeated, so that torn bytes do not follow later acknowledged entries', () => {
     const torn = logOf(LONG, 1);
     const last = recordsOf(torn.peek(LOG))[1];
     torn.put(LOG, Buffer.from(torn.peek(LOG).fill(0, (last?.end ?? 0) - 8)));
@@ -247,7 +247,7 @@ describe('a cut that never reached the disk', () => {
     expect(textsIn(next.afterPowerLoss(createSeededRandom(1), 0))).toEqual(['first', 'second']);
   });
 
-  it('is made again, so that damage that was mended does not come back', () => {
+  it('is repeated, so that repaired damage does not return', () => {
     const damaged = logOf([...LONG, ['third']], 3);
     damaged.flip(LOG, (recordsOf(damaged.peek(LOG))[1]?.end ?? 0) - 9, 1);
     const next = afterFailedStart(damaged);
@@ -257,7 +257,7 @@ describe('a cut that never reached the disk', () => {
 });
 
 describe('the name of a file', () => {
-  it('given just before a crash is made durable by the next life', () => {
+  it('given just before a crash is made durable by the next process', () => {
     const whole = new CrashableMemoryDisk();
     openOn(whole);
     for (const [step, what] of whole.trace.entries()) {

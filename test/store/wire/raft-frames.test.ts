@@ -20,7 +20,7 @@ const heartbeat = {
 };
 
 describe('a frame between peers', () => {
-  it('comes out as it went in', () => {
+  it('decodes to what was encoded', () => {
     fc.assert(
       fc.property(messages, (message) => {
         expect(decode(encodeRaftFrame(message))).toEqual({ ok: true, messages: [message] });
@@ -67,7 +67,7 @@ describe('a frame between peers', () => {
     );
   });
 
-  it('never passes as one from or for another', () => {
+  it('is refused with another sender or receiver', () => {
     fc.assert(
       fc.property(messages, (message) => {
         expect(decodeRaftFrame(encodeRaftFrame(message), TO, FROM).ok).toBe(false);

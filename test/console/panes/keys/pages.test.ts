@@ -103,7 +103,7 @@ describe('the list of keys', () => {
     expect(keyList.get(bench.state).first).toBe(0);
   });
 
-  it('comes to the same key however quickly one leafs', async () => {
+  it('reaches the same key at any paging speed', async () => {
     const [patient, hasty] = [new Bench(5_000), new Bench(5_000)];
     await patient.press('4');
     await hasty.press('4');
@@ -120,7 +120,7 @@ describe('the list of keys', () => {
     expect(keyList.get(hasty.state).rows.length).toBeLessThanOrEqual(400);
   });
 
-  it('jumps to the end and knows where it is', async () => {
+  it('jumps to the end and shows its position', async () => {
     const bench = new Bench(5_000);
     await bench.press('4', 'G');
     expect(keyList.get(bench.state).cursor).toBe(4_999);
@@ -141,7 +141,7 @@ describe('the list of keys', () => {
     expect(keyList.get(bench.state).total).toBe(1_000);
   });
 
-  it('looks again after writes, once a second, and stays on its key', async () => {
+  it('reloads once a second after writes, and keeps the cursor on its key', async () => {
     const bench = new Bench(50);
     await bench.press('4', 'j', 'j');
     const before = bench.asked;
@@ -188,7 +188,7 @@ describe('the list of keys', () => {
     expect(await change(create)).toBe('key:000004');
   });
 
-  it('asks nothing while another view is open', async () => {
+  it('sends no request while another view is open', async () => {
     const bench = new Bench(10);
     await bench.press('5', 'j', '2', 'h');
     expect(bench.asked).toBe(0);

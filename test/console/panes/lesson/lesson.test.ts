@@ -77,7 +77,7 @@ describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
     [80, 24],
     [120, 40],
     [200, 60],
-  ])('stands under the view at %ix%i, and every row has its width', async (columns, rows) => {
+  ])('is drawn under the view at %ix%i, with rows of full width', async (columns, rows) => {
     const pages = await pagesOf('stale-read', language);
     // What this read answers is the same under any leader.
     const wanted = [pages.find(({ kind }) => kind === 'ask'), pages.filter(({ kind }) => kind === 'outcome')[1]];
@@ -118,7 +118,7 @@ describe('the keys of a lesson', () => {
   const inputs = (state: State, ...names: readonly string[]): readonly unknown[] =>
     press(state, names).effects.flatMap((effect) => (effect.type === 'lesson' ? [effect.input] : []));
 
-  it('predict, go on, go back, repeat and leave', () => {
+  it('predict, continue, go back, repeat and leave', () => {
     const state = shownIn(consoleState());
     expect(inputs(state, 'b')).toEqual([{ type: 'choose', choice: 1 }]);
     expect(inputs(state, 'enter')).toEqual([{ type: 'next' }]);
@@ -128,14 +128,14 @@ describe('the keys of a lesson', () => {
     expect(inputs(shownIn(state, { kind: 'outcome', repeats: true }), 'r')).toEqual([{ type: 'repeat' }]);
   });
 
-  it('write a number, which Backspace corrects before it leads back', () => {
+  it('enter a number, which Backspace edits before it goes back', () => {
     const state = shownIn(consoleState(), { kind: 'guess', choices: [] });
     expect(inputs(state, '7', '5', 'backspace', '0', '0', 'enter')).toEqual([{ type: 'guess', value: 700 }]);
     expect(text(press(state, ['7', '0']).state)).toContain('> 70_');
     expect(inputs(state, '7', 'backspace', 'backspace')).toEqual([{ type: 'back' }]);
   });
 
-  it('leave the views alone: one may look around, and a page opens its view once', () => {
+  it('let the user switch views, and a page opens its view only once', () => {
     const asked = shownIn(consoleState());
     expect(asked.view).toBe('links');
     const log = press(asked, ['2']).state;
@@ -146,7 +146,7 @@ describe('the keys of a lesson', () => {
     expect(inputs(press(asked, ['8']).state, 'a', 'enter')).toEqual([]);
   });
 
-  it('stand first in ?, where Enter presses them', () => {
+  it('are listed first in the help, where Enter runs them', () => {
     const state = shownIn(consoleState());
     const entries = listHelp(state, '');
     const own = entries.filter(({ group }) => group === 'in this lesson');
@@ -160,7 +160,7 @@ describe('the keys of a lesson', () => {
     expect(listHelp(consoleState(), '').some(({ group }) => group === 'in this lesson')).toBe(false);
   });
 
-  it('leave room for the logs of all nodes, whatever there is to say about an entry', () => {
+  it('leave room for the logs of all nodes beside any description of an entry', () => {
     const statements = Array.from(
       { length: 16 },
       () => ({ text: 'wait until n5 has 2 entries', state: 'to-do', lines: [] }) as const,
@@ -183,20 +183,20 @@ describe('the keys of a lesson', () => {
     expect(text(state)).toContain('ENTRY 1285');
   });
 
-  it('fold the lesson away and back', () => {
+  it('collapse and expand the lesson', () => {
     const folded = press(shownIn(consoleState()), ['z']).state;
     expect(text(folded)).toContain('LESSON CAP in practice');
     expect(text(folded)).not.toContain('Refuses it');
     expect(text(press(folded, ['z']).state)).toContain('Refuses it');
   });
 
-  it('say where to go from the last page', () => {
+  it('suggest the next step on the last page', () => {
     expect(text(send(shownIn(consoleState(), { kind: 'end' }), { type: 'lesson', shown: null }).state)).toContain(
       ':lesson for the list',
     );
   });
 
-  it('are gone with the lesson', () => {
+  it('are removed with the lesson', () => {
     const left = send(shownIn(consoleState()), { type: 'lesson', shown: null }).state;
     expect(text(left)).not.toContain('LESSON');
     expect(inputs(left, 'enter', 'Q', 'a')).toEqual([]);

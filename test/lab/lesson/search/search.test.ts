@@ -36,7 +36,7 @@ it('goes along a level while the keys are smaller, and down when not', () => {
   }
 });
 
-it('makes nothing of keys that cannot be drawn in a cell', () => {
+it('replaces keys that cannot be drawn in a cell', () => {
   const list = new SkipListDrawing(['键值', '\x1b[2J', 'a very long key', '']);
   const rows = textOf(list.draw());
   expect(new Set(rows.map((row) => row.length)).size).toBe(1);

@@ -6,7 +6,7 @@ import { AvlTree } from '../../../../src/lab/lesson/structures/avl-tree.ts';
 const key = fc.integer({ min: 0, max: 60 }).map((n) => String(n).padStart(2, '0'));
 const change = fc.record({ key, deletes: fc.boolean() });
 
-it('holds what a sorted map holds, in order, and stays low', () => {
+it('matches a sorted map, and stays balanced', () => {
   fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), key, (changes, start) => {
       const tree = new AvlTree<number>();

@@ -41,7 +41,7 @@ function ledgerOf(...faults: Omit<LedgerEntry, 'id'>[]): FaultLedger {
 }
 
 describe('the ledger', () => {
-  it('is empty before anything happened, and comes back as it was written', async () => {
+  it('is empty at first, and reads back what was written', async () => {
     expect(await readLedger(dir)).toEqual(EMPTY_LEDGER);
     const ledger = ledgerOf({
       ...fault('isolate', [n2]),
@@ -52,7 +52,7 @@ describe('the ledger', () => {
     expect(await readLedger(dir)).toEqual(ledger);
   });
 
-  it('puts the plan beside it that nodes read when they start, in the form that the wire takes', async () => {
+  it('writes the fault plan for starting nodes beside it, in the wire format', async () => {
     const links = buildFaultRules({ type: 'partition', groups: [[n1], [n2, n3]], forMs: null }, ALL, null).links;
     const ledger = ledgerOf({ ...fault('partition', ALL), links });
     await writeLedger(dir, ledger);
@@ -61,7 +61,7 @@ describe('the ledger', () => {
     expect(RPC_METHODS['fault.set'].params.safeParse({ plan }).success).toBe(true);
   });
 
-  it('changes the newest fault on the very same link, and knows what it was', async () => {
+  it('replaces the newest fault on the same link, and keeps its previous setting', async () => {
     const on = (from: never, to: never, ms: number, until: number | null = null) => ({
       ...fault('link', [from, to]),
       command: `link ${from} ${to} --delay ${ms}ms`,
@@ -87,7 +87,7 @@ describe('the ledger', () => {
     expect(await readLedger(dir)).toEqual(ledger);
   });
 
-  it('never gives a number twice', () => {
+  it('never reuses an id', () => {
     const first = addFaultToLedger(EMPTY_LEDGER, fault('kill', [n1]));
     const second = addFaultToLedger(removeNodesFromLedger(first.ledger, [n1], ['kill']), fault('kill', [n1]));
     expect([first.id, second.id]).toEqual([1, 2]);
@@ -102,7 +102,7 @@ describe('the ledger', () => {
     ]);
   });
 
-  it('is not believed when it is damaged', async () => {
+  it('is not trusted when it is damaged', async () => {
     const hostile = {
       nextId: 1,
       rotten: [],
@@ -116,7 +116,7 @@ describe('the ledger', () => {
     }
   });
 
-  it('takes its plan with it when it was lost: no node starts with faults that nobody can heal', async () => {
+  it('removes its plan when it was lost, so that no node starts with faults that cannot be healed', async () => {
     await writeLedger(dir, ledgerOf(fault('isolate', [n1])));
     await replacePrivateFile(clusterFilePaths.faults(dir), '', { durable: false });
     await clearLedger(dir);
@@ -141,7 +141,7 @@ describe('the rules of a fault', () => {
     expect(cutLinks(rules)).toEqual(['n1>n2:1', 'n1>n3:1', 'n2>n1:1', 'n3>n1:1']);
   });
 
-  it('read as one would type them', () => {
+  it('are formatted as commands', () => {
     const link = {
       type: 'link',
       from: n1,

@@ -29,7 +29,7 @@ const CREATED = [
 ] as const;
 
 describe('the replay of a power loss', () => {
-  it('keeps what a sync held, whatever the rest becomes', () => {
+  it('keeps synced data, whatever happens to the rest', () => {
     const { disk, unsynced } = replayDiskOperations(
       records(...CREATED, write(0, 'kept'), { op: 'sync', file: 1, id: 2 }, { op: 'synced', id: 2 }, write(4, 'lost')),
     );
@@ -40,7 +40,7 @@ describe('the replay of a power loss', () => {
     expect(kept(1)).toBe('keptlost');
   });
 
-  it('does not believe a sync that never came back, nor that it held what came later', () => {
+  it('does not count an unfinished sync, nor writes that came after a sync began', () => {
     const begun = replayDiskOperations(records(...CREATED, write(0, 'lost'), { op: 'sync', file: 1, id: 2 }));
     expect(begun.disk.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
     const overtaken = replayDiskOperations(
@@ -50,7 +50,7 @@ describe('the replay of a power loss', () => {
     expect(overtaken.disk.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
   });
 
-  it('does not take a later process’s sync for an earlier one of the same number', () => {
+  it('does not confuse syncs of different processes that have the same id', () => {
     const replayed = replayDiskOperations(
       records(
         ...CREATED,
@@ -65,7 +65,7 @@ describe('the replay of a power loss', () => {
     expect(replayed.unsynced).toBe(1);
   });
 
-  it('loses a name that was never synced, and finds what was there in the beginning', () => {
+  it('loses a name that was never synced, and keeps the initial files', () => {
     const { disk } = replayDiskOperations(
       records(
         [{ op: 'found', path: 'meta', size: 6 }, 'meta'],

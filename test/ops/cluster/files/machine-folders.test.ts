@@ -49,7 +49,7 @@ describe('createMachineFolders', () => {
     expect(third?.checkIP('2001:db8::3')).toBe('2001:db8::3');
   });
 
-  it('lets nobody else read anything', async () => {
+  it('makes all files private to their owner', async () => {
     await createMachineFolders({ out: join(parent, 'prod'), machines });
     const names = ['', ...readdirSync(join(parent, 'prod'), { recursive: true, encoding: 'utf8' })];
     expect(names.filter((name) => (statSync(join(parent, 'prod', name)).mode & 0o077) !== 0)).toEqual([]);
@@ -66,7 +66,7 @@ describe('createMachineFolders', () => {
     await expect(createMachineFolders({ out: join(parent, 'file'), machines })).rejects.toThrow('is a file');
   });
 
-  it('fills the data folders before the folder is there, and leaves nothing when that fails', async () => {
+  it('fills the data folders before it publishes the folder, and cleans up after a failure', async () => {
     const out = join(parent, 'prod');
     const filled: string[] = [];
     const fillDataDir = async (dataDir: string, { id }: { readonly id: string }): Promise<void> => {

@@ -17,7 +17,7 @@ describe('a deadline that moves with progress', () => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
   afterEach(() => void vi.useRealTimers());
 
-  it('passes once there was none for so long, however long there was before', () => {
+  it('expires only after the timeout has passed without progress', () => {
     const deadline = new ProgressDeadline(15_000);
     for (let percent = 0; percent < 10; percent += 1) {
       vi.advanceTimersByTime(14_999);
@@ -66,7 +66,7 @@ describe('the progress of a node', () => {
 });
 
 describe('a node that applies its log', () => {
-  it('tells how much is left, when that is much', () => {
+  it('reports a large backlog', () => {
     expect(describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 20 } as MemberStatus)).toBe(
       'applies its log, 180,000 entries left',
     );
@@ -97,7 +97,7 @@ describe('the first candidate of a fresh start', () => {
     expect(findBestElectionCandidate([one, follower('n2', 3, 4, 0)], 3)).toBeNull();
   });
 
-  it('is nobody while a majority is missing, a leader is known or an election is under way', () => {
+  it('is null while a majority is missing, a leader is known or an election is under way', () => {
     const one = follower('n1', 1, 1, 2);
     expect(findBestElectionCandidate([one], 3)).toBeNull();
     expect(findBestElectionCandidate([one, { ...one, id: n2, leader: n3 }], 3)).toBeNull();

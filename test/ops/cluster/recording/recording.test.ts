@@ -53,7 +53,7 @@ function recorded(
 }
 
 describe('a recording', () => {
-  it('gives back every picture as it was, in any order', () => {
+  it('returns every status as it was, in any order', () => {
     const { recording, told } = recorded(150);
     const check = (frame: number): void =>
       expect(recording.statusAt(frame)).toEqual(wallOf(told[frame]?.status ?? fakeClusterStatus()));
@@ -67,7 +67,7 @@ describe('a recording', () => {
   });
 
   // The bug: a saved recording could not be read when a node had left and come back.
-  it('begins anew with a node that was gone, or of which nothing was known', () => {
+  it('records a node in full after it was gone or unknown', () => {
     const whole = fakeClusterStatus(3);
     const [first, second, third] = whole.nodes;
     const statuses: readonly ClusterStatus[] = [
@@ -96,7 +96,7 @@ describe('a recording', () => {
     expect(recording.lines()).toHaveLength(before);
   });
 
-  it('stays within its bytes, forgets the oldest, and can still be read from its new beginning', () => {
+  it('drops the oldest frames at its size limit, and stays readable', () => {
     const { recording, told } = recorded(600, 120_000);
     expect(recording.bytes).toBeLessThanOrEqual(120_000);
     expect(recording.bytes).toBe(recording.lines().reduce((sum, line) => sum + line.length, 0));
@@ -110,7 +110,7 @@ describe('a recording', () => {
     expect(recording.events()[0]?.event.seq).toBe(first + 1);
   });
 
-  it('knows what had been checked at each frame, and takes a place of its own for a verdict only', () => {
+  it('returns the checks of each frame, and adds a frame only for a verdict', () => {
     const recording = new ClusterRecording();
     let status = sceneStatus();
     const append = (ms: number, checks: SafetyChecks | null, moved = true): void => {
@@ -140,14 +140,14 @@ describe('a recording', () => {
     expect(again.checksAt(103)?.coverage.to).toBe(10_900);
   });
 
-  it('keeps the picture of a contradiction, drawn', () => {
+  it('keeps the drawn timeline of a violation', () => {
     const recording = new ClusterRecording();
     const traffic = { verdict: 'not-linearizable', detail: 'no order', drawn: ['c1 |--|'] } as const;
     recording.append(sceneStatus(), [], 0, FAKE_NOW, fakeChecks({}, traffic));
     expect(recording.checksAt(0)?.traffic).toMatchObject({ ...traffic, culprit: null });
   });
 
-  it('puts events in the order of time, whichever frame brought them', () => {
+  it('sorts events by time across frames', () => {
     const recording = new ClusterRecording();
     const at = (seq: number, ms: number): ClusterEvent => fakeEvent(seq, '', { time: asWallClockTime(FAKE_NOW + ms) });
     recording.append(fakeClusterStatus(3), [at(1, 50), at(2, 10)], 0, FAKE_NOW + 100);
@@ -163,7 +163,7 @@ describe('a recording in a file', () => {
   });
   afterEach(() => rm(dir, { recursive: true, force: true }));
 
-  it('comes back the same, and only its owner may read it', async () => {
+  it('reads back unchanged, and only its owner may read it', async () => {
     const { recording } = recorded(150);
     recording.append(
       withNode(sceneStatus(), 'n2', { state: 'paused' }, null),

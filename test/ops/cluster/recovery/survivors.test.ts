@@ -45,7 +45,7 @@ describe('the plan of a recovery', () => {
     expect(best.owner.nodeId).toBe('n4');
   });
 
-  it('tells that two of four disks have all that was acknowledged', async () => {
+  it('reports that two of four disks have all acknowledged writes', async () => {
     expect(await plan(4, { n1: [1, 1], n3: [1, 1, 1] })).toMatchObject({ losesNothing: true, best: { last: { index: 3 } } });
   });
 
@@ -71,7 +71,7 @@ describe('the plan of a recovery', () => {
 });
 
 describe('the data of a stopped node', () => {
-  it('is read without a change, and its damage is named with its place', async () => {
+  it('is read without a change, and damage is reported with its position', async () => {
     const dir = join(home, 'n1');
     await writeNode(dir, 'n1', [1, 1, 2, 2]);
     const everything = (): readonly unknown[] =>

@@ -80,7 +80,7 @@ describe('live invariants', () => {
     expect(live.coverage()).toEqual({ from: 1, to: 3, behind: 0, skipped: 0 });
   });
 
-  it('see a state that differs at the same applied index, and stay red', () => {
+  it('detect different states at the same applied index, and stay violated', () => {
     const { tell, brokenIds, stateOf } = watching({ n1: rowsOf([1]), n2: rowsOf([1]), n3: rowsOf([1]) });
     tell(n1, hashed(1, 77));
     tell(n2, hashed(1, 78));
@@ -91,14 +91,14 @@ describe('live invariants', () => {
     expect(brokenIds()).toHaveLength(1);
   });
 
-  it('see that an acknowledged write is gone', () => {
+  it('detect a lost acknowledged write', () => {
     const { live, tell, brokenIds } = watching({ n1: rowsOf([1, 1, 1]), n2: rowsOf([1, 1, 2]) });
     live.acknowledged({ index: asLogIndex(3), term: asTerm(1) });
     tell(n2);
     expect(brokenIds()).toEqual(['acknowledged-writes']);
   });
 
-  it('see entries with the same place and another text', async () => {
+  it('detect different entries with the same index and term', async () => {
     const { tell, brokenIds } = watching({ n1: [row(1, 1, 'put k "a"')], n2: [row(1, 1, 'put k "b"')] });
     tell(n1);
     tell(n2);
@@ -107,7 +107,7 @@ describe('live invariants', () => {
     expect(brokenIds()).toEqual(['log-matching']);
   });
 
-  it('see two leaders of one term and two votes in one term, from what nodes tell of themselves', () => {
+  it('detect two leaders or two votes in one term from the statuses', () => {
     const { live, brokenIds } = watching({});
     const leads = { type: 'role', role: 'leader', term: asTerm(4), leader: null, reason: '' } as const;
     const vote = { type: 'vote-received', from: n3, term: asTerm(5), preVote: false, granted: true, refusal: null } as const;
@@ -128,7 +128,7 @@ describe('live invariants', () => {
     ['another vote', { term: asTerm(5), votedFor: asNodeId('n2') }, ['one-vote']],
     ['the same vote', { term: asTerm(5), votedFor: asNodeId('n1') }, []],
     ['a newer term', { term: asTerm(6), votedFor: null }, []],
-  ])('compare a vote that was told with what a node that started anew says: %s', (_, says, broken) => {
+  ])('compare a reported vote with the status of the restarted node: %s', (_, says, broken) => {
     const { live, tell, brokenIds } = watching({});
     const vote = { type: 'vote-received', from: n3, term: asTerm(5), preVote: false, granted: true, refusal: null } as const;
     live.event(n1, vote);
@@ -140,7 +140,7 @@ describe('live invariants', () => {
     expect(brokenIds()).toEqual(broken);
   });
 
-  it('see a retry that took effect twice', async () => {
+  it('detect a retry that took effect twice', async () => {
     const request = { session: 1, sequence: 9 };
     const rows = [row(1, 1), row(2, 1, 'put k "2"', request), row(3, 1, 'put k "2"', request)];
     const once = watching({ n1: rows });
@@ -155,7 +155,7 @@ describe('live invariants', () => {
     expect(twice.brokenIds()).toEqual(['exactly-once']);
   });
 
-  it('let a node go back after it was lost, and not before', () => {
+  it('allow a node to go back only after its connection was lost', () => {
     const { live, tell, brokenIds } = watching({ n1: rowsOf([1, 1]) });
     tell(n1);
     live.lost(n1);
@@ -190,7 +190,7 @@ describe('live invariants', () => {
     expect([live.coverage().from, broken]).toEqual([291, []]);
   });
 
-  it('ask for few entries at a time, and pass over what they cannot follow', async () => {
+  it('read few entries at a time, and skip what they cannot keep up with', async () => {
     const logs: { n1: readonly LogRow[] } = { n1: rowsOf(Array.from({ length: 1_000 }, () => 1)) };
     const { live, tell, asked } = watching(logs);
     tell(n1);
@@ -215,7 +215,7 @@ describe('live invariants', () => {
     expect(asked).toHaveLength(before + 1);
   });
 
-  it('count a page that two nodes tell as the same object like one that they tell twice', async () => {
+  it('count a page the same whether two nodes share its object or not', async () => {
     const counts = await Promise.all(
       [rowsOf([1, 1, 2]), null].map(async (shared) => {
         const live = new LiveInvariantMonitor({ logRows: async () => shared ?? rowsOf([1, 1, 2]), onBroken: () => {} });
@@ -324,7 +324,7 @@ function statusOf({ id, replica }: SimNode): MemberStatus {
 
 describe('live invariants on a simulated cluster', () => {
   it(
-    'never blame a correct one, however it is disturbed and however late the answers are',
+    'accept a correct cluster under any faults and delays',
     async () => {
       const counts = new Map<string, number>();
       for (let seed = 1; seed <= SEEDS; seed += 1) {

@@ -41,7 +41,7 @@ describe('the traffic of this program', () => {
     expect(traffic.status()).toMatchObject({ verdict: 'none', checked: 0, lastAt: null });
   });
 
-  it('is judged in the next pause, and writes are told by their place in the log', async () => {
+  it('is checked in the next pause, and writes are reported with their log position', async () => {
     const { traffic, store, pause, acknowledged } = watched();
     await store.put('k', '1');
     await store.get('k');
@@ -55,7 +55,7 @@ describe('the traffic of this program', () => {
     expect(acknowledged).toHaveLength(1);
   });
 
-  it('asks a write of unknown outcome again, and finds nothing wrong with what comes of it', async () => {
+  it('accepts the retry of a write of unknown outcome', async () => {
     const kv = new FakeKv();
     const { traffic, store, pause } = watched(kv);
     kv.fail = new RpcError('UNKNOWN_OUTCOME');
@@ -110,7 +110,7 @@ describe('the traffic of this program', () => {
     expect(traffic.status()).toMatchObject({ verdict: 'linearizable' });
   });
 
-  it('passes errors on; what may have happened is not held against the store', async () => {
+  it('passes errors on, and does not count unknown outcomes as violations', async () => {
     const kv = new FakeKv();
     const { traffic, store, pause } = watched(kv);
     kv.fail = new RpcError('UNKNOWN_OUTCOME', {});
@@ -124,14 +124,14 @@ describe('the traffic of this program', () => {
     expect(traffic.status()).toMatchObject({ verdict: 'linearizable', unknown: 1 });
   });
 
-  it('leaves reads alone that may be old', async () => {
+  it('ignores stale reads', async () => {
     const { store, judged, pause } = watched();
     await store.get('k', { consistency: 'stale' });
     await pause();
     expect(judged).toEqual([]);
   });
 
-  it('keeps little of a load that is quicker than the checks, and says what it left out', async () => {
+  it('limits its backlog under a fast load, and counts what it left out', async () => {
     const { traffic, store, hold, release, pause } = watched();
     hold();
     for (let i = 0; i < 7_000; i += 1) await store.put('k', `${i} ${'long '.repeat(100)}`);

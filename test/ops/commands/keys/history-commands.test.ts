@@ -42,7 +42,7 @@ async function* told(...events: readonly WatchEvent[]): AsyncGenerator<WatchEven
 }
 
 describe('history', () => {
-  it('lists versions and deletions, page after page, with who wrote them', async () => {
+  it('lists versions and deletions in pages, with their writers', async () => {
     const all = [deleted(5), put('c', 4, 17), put('b', 2), put('a', 1)];
     const asked: unknown[] = [];
     const context = clusterWith({
@@ -64,7 +64,7 @@ describe('history', () => {
     expect([exit, trailer]).toEqual([0, expect.stringContaining('all versions')]);
   });
 
-  it('says from where on nothing is known', async () => {
+  it('reports where the known history ends', async () => {
     const kv = kvOf('a', 3);
     const version: KeyVersion = { type: 'put', revision: asRevision(3), kv, origin: null };
     const context = clusterWith({
@@ -111,7 +111,7 @@ describe('watch', () => {
     { type: 'delete', key: 'k', revision: 6, kv: null, previous: kvOf('1', 4) },
   ];
 
-  it('shows each change when it comes, and at the end how many there were', async () => {
+  it('prints each change at once, and their number at the end', async () => {
     const parts: PartialCommandResult[] = [];
     const queries: unknown[] = [];
     const context = {
@@ -145,7 +145,7 @@ describe('watch', () => {
     expect(await runShellLine(line, contextOf(fakeCluster()))).toMatchObject({ exit: 2 });
   });
 
-  it('lets nothing dangerous through to a terminal', async () => {
+  it('escapes unsafe characters for a terminal', async () => {
     const parts: PartialCommandResult[] = [];
     const hostile = { ...kvOf(HOSTILE, 4), key: HOSTILE };
     const context = {
@@ -162,7 +162,7 @@ describe('watch', () => {
 });
 
 describe('compact', () => {
-  it('forgets what was before a revision, or before the newest', async () => {
+  it('compacts up to a revision, or up to the newest', async () => {
     const cluster = fakeCluster();
     for (const value of ['a', 'b', 'c']) await cluster.kv.put('k', value);
     const context = contextOf(cluster);

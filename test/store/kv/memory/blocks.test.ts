@@ -8,7 +8,7 @@ import {
 } from '../../../../src/store/kv/memory/blocks.ts';
 
 describe('the rows of blocks', () => {
-  it('are sizes that ascend, each with room for what is put there and little more', () => {
+  it('have ascending sizes, each with little more room than its content needs', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 4_000_000 }), (bytes) => {
         const row = blockSizeClass(bytes);
@@ -32,7 +32,7 @@ const step = fc.oneof<fc.WeightedArbitrary<Step>[]>(
 );
 
 describe('blocks', () => {
-  it('keep what is written in them while others come and go, and leave no holes', () => {
+  it('keep their content while others are added and removed, and leave no holes', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const places = new Map<number, { row: number; place: number; fill: number }>();

@@ -19,13 +19,13 @@ function connectionWith(headers: Readonly<Record<string, string>>): WebSocket {
 const nodeHeaders = Object.fromEntries(SERVER_FEATURE_HEADER_LINES.map((line) => line.split(': ')));
 
 describe('the size of a frame', () => {
-  it('is what the node tells', () => {
+  it('is the one that the node announces', () => {
     const socket = connectionWith(nodeHeaders);
     expect(findFrameSizeProblem(socket, LIMITS.frameBytes)).toBe(null);
     expect(findFrameSizeProblem(socket, LIMITS.frameBytes + 1)).toContain('a control character takes 6; a node takes 9699328');
   });
 
-  it('is that of the first release where a node tells nothing, or nonsense', () => {
+  it('is that of the first release if the node announces none, or an invalid one', () => {
     for (const headers of [{}, { 'x-raftkv-frame-bytes': '-1' }]) {
       const socket = connectionWith(headers);
       expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes)).toBe(null);
@@ -35,7 +35,7 @@ describe('the size of a frame', () => {
 });
 
 describe('a program of release c33900a', () => {
-  it('is one that tells nothing', () => {
+  it('is one that announces no features', () => {
     expect(
       [nodeHeaders, CLIENT_FEATURE_HEADERS, {}].map((headers) => connectionFeatures(connectionWith(headers)).isAnnounced),
     ).toEqual([true, true, false]);
@@ -48,7 +48,7 @@ it('shares progress only with a client that asks for it', () => {
 });
 
 describe('batches', () => {
-  it('are for those who take them, and never larger than this program allows', () => {
+  it('are sent only where they are accepted, and never exceed the limit of this program', () => {
     for (const headers of [nodeHeaders, CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '1000' }])
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(LIMITS.batchCalls);
     for (const headers of [{}, { 'x-raftkv-batch-calls': 'many' }, { 'x-raftkv-batch-calls': '0' }])

@@ -41,7 +41,7 @@ const closed = (node: FakeNode): Promise<void> => new Promise((resolve) => node.
 describe('a request', () => {
   const method = 'slow';
 
-  it('ends unknown when no answer comes in time', async () => {
+  it('has an unknown outcome when no response comes in time', async () => {
     const { handler, release } = held();
     const client = await (await serve({ [method]: handler })).client();
     await expect(client.request(method, {}, 20)).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
@@ -52,12 +52,12 @@ describe('a request', () => {
     await expect(client.request('kv.cas', {})).rejects.toMatchObject({ kind: 'METHOD_NOT_FOUND' });
   });
 
-  it('ends unknown when the connection dies after sending', async () => {
+  it('has an unknown outcome when the connection closes after sending', async () => {
     const node = await serve({ [method]: (_params, { connection }) => connection.terminate() });
     await expect((await node.client()).request(method, {})).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
   });
 
-  it('ends definite when the connection was closed before', async () => {
+  it('fails definitely when the connection was already closed', async () => {
     const node = await serve({});
     const client = await node.client();
     const gone = new Promise<void>((resolve) => client.whenClosed(resolve));
@@ -103,7 +103,7 @@ describe('a handler', () => {
     ],
     ['rejects with nothing', () => Promise.reject(undefined)],
     ['answers what cannot be written', () => ({ loop: 1n })],
-  ])('that %s costs its caller an answer and tells nothing', async (_, handler) => {
+  ])('that %s returns an error without details', async (_, handler) => {
     const node = await serve({ [method]: handler });
     const client = await node.client();
     const error: RpcError = await client.request(method, {}).then(
@@ -165,8 +165,8 @@ describe('a batch', () => {
   });
 });
 
-describe('what is asked in one turn', () => {
-  it('leaves in one frame, and each call is answered as soon as it can be', async () => {
+describe('the calls of one turn', () => {
+  it('leave in one frame, and each is answered as soon as possible', async () => {
     const { handler, release } = held();
     const node = await serve({ slow: handler, echo: (params) => params });
     const client = await node.client();
@@ -178,7 +178,7 @@ describe('what is asked in one turn', () => {
     expect(await slow).toEqual({});
   });
 
-  it('never shares a frame with a notification', async () => {
+  it('never share a frame with a notification', async () => {
     const node = await serve({
       echo: (params) => params,
       event: (params, { connection }) => {
@@ -193,7 +193,7 @@ describe('what is asked in one turn', () => {
     expect(told).toEqual([{ n: 1 }]);
   });
 
-  it('is answered in as few frames to a client that says so, and one by one to any other', async () => {
+  it('are answered in few frames if the client accepts that, and otherwise one by one', async () => {
     const node = await serve({ echo: (params) => params });
     const calls = Buffer.concat(
       [1, 2, 3].map((id) => frame({ payload: JSON.stringify({ jsonrpc: '2.0', id, method: 'echo', params: { id } }) })),
@@ -216,7 +216,7 @@ describe('what is asked in one turn', () => {
 describe('overload', () => {
   const call = (id: number): string => JSON.stringify({ jsonrpc: '2.0', id, method: 'slow' });
 
-  it('pauses reading above the bound and goes on when half is done', async () => {
+  it('pauses reading above the limit, and resumes at half of it', async () => {
     const { handler, release, called } = held();
     const node = await serve({ slow: handler, echo: (params) => params }, { inflightCalls: 4 });
     const [client, other] = [await node.client(), await node.client()];
@@ -257,7 +257,7 @@ describe('overload', () => {
     raw.destroy();
   });
 
-  it('refuses with a hint what the node as a whole has no room for, and serves who asks for little', async () => {
+  it('refuses with a hint when the node is full, and still serves a quiet connection', async () => {
     const { handler, release, called } = held();
     const admission = new CallAdmissionController(
       { ...DEFAULT_ADMISSION_LIMITS, calls: [4, 4], reservedCalls: 1, maxWaitMs: 5 },
@@ -308,7 +308,7 @@ describe('overload', () => {
     release();
   });
 
-  it('cuts a client that asks and does not read', async () => {
+  it('disconnects a client that sends calls and does not read', async () => {
     const text = 'x'.repeat(1_048_576);
     const node = await serve({ big: () => ({ text }) });
     const raw = await RawClient.upgraded(node.server.port);
@@ -323,15 +323,15 @@ describe('overload', () => {
   });
 });
 
-describe('signs of life', () => {
-  it('are asked for; silence ends the connection', async () => {
+describe('pings', () => {
+  it('are sent, and silence ends the connection', async () => {
     const node = await serve({}, { pingMs: 10 });
     const raw = await RawClient.upgraded(node.server.port);
     // It never answers a ping.
     await Promise.all([raw.closed, closed(node)]);
   });
 
-  it('give the round trip', async () => {
+  it('measure the round trip', async () => {
     const node = await serve({}, { pingMs: 5 });
     const client = await node.client();
     const raw = await RawClient.upgraded(node.server.port);

@@ -32,7 +32,7 @@ const COPY = [
 ];
 
 describe('an operation log', () => {
-  it('begins with a copy of the directory, and goes on in the next process', () => {
+  it('begins with a copy of the directory, and continues in the next process', () => {
     const first = DiskOperationLog.open(path, data);
     first.note({ op: 'truncate', file: 1, size: 3 });
     first.close();
@@ -58,7 +58,7 @@ describe('an operation log', () => {
     expect(operations()).toEqual(whole);
   });
 
-  it('begins anew when it was found too long, and gives up when it grows too long', () => {
+  it('restarts if it is too long at the start, and is given up when it grows too long', () => {
     const log = DiskOperationLog.open(path, data);
     log.note({ op: 'truncate', file: 1, size: 3 });
     log.close();
@@ -71,7 +71,7 @@ describe('an operation log', () => {
     expect(existsSync(path)).toBe(false);
   });
 
-  it('is done without where it cannot be begun', () => {
+  it('is skipped if it cannot be created', () => {
     const log = DiskOperationLog.open(join(folder, 'no-such-folder/operations.log'), data);
     log.note({ op: 'truncate', file: 1, size: 3 });
     log.close();

@@ -62,7 +62,7 @@ function decode(bytes: Buffer, at = 0, seed = SEED): LogEntry | null {
 }
 
 describe('a record', () => {
-  it('gives back any entry and its place', () => {
+  it('reads back any entry with its position', () => {
     fc.assert(
       fc.property(anyEntry, fc.integer({ min: 0, max: 40 }), (entry, eights) => {
         const bytes = encode(entry, eights * 8);
