@@ -2,7 +2,7 @@
 
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import type { ObservedNode } from '../cluster/driver.ts';
+import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { countReachableVotes, listVoters, maxVotersReachableByLeader, mutuallyReachableNodes } from './connectivity.ts';
 import { findNamedLeader, observeConnectivity } from './diagnosis/reports.ts';
 import {
@@ -27,25 +27,8 @@ export function explainLeadership(context: ExplanationContext): readonly string[
 function explainLeader(context: ExplanationContext, leader: ObservedNode): readonly string[] {
   const { status: cluster } = context;
   const election = explainElectionWin(context, leader.id, cluster.term);
-  const others = cluster.nodes.filter(({ id }) => id !== leader.id);
-  const voters = listVoters(cluster);
-  const followers = others
-    .filter(({ id, state, status }) => voters.includes(id) && state === 'up' && status?.leader === leader.id)
-    .map(({ id }) => id);
-  const quorum = majority(listVoters(cluster).length);
-  const stays =
-    others.length === 0
-      ? 'It is the only node, so it needs no followers.'
-      : voters.length === 1
-        ? 'It is the only voter, so it needs no followers.'
-        : followers.length + 1 < quorum &&
-            others.some((node) => node.unknown !== undefined || (node.state === 'up' && node.status === null))
-          ? 'Not all of its followers can be asked from here. It would step down without a majority.'
-          : followers.length + 1 >= quorum
-            ? `It keeps leading because ${joinWithConjunction(followers)} ${followers.length === 1 ? 'follows' : 'follow'} it: ${followers.length + 1} of ${listVoters(cluster).length} nodes, ${quorum} are needed.`
-            : `Only ${followers.length + 1} of ${listVoters(cluster).length} nodes follow it and ${quorum} are needed: it will step down.`;
-  const stale = others
-    .filter(({ state, status }) => state === 'up' && status?.role === 'leader')
+  const stale = cluster.nodes
+    .filter(({ id, state, status }) => id !== leader.id && state === 'up' && status?.role === 'leader')
     .map(
       ({ id, status }) =>
         `${id} still acts as leader of term ${status?.term ?? 0}; without a majority it cannot commit anything.`,
@@ -53,9 +36,28 @@ function explainLeader(context: ExplanationContext, leader: ObservedNode): reado
   return [
     `${leader.id} leads term ${cluster.term}.`,
     ...(election.length === 0 ? ['Its election is not among the recorded events.'] : election),
-    stays,
+    explainSupport(cluster, leader),
     ...stale,
   ];
+}
+
+function explainSupport(cluster: ClusterStatus, leader: ObservedNode): string {
+  const others = cluster.nodes.filter(({ id }) => id !== leader.id);
+  const voters = listVoters(cluster);
+  if (others.length === 0) return 'It is the only node, so it needs no followers.';
+  if (voters.length === 1) return 'It is the only voter, so it needs no followers.';
+  const followers = others
+    .filter(({ id, state, status }) => voters.includes(id) && state === 'up' && status?.leader === leader.id)
+    .map(({ id }) => id);
+  const quorum = majority(voters.length);
+  const share = `${followers.length + 1} of ${voters.length} nodes`;
+  if (followers.length + 1 >= quorum) {
+    const verb = followers.length === 1 ? 'follows' : 'follow';
+    return `It keeps leading because ${joinWithConjunction(followers)} ${verb} it: ${share}, ${quorum} are needed.`;
+  }
+  if (others.some((node) => node.unknown !== undefined || (node.state === 'up' && node.status === null)))
+    return 'Not all of its followers can be asked from here. It would step down without a majority.';
+  return `Only ${share} follow it and ${quorum} are needed: it will step down.`;
 }
 
 function explainNoLeader(context: ExplanationContext): readonly string[] {

@@ -230,8 +230,13 @@ function readRange(fields: KvCommandFieldReader): TransactionOperation | null {
   if (start === null) return null;
   const has = (flag: number): boolean => (flags & flag) !== 0;
   const query: RangeQuery = {
-    ...{ start, end, prefix, limit },
-    ...{ reverse: has(REVERSE), keysOnly: has(KEYS_ONLY), countOnly: has(COUNT_ONLY) },
+    start,
+    end,
+    prefix,
+    limit,
+    reverse: has(REVERSE),
+    keysOnly: has(KEYS_ONLY),
+    countOnly: has(COUNT_ONLY),
   };
   return { type: 'range', query };
 }

@@ -88,8 +88,13 @@ export class EtcdCluster {
     const dbSize = Math.max(1, dataBytes);
     const alarms = alarmsOf(status).map((alarm) => `memberID:${this.ids.member_id} alarm:${alarm} `);
     return {
-      ...{ version: ETCD_VERSION, dbSize, dbSizeInUse: dbSize, leader: leader === null ? 0 : this.#idOf(leader) },
-      ...{ raftIndex: status.commitIndex, raftTerm: status.term, raftAppliedIndex: status.appliedIndex },
+      version: ETCD_VERSION,
+      dbSize,
+      dbSizeInUse: dbSize,
+      leader: leader === null ? 0 : this.#idOf(leader),
+      raftIndex: status.commitIndex,
+      raftTerm: status.term,
+      raftAppliedIndex: status.appliedIndex,
       errors: [...(leader === null ? [etcdError('noLeader').message] : []), ...alarms],
       isLearner: status.configuration.learners.includes(status.id),
     };
