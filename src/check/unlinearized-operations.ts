@@ -1,6 +1,6 @@
 /**
  * Tracks, for each value, how many operations that the linearizability search has not placed must still observe it, and how many
- * could still write it. The search uses this to never overwrite a value for good that an operation must still observe. With
+ * could still write it. The search uses this to never overwrite a value permanently that an operation must still observe. With
  * unique values this leaves few orders to try.
  */
 import type { SequentialKvModel } from './model.ts';

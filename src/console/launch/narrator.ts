@@ -50,7 +50,7 @@ export class ScenarioNarrator {
     };
   };
 
-  /** Merges the cluster's events with the scenario's sentences for the console's event list, and numbers them anew. */
+  /** Merges the cluster's events with the scenario's sentences for the console's event list, and numbers them again. */
   eventsOf(driver: ClusterDriver): ClusterDriver['onEvent'] {
     return (listener) => {
       for (const note of this.#notes) listener(note);

@@ -67,10 +67,10 @@ export class Timeline {
     return true;
   }
 
-  /** Goes forward until `isSo`, for at most `ms`. */
-  async until(isSo: () => Promise<boolean> | boolean, ms: number): Promise<boolean> {
+  /** Goes forward until `condition`, for at most `ms`. */
+  async until(condition: () => Promise<boolean> | boolean, ms: number): Promise<boolean> {
     const end = this.#run.world.now + ms;
-    while (!(await isSo())) if (!(await this.forward(end))) return isSo();
+    while (!(await condition())) if (!(await this.forward(end))) return condition();
     return true;
   }
 

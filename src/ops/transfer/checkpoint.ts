@@ -26,7 +26,7 @@ export interface ImportCheckpoint extends ImportPosition {
 
 export const IMPORT_START_POSITION: ImportPosition = { offset: 0, line: 0, records: 0 };
 
-/** Path of the checkpoint of an import. It depends on the import file's size and time: a changed file is imported anew. */
+/** Path of the checkpoint of an import. It depends on the import file's size and time: a changed file is imported again. */
 export function checkpointPath(folder: string, path: string, stats: Stats, clusterName: string): string {
   const identity = [realpathSync(path), stats.dev, stats.ino, stats.size, stats.mtimeMs, clusterName].join('\0');
   return join(folder, `import-${createHash('sha256').update(identity).digest('hex').slice(0, 16)}.json`);

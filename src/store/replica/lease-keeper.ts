@@ -22,7 +22,7 @@ export interface LeaseKeeperOptions {
   readonly leases: () => ReadonlyMap<number, { readonly ttlMs: number }>;
   /** Calls `done` once a majority has confirmed this leader, and all that was committed before is applied. */
   readonly confirmLeadership: (deadline: Millis, done: (outcome: LinearizableReadOutcome) => void) => void;
-  /** Proposes to end an expired lease. Calls `done` with true once the lease has ended, or with false if it may still exist. */
+  /** Proposes to revoke an expired lease. Calls `done` with true once it is gone, or with false if it may still exist. */
   readonly revoke: (lease: number, done: (isRevoked: boolean) => void) => void;
 }
 

@@ -65,7 +65,7 @@ export interface StorageRecoveryPlan {
   readonly extents: readonly LogSegmentHighestIndex[];
   /** The newest valid snapshot; null if there is none. */
   readonly snapshot: StoredSnapshot | null;
-  /** True if the log ends before the snapshot or differs from it. The log must then begin anew after the snapshot. */
+  /** True if the log ends before the snapshot or differs from it. The log must then restart after the snapshot. */
   readonly resetsLog: boolean;
   /** Log segments whose entries a snapshot has replaced, so that they can be deleted. */
   readonly staleSegments: DirectoryContents['segments'];

@@ -4,7 +4,7 @@ import { bilingual, formatBilingualNameList, resultInChinese } from '../text.ts'
 
 const loseEntries = (from: string, ...to: string[]): string[] => to.map((each) => `link ${from} ${each} --drop 1 --only append`);
 
-/** State (b) of figure 8 in the Raft paper: x=1 is on n1 and n2, x=2 only on n5, and both leaders have crashed. */
+/** Steps (a) and (b) of figure 8 in the Raft paper leave x=1 on n1 and n2, x=2 only on n5, and both leaders down. */
 const STEP_A: readonly string[] = [
   ...loseEntries('n1', 'n3', 'n4', 'n5'),
   'begin a: at n1 put lesson:x 1',

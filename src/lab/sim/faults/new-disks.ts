@@ -36,7 +36,7 @@ export function randomDiskLosses(
   }
   const faults: ScheduledSimFault[] = [];
   for (let left = random.integer(1, MAX_LOSSES + 1); left > 0; left -= 1) {
-    // In a simulated cluster of two nodes `mortal` is empty. Then only the first of them may lose its disk.
+    // In a simulated cluster of two nodes `damageable` is empty. Then only the first of them may lose its disk.
     const able = damageable.length > 0 ? damageable : all.slice(0, 1);
     const nodes = random.next() < 0.5 ? able : able.slice(random.integer(0, able.length)).slice(0, 1);
     const fault: ScheduledSimFault = { kind: 'new-disk', nodes, awayMs: away(nodes), atMs: atMs() };

@@ -137,7 +137,7 @@ export class MembershipHistory {
   }
 }
 
-/** Parses the data of a 'config' log entry; null if it is no valid configuration. Never throws. */
+/** Parses the data of a 'config' log entry; null if it is not a valid configuration. Never throws. */
 export function parseMembershipConfiguration(text: string): MembershipConfiguration | null {
   try {
     return validateMembershipConfiguration(JSON.parse(text));

@@ -64,7 +64,7 @@ export class LeaderLease {
     this.#until = asMillis(0);
   }
 
-  /** Ends the lease for good, since another member was told to campaign and votes are no longer withheld for this leader. */
+  /** Ends the lease permanently, since another member was told to campaign and votes are no longer withheld for this leader. */
   giveUp(): void {
     this.#isGivenUp = true;
   }

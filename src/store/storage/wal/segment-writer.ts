@@ -257,7 +257,7 @@ export class LogSegmentWriter {
   }
 
   /**
-   * Begins the log anew after the entries that a received snapshot replaces, and removes the old segments. `end`: the last of
+   * Restarts the log after the entries that a received snapshot replaces, and removes the old segments. `end`: the last of
    * these entries.
    */
   reset(end: DurableLogEnd, done: ErrorFirstCallback): void {

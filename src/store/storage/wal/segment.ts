@@ -41,7 +41,7 @@ export interface LogSegmentHeader {
   readonly batchesBefore: number;
   /** Index and term of the last log entry before this segment. */
   readonly last: LogEntryId;
-  /** True if the log begins anew with this segment: a snapshot replaces all entries up to `last` (Raft §7). */
+  /** True if the log restarts with this segment: a snapshot replaces all entries up to `last` (Raft §7). */
   readonly isReset: boolean;
 }
 

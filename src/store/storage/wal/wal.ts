@@ -15,7 +15,7 @@ import { GroupCommitEncoder } from './group-buffer.ts';
 import type { LogSegmentWriter } from './segment-writer.ts';
 import type { DiskSyncDurationStats } from './sync-times.ts';
 
-/** Number of bytes from which on a group of log batches gets no further batch. Those that remain wait for the next sync. */
+/** A group of this size takes no further batch. The remaining ones wait for the next sync. */
 const GROUP_BYTES = 4 * 1_024 * 1_024;
 
 interface Pending {
@@ -151,7 +151,7 @@ export class WriteAheadLog implements RaftLogStore {
     this.#working = true;
     this.#writeHardState(group, (error) => {
       if (error !== null) this.fail(error);
-      // After a group that begins the log anew, entries are accepted again: a snapshot replaces those that were refused on a full
+      // After a group that restarts the log, entries are accepted again: a snapshot replaces those that were refused on a full
       // disk, so they leave no gap.
       if (group[0]?.batch.reset !== undefined) this.#refusesEntries = false;
       if (error !== null || this.#refusesEntries) return this.#complete(group);
@@ -173,7 +173,7 @@ export class WriteAheadLog implements RaftLogStore {
 
   /**
    * Takes the oldest waiting batches for one write and sync: at least one, and no more once they have GROUP_BYTES, which the last
-   * one may exceed. A batch that begins the log anew starts a group.
+   * one may exceed. A batch that restarts the log starts a group.
    */
   #takeGroup(): readonly Pending[] {
     let count = 0;
