@@ -20,7 +20,7 @@ import { lessonDock } from './lesson/lesson.ts';
 import { linksView } from './links/links.ts';
 import { logView } from './log/log.ts';
 import { messagesView } from './messages/messages.ts';
-import { storyDock } from './messages/story.ts';
+import { narrationDock } from './messages/narration.ts';
 import { metricsView } from './metrics/metrics.ts';
 import { nodePage } from './node/node.ts';
 import { outputPage } from './output/output.ts';
@@ -55,7 +55,7 @@ export const PANES = register({
     keyTree,
     valueEditor,
   ],
-  docks: [storyDock, lessonDock],
+  docks: [narrationDock, lessonDock],
 });
 
 export const VIEWS = PANES.views.filter(({ parent }) => parent === undefined);

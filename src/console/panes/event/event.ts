@@ -14,8 +14,8 @@ import { keyName } from '../../input/key-input.ts';
 import type { EventRow } from '../../state/event-runs.ts';
 import { visibleEvents } from '../../state/events.ts';
 import type { Overlay } from '../../state/pane.ts';
+import { outcomeOfFault } from '../../state/prediction-reports.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
-import { outcomeOfFault } from '../../state/trial-reports.ts';
 import { renderEvent } from '../../widgets/event-row.ts';
 
 const findEvent = (state: State, seq: number): EventRow | undefined => visibleEvents(state).find((each) => each.seq === seq);

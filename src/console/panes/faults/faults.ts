@@ -16,9 +16,9 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { type Keymap, keyFor } from '../../input/keymap.ts';
 import { filtered, filterOf, wordFilter } from '../../state/filter.ts';
 import type { View } from '../../state/pane.ts';
+import { outcomeOfFault } from '../../state/prediction-reports.ts';
 import { slot } from '../../state/slot.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
-import { outcomeOfFault } from '../../state/trial-reports.ts';
 import { renderEndedFaults, renderPrediction, renderVerdict } from './predictions.ts';
 
 const selection = slot({ index: 0 });

@@ -7,8 +7,8 @@ import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { PredictionOutcome } from '../../state/outcome.ts';
+import { outcomeOfFault } from '../../state/prediction-reports.ts';
 import type { State } from '../../state/state.ts';
-import { outcomeOfFault } from '../../state/trial-reports.ts';
 
 /** Draws in a few words whether the forecast of a fault was right; empty for a fault without a forecast. */
 export function renderVerdict(state: State, fault: Pick<ActiveFault, 'id'>, glyphs: Glyphs): Span {

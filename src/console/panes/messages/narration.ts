@@ -36,7 +36,7 @@ function describeGoal(state: State, { reached, count, text, conclusion, problem,
     : [...done, [text, 'bold']];
 }
 
-export const storyDock: Dock = {
+export const narrationDock: Dock = {
   render: (state, glyphs) => {
     const { debug, narration, size } = state;
     const box = (title: string, texts: readonly Text[], remark: Row = []): readonly Row[] => {
