@@ -29,7 +29,6 @@ export interface DirectoryOptions {
   readonly tailEntries?: number;
 }
 
-/** What all steps of opening a data directory need. */
 export type DirectoryContext = Readonly<ReturnType<typeof createContext>>;
 
 export function createContext(disk: Disk, dir: string, identity: StorageOwner, options: DirectoryOptions) {

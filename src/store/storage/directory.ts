@@ -52,10 +52,7 @@ export function* readDirectory(context: DirectoryContext, skipsOld: boolean): Pr
   return { copies: [a, b], mark, snapshots, segments, skipped };
 }
 
-/**
- * The first log segment gets its name last, which completes the directory. All files are written at the same time, since a disk
- * syncs several files almost as fast as one.
- */
+/** The first segment gets its name last, which completes the directory. Files are synced together, which is faster. */
 export function* createDirectory(context: DirectoryContext): Procedure {
   const { disk, dir, walDir, identity, onProgress } = context;
   const copy = encodeHardStateCopy({ sequence: FIRST_HARD_STATE_SEQUENCE, hardState: NO_HARD_STATE, durableBatch: 0 }, identity);

@@ -6,7 +6,6 @@ export type RetryDelayScheduler = (again: () => void) => void;
 
 export const isDiskFullError = (error: Error | null): boolean => error !== null && toStorageError(error, '').kind === 'full';
 
-/** Tracks whether the node's disk is full, and repeats writes until there is room. */
 export class DiskFullRetry {
   readonly #pause: RetryDelayScheduler | null;
   readonly #watchPause: RetryDelayScheduler | null;
@@ -65,10 +64,7 @@ export class DiskFullRetry {
     });
   }
 
-  /**
-   * Stops repeating writes to a full disk, because the log is being closed: a write fails if there is no room at its next
-   * attempt.
-   */
+  /** Called when the log closes: a write then fails if there is no room at its next attempt. */
   giveUp(): void {
     this.#givesUp = true;
   }

@@ -8,20 +8,14 @@ export type { ErrorFirstResultCallback } from '../replica/ports.ts';
 
 export interface DiskFile {
   readonly path: string;
-  /**
-   * Writes all of `bytes` at `position` of the file, or fails; short writes are continued. `bytes` must not change until `done`
-   * is called.
-   */
+  /** Writes all of `bytes` or fails; short writes are continued. `bytes` must not change until `done` is called. */
   write(bytes: Buffer, position: number, done: ErrorFirstCallback): void;
   /**
    * Writes `bytes` to the file and syncs them. After an error their state on disk is unknown, and a later sync does not fix it:
    * they must be written again.
    */
   writeDurably(bytes: Buffer, position: number, done: ErrorFirstCallback): void;
-  /**
-   * Reads up to `count` bytes of the file from `position`; fewer only at its end. They may be placed in `room`, which must be
-   * large enough.
-   */
+  /** Reads fewer than `count` bytes only at the end. They may be placed in `room`, which must be large enough. */
   read(position: number, count: number, done: ErrorFirstResultCallback<Buffer>, room?: Buffer): void;
   /** Syncs the file (fdatasync). Its data and size are on the disk when `done` is called without an error. */
   sync(done: ErrorFirstCallback): void;
@@ -33,10 +27,7 @@ export interface DiskFile {
 export interface Disk {
   /** Returns monotonic milliseconds, used to measure how long syncs take. */
   now(): number;
-  /**
-   * Creates the directory and its missing parents, readable by the owner only, and makes their names durable. It is no error if
-   * the directory exists.
-   */
+  /** Also creates missing parents, for the owner only, and makes the names durable. The directory may exist already. */
   makeDir(path: string, done: ErrorFirstCallback): void;
   /** Creates an empty file, readable by the owner only; an existing file loses its content. Follows no symbolic link. */
   create(path: string, done: ErrorFirstResultCallback<DiskFile>): void;
@@ -49,10 +40,7 @@ export interface Disk {
   rename(from: string, to: string, done: ErrorFirstCallback): void;
   /** Removes a file's name from its directory. Open descriptors of the file stay valid. */
   unlink(path: string, done: ErrorFirstCallback): void;
-  /**
-   * Returns the number of free bytes on the disk that contains `path`. It is only a hint, since quotas and blocks reserved for
-   * the superuser are not considered.
-   */
+  /** Only a hint, since quotas and blocks reserved for the superuser are not considered. */
   freeBytes(path: string, done: ErrorFirstResultCallback<number>): void;
   /** Makes creations, renames and removals in this directory durable. */
   syncDir(path: string, done: ErrorFirstCallback): void;

@@ -30,10 +30,7 @@ export function encodeDurableMark(durableBatch: number, { clusterId, nodeId }: S
   return bytes;
 }
 
-/**
- * Returns the number of the last durable batch of log entries from its file; null if the file is damaged, missing or of another
- * member.
- */
+/** The number of the last durable batch; null if the file is damaged, missing or of another member. */
 export function decodeDurableMark(bytes: Buffer | null, identity: StorageOwner): number | null {
   if (bytes === null || bytes.length !== MARK_BYTES) return null;
   const durableBatch = readNeverAllZeroInteger(bytes, 8);
@@ -42,16 +39,11 @@ export function decodeDurableMark(bytes: Buffer | null, identity: StorageOwner):
 
 interface DurableMarkParts {
   readonly onError: (error: Error) => void;
-  /**
-   * Delays the write of the last durable batch's number, so that a busy log does not write it after each batch. Null: no delay.
-   */
+  /** Delays the write of the mark, so that a busy log does not write it after each batch. Null: no delay. */
   readonly pause: RetryDelayScheduler | null;
 }
 
-/**
- * Writes the number of the last durable batch of log entries to its file. During a write or a delay, only the newest number
- * waits.
- */
+/** Writes the number of the last durable batch. During a write or a delay, only the newest number waits. */
 export class DurableMark {
   readonly #file: DiskFile;
   readonly #identity: StorageOwner;

@@ -35,20 +35,12 @@ export interface SocketLock {
   release(): Promise<void>;
 }
 
-/**
- * Maximum number of attempts to take the directory lock while other processes start and end. After them, the lock counts as held.
- */
+/** Other processes may start and end meanwhile. After these attempts, the lock counts as held. */
 const MAX_TRIES = 100;
-/**
- * Error codes that mean that a directory cannot contain the lock's socket: its file system supports no sockets or links, or it is
- * not writable.
- */
+/** The directory's file system supports no sockets or links, or it is not writable. */
 const UNSUPPORTED: readonly string[] = ['EACCES', 'EINVAL', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP', 'EPERM', 'EROFS'];
 
-/**
- * Takes the directory lock for a purpose. Resolves to the holder if another process has it, and to null if the directory cannot
- * contain a socket.
- */
+/** Resolves to the holder if another process has the lock, and to null if the directory cannot contain a socket. */
 export async function acquireSocketLock(dir: string, purpose: string): Promise<SocketLock | DirectoryLockHolder | null> {
   const names = new LockNames(dir, purpose);
   let server: Server | null = null;
@@ -102,7 +94,6 @@ async function takeNumber(names: LockNames, draft: string): Promise<number | Dir
   return UNRESPONSIVE_HOLDER;
 }
 
-/** The numbered socket names of one directory lock, such as `.node.lock.7`. */
 class LockNames {
   readonly #folder: number;
   /**
@@ -128,10 +119,7 @@ class LockNames {
     return Math.max(0, ...this.#numbers());
   }
 
-  /**
-   * Takes the directory lock: gives the socket at `draft` the name with this number. Returns false when another process has the
-   * number.
-   */
+  /** Gives the socket at `draft` the name with this number. Returns false if another process has the number. */
   claim(draft: string, number: number): boolean {
     try {
       linkSync(draft, this.path(number));
@@ -146,10 +134,7 @@ class LockNames {
     for (const each of this.#numbers()) if (each < number) rmSync(this.path(each), { force: true });
   }
 
-  /**
-   * Releases the directory lock: an empty file with the next number replaces the socket, so that copies and archives of the
-   * directory contain no socket.
-   */
+  /** An empty file with the next number replaces the socket, so that copies and archives contain no socket. */
   leave(number: number): void {
     try {
       closeSync(openSync(this.path(number + 1), 'wx', 0o600));

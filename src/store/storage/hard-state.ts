@@ -26,9 +26,7 @@ import {
 
 export const HARD_STATE_FILE_NAMES = ['meta-a', 'meta-b'] as const;
 const HARD_STATE_FILE_BYTES = 512;
-/**
- * Sequence number of the first copies of term and vote in a new data directory. A higher one shows that the directory was used.
- */
+/** A higher sequence number shows that the directory was used. */
 export const FIRST_HARD_STATE_SEQUENCE = 1;
 const MAGIC = 0x4d46_5233;
 const VERSION = 2;
@@ -40,10 +38,7 @@ const MAX_VOTE_BYTES = 64;
 export interface HardStateCopy {
   readonly sequence: number;
   readonly hardState: HardState;
-  /**
-   * Number of the last durable batch of log entries when this copy of term and vote was written. If the log ends before it,
-   * entries are lost.
-   */
+  /** The last durable batch when this copy was written. If the log ends before it, entries are lost. */
   readonly durableBatch: number;
 }
 
@@ -70,15 +65,10 @@ export function readHardStateOwner(bytes: Buffer): StorageOwner | null {
   return { clusterId, nodeId: asNodeId(nodeId) };
 }
 
-/**
- * Returns the id of the cluster to which a stored copy of term and vote belongs; null for a copy that is damaged or cut short.
- */
+/** Null for a copy that is damaged or cut short. */
 export const readHardStateClusterId = (bytes: Buffer): string | null => readHardStateOwner(bytes)?.clusterId ?? null;
 
-/**
- * Decodes one of the two stored copies of term and vote. Returns null if it is damaged or cut short, and an error if it belongs
- * to another member or has another format version.
- */
+/** Null for a damaged or short copy; an error if it belongs to another member or has another format version. */
 export function decodeHardStateCopy(bytes: Buffer, file: string, identity: StorageOwner): HardStateCopy | StorageError | null {
   if (bytes.length !== HARD_STATE_FILE_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
   if (seededCrc32(bytes.subarray(8), 0) !== bytes.readUInt32LE(4)) return null;

@@ -12,7 +12,6 @@ import { procPath } from '../../base/platform.ts';
 export interface DirectoryLockHolder {
   /** Process id of the lock's holder; null if the holder does not answer or is in another process namespace. */
   readonly pid: number | null;
-  /** Describes the lock's holder in messages to people. */
   readonly description: string;
 }
 
@@ -31,17 +30,12 @@ export const UNRESPONSIVE_HOLDER: DirectoryLockHolder = {
   description: 'another process, which does not answer (it may be paused)',
 };
 
-/**
- * Returns the line with which a lock's holder answers a connection: only its process id, since some older releases understand no
- * more.
- */
+/** The holder answers only with its process id, since some older releases understand no more. */
 export const lockHolderPidResponse = (): string => `${process.pid}\n`;
 
 export const lockHolderIdentityResponse = (): string => `${process.pid} ${processNamespace()} ${hostname() || '-'}\n`;
 
-/**
- * Listens on a lock's Unix socket and answers each connection with `answer`. Resolves to null if another process has the socket.
- */
+/** Answers each connection with `answer`. Resolves to null if another process has the socket. */
 export function listenOnSocketPath(path: string, answer: string): Promise<Server | null> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => {
@@ -81,10 +75,7 @@ export function queryDirectoryLockHolder(path: string): Promise<DirectoryLockHol
   });
 }
 
-/**
- * Derives the state of a lock's holder from the error of a connection to its socket. EAGAIN: the queue of a paused holder is
- * full. EACCES: this user may not connect, so the socket may have a holder.
- */
+/** EAGAIN: the queue of a paused holder is full. EACCES: this user may not connect, so there may be a holder. */
 function stateAfter(code: unknown): DirectoryLockHolderState {
   if (code === 'ECONNREFUSED') return 'dead';
   if (code === 'ENOENT') return 'absent';
@@ -98,9 +89,7 @@ function holderOf(text: string): DirectoryLockHolder {
   return { pid: null, description: `process ${id} of another container, host name ${JSON.stringify(host)}` };
 }
 
-/**
- * Returns the id of this process's namespace for process ids. A process id from another namespace means nothing to this process.
- */
+/** A process id from another namespace means nothing to this process. */
 function processNamespace(): string {
   const link = procPath('self/ns/pid');
   try {

@@ -32,14 +32,10 @@ export interface DirectoryLock {
   readonly coversContainers: boolean;
 }
 
-/** An error: a process, possibly this one, already holds the lock of the directory. */
 export class DirectoryLockHeldError extends StorageError {
   override readonly name = 'DirectoryLockHeldError';
   readonly directory: string;
-  /**
-   * Process id of the lock's holder; null when the holder does not answer, for instance because it is paused, or runs in another
-   * container.
-   */
+  /** Null if the holder does not answer, as when it is paused, or runs in another container. */
   readonly pid: number | null;
 
   constructor(directory: string, purpose: string, pid: number | null, holder: string = describe(pid)) {
@@ -51,13 +47,10 @@ export class DirectoryLockHeldError extends StorageError {
 
 const describe = (pid: number | null): string => (pid === null ? UNRESPONSIVE_HOLDER.description : `process ${pid}`);
 
-/** Maximum number of attempts to take the directory lock while its holders end. After them, the lock counts as held. */
+/** Holders may end meanwhile. After these attempts, the lock counts as held. */
 const MAX_TRIES = 5;
 
-/**
- * Takes the directory lock for a purpose. Rejects with DirectoryLockHeldError if a process holds it, or with the system's error
- * if `dir` cannot be accessed.
- */
+/** Rejects with DirectoryLockHeldError if a process holds it, or with a system error if `dir` is inaccessible. */
 export async function acquireDirectoryLock(dir: string, purpose: string): Promise<DirectoryLock> {
   if (LOCK_KIND === 'sockets') return lockTwice(abstractName(hashOf(dir, purpose)), dir, purpose);
   if (LOCK_KIND === 'file') return lockFile(dir, purpose);

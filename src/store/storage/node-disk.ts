@@ -14,10 +14,7 @@ const DIR_MODE = 0o700;
 class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
-  /**
-   * A second descriptor of the file, opened with O_DSYNC for durable writes; null before the first such write, and where O_DSYNC
-   * is not supported.
-   */
+  /** A second descriptor with O_DSYNC; null before the first durable write, and where O_DSYNC is not supported. */
   #durable: number | null = null;
   /** Opens the same file again, also after a rename; null where that is not possible. */
   #reopenPath: string | null;
@@ -32,10 +29,7 @@ class NodeFile implements DiskFile {
     this.#write(this.#descriptor, bytes, position, done);
   }
 
-  /**
-   * Writes to the file and syncs it in one system call. For a small write this takes a third less time than two calls, and half
-   * of the processor time.
-   */
+  /** One system call. For a small write this takes a third less time than two calls, and half the processor time. */
   writeDurably(bytes: Buffer, position: number, done: ErrorFirstCallback): void {
     if (this.#durable !== null) this.#write(this.#durable, bytes, position, done);
     else if (this.#reopenPath === null) writeAndSyncFile(this, bytes, position, done);
@@ -156,10 +150,7 @@ export const nodeFsDisk: Disk = {
 
 const refuseWriting = (path: string, done: (error: Error) => void): void => done(new Error(`${path} is only read here`));
 
-/**
- * Access to the file system that refuses all changes, for reading a node's data directory without risk, even on a read-only file
- * system.
- */
+/** Refuses all changes, to read a node's data directory without risk, even on a read-only file system. */
 export const readOnlyNodeFsDisk: Disk = {
   ...nodeFsDisk,
   makeDir: refuseWriting,

@@ -25,12 +25,8 @@ import { decodeLogSegmentHeader, type StorageOwner } from './wal/segment.ts';
 type Copies = readonly (HardStateCopy | null)[];
 type Segments = DirectoryContents['segments'];
 
-/** How a node treats a damaged log at startup. */
 export interface LogDamagePolicy {
-  /**
-   * Whether this node is the only voter. No other node then has the lost entries, so starting with a damaged log needs
-   * `acceptLoss`.
-   */
+  /** Whether this node is the only voter. No other has the lost entries, so a damaged log needs `acceptLoss`. */
   readonly alone: boolean;
   /** Whether an operator accepts that log entries are lost: the rest of the log then counts as complete. */
   readonly acceptLoss: boolean;
@@ -117,10 +113,7 @@ export function planStorageRecovery(
 }
 
 const NO_STATE: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
-/**
- * Replaces the stored term and vote when both copies are damaged. This is safe only for a single voter, which can only have voted
- * for itself.
- */
+/** Replaces two damaged copies. This is safe only for a single voter, which can only have voted for itself. */
 const LOST_VOTE: ChosenHardStateCopy = {
   copy: { sequence: FIRST_HARD_STATE_SEQUENCE, hardState: NO_STATE, durableBatch: 0 },
   repair: true,
@@ -154,10 +147,7 @@ function withoutGap(
   return unreadableLogScan(snapshots.damage ?? new StorageError({ kind: 'corrupt', file, offset: null, detail }));
 }
 
-/**
- * Whether the log contains the last entry that the snapshot covers. Only then do later entries belong to the same log
- * (openraft#559).
- */
+/** Only if the log has the snapshot's last entry do its later entries belong to the same log (openraft#559). */
 function holdsEndOf({ last }: StoredSnapshot, { entries, offset }: RaftLogScanResult): boolean {
   if (last.index === offset.index) return last.term === offset.term;
   const position = last.index - offset.index - 1;

@@ -74,7 +74,6 @@ export function* repairLogEnd({ disk, dir, walDir }: DirectoryContext, plan: Sto
 const quarantineName = (repair: HardStateCopy | null, name: string): string =>
   repair === null ? name : `term-${repair.hardState.term}-${name}`;
 
-/** Describes the damage of a log and its repair, for the node's messages. */
 export function createLogDamageReport(
   { dir }: DirectoryContext,
   damage: StorageError,

@@ -45,12 +45,9 @@ export class StorageError extends Error {
   }
 }
 
-/**
- * Error codes of system calls that fail because space is missing: disk full, user quota exceeded, or maximum file size reached.
- */
+/** Disk full, user quota exceeded, or maximum file size reached. */
 const NO_ROOM: readonly string[] = ['ENOSPC', 'EDQUOT', 'EFBIG'];
 
-/** Converts an error of a system call to a StorageError. */
 export function toStorageError(error: Error, file: string): StorageError {
   if (error instanceof StorageError) return error;
   const code = systemErrorCodeOf(error) ?? '';

@@ -34,10 +34,7 @@ export class SimFileContents {
     return true;
   }
 
-  /**
-   * Models a kernel after a failed sync of the simulated file: the pages count as clean although the disk never got them
-   * (ATC'20).
-   */
+  /** Models a kernel after a failed sync: the pages count as clean although the disk never got them (ATC'20). */
   forget(): void {
     this.changes = [];
   }

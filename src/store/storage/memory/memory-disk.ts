@@ -8,7 +8,6 @@ import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from '../disk.ts';
 import { SIM_DISK_SECTOR_BYTES, SimFileContents } from './contents.ts';
 
-/** An operation that was requested from the simulated disk and not carried out yet. */
 export interface PendingSimDiskOperation {
   readonly operation: SimDiskOperationKind;
   readonly path: string;
@@ -38,7 +37,6 @@ export type SimDiskOperationKind =
   | 'syncDir';
 
 export class CrashableMemoryDisk implements Disk {
-  /** Number of operations that the simulated disk has carried out so far. */
   steps = 0;
   /** Number of the operation before which the simulated disk crashes. Default: never. */
   crashAt = Number.POSITIVE_INFINITY;
@@ -63,10 +61,7 @@ export class CrashableMemoryDisk implements Disk {
   #queue: PendingSimDiskOperation[] = [];
   readonly #order: RandomSource | null;
 
-  /**
-   * Creates an empty simulated disk. `order`: random source for the order of concurrent operations; null: they are carried out in
-   * the order of their requests.
-   */
+  /** `order` shuffles concurrent operations. With null, they run in the order of their requests. */
   constructor(order: RandomSource | null = null) {
     this.#order = order;
   }
@@ -143,10 +138,7 @@ export class CrashableMemoryDisk implements Disk {
     return this.#contents(path).current;
   }
 
-  /**
-   * Flips one bit of a file on the simulated disk, in its durable and in its current content; returns false if the file is
-   * shorter.
-   */
+  /** Changes both the durable and the current content. Returns false if the file is shorter. */
   flip(path: string, at: number, bit: number): boolean {
     return this.#contents(path).flip(at, bit);
   }
@@ -333,10 +325,7 @@ export class CrashableMemoryDisk implements Disk {
   }
 }
 
-/**
- * Number of bytes that a write of `count` bytes at offset `at` has before its last sector boundary. A failing write to the
- * simulated disk may write only these.
- */
+/** The bytes of a write before its last sector boundary. A failing write may write only these. */
 export function bytesInFullSectors(at: number, count: number): number {
   const end = at + count;
   return Math.max(0, end - (end % SIM_DISK_SECTOR_BYTES) - at);
@@ -349,7 +338,6 @@ function rename(names: Map<string, SimFileContents>, { removed, added }: NameCha
 
 const dirOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
-/** Creates an error for the simulated disk like those of Node's file system, with this code. */
 export function createSimFileSystemError(code: string): Error {
   return Object.assign(new Error(`${code}: injected`), { code });
 }

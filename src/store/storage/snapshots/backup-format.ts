@@ -98,7 +98,6 @@ export class BackupEncoder {
 }
 
 export interface BackupDescription extends SnapshotContentSummary {
-  /** Time at which the backup or snapshot was made. */
   readonly time: WallClockTime;
   /** Id of the last log entry that a node's snapshot covers. A backup belongs to no log and has index 0. */
   readonly last: SnapshotFooter['last'];
@@ -129,9 +128,7 @@ export class BackupVerifier {
     this.#parser.push(bytes);
   }
 
-  /**
-   * Completes the check of a backup. Throws SnapshotCorruptionError, or a RangeError if the content does not match the footer.
-   */
+  /** Throws SnapshotCorruptionError, or a RangeError if the content does not match the footer. */
   end(): BackupDescription {
     const { counts, last, time } = this.#parser.end();
     const summary = this.#summary.finish();

@@ -88,10 +88,7 @@ export function encodeSnapshotHeader(
 
 export const encodedSnapshotFrameBytes = (body: Buffer): number => FRAME_HEADER_BYTES + body.length;
 
-/**
- * Encodes a frame, the unit of a snapshot file that has its own checksum. `room`: buffer for the result, with at least
- * `encodedSnapshotFrameBytes(body)` bytes.
- */
+/** A frame has its own checksum. `room` must have at least `encodedSnapshotFrameBytes(body)` bytes. */
 export function encodeSnapshotFrame(body: Buffer, previous: number, room?: Buffer): EncodedSnapshotFrame {
   return frame(body, body.length, previous, room);
 }
@@ -153,10 +150,7 @@ export class SnapshotParser {
     this.#onChunk = onChunk;
   }
 
-  /**
-   * Parses the next portion of the snapshot. Throws SnapshotCorruptionError. The caller may reuse `bytes` afterwards, so a chunk
-   * is valid only until the next call.
-   */
+  /** Throws SnapshotCorruptionError. The caller may reuse `bytes`, so a chunk is valid only until the next call. */
   push(bytes: Buffer): void {
     let at = 0;
     while (this.#restBytes > 0 && at < bytes.length) {

@@ -18,10 +18,7 @@ interface GroupPlace {
   readonly seed: number;
 }
 
-/**
- * Encodes one group of log batches, which are written and synced together. The buffer is reused, since only one group is written
- * at a time.
- */
+/** Encodes the batches that are synced together. The buffer is reused, since only one group is written at a time. */
 export class GroupCommitEncoder {
   #bytes = Buffer.allocUnsafe(FIRST_BYTES);
   /**
@@ -36,7 +33,6 @@ export class GroupCommitEncoder {
     this.#commitKnown = commitHint;
   }
 
-  /** Returns the size in bytes that these batches have as log records. */
   size(batches: readonly RaftPersistBatch[]): number {
     let bytes = 0;
     for (const { entries } of batches) {
@@ -45,10 +41,7 @@ export class GroupCommitEncoder {
     return bytes;
   }
 
-  /**
-   * Encodes all entries of `batches` as one batch of log records. The returned `chain` is the last header checksum, with which
-   * the next group continues.
-   */
+  /** Encodes all entries as one batch of records. The next group continues with the returned `chain`. */
   encode(batches: readonly RaftPersistBatch[], place: GroupPlace): { readonly bytes: Buffer; readonly chain: number } {
     const { batch, durableBatch, seed } = place;
     this.#fit(this.size(batches));

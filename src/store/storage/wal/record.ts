@@ -27,10 +27,7 @@ const VERSION = 1;
 
 export const FIRST_IN_BATCH = 1;
 export const LAST_IN_BATCH = 2;
-/**
- * Flag of a log record whose text contains NUL characters. The text's bytes are stored inverted, and are then never zero, since
- * no byte of UTF-8 text is 0xff.
- */
+/** A text with NUL characters is stored inverted. Its bytes are then never zero, since UTF-8 has no 0xff. */
 const INVERTED = 4;
 
 const KINDS = ['noop', 'command', 'config'] as const satisfies readonly LogEntry['kind'][];
@@ -38,17 +35,13 @@ const KINDS = ['noop', 'command', 'config'] as const satisfies readonly LogEntry
 /** Computes a CRC-32 that starts from `seed`; a different seed always gives a different result for the same bytes. */
 export const seededCrc32 = (bytes: Buffer, seed: number): number => crc32(bytes, seed);
 
-/** The fields of a log record beside its entry. */
 export interface LogRecordMetadata {
   readonly batch: number;
   /** Position of the log record in its batch: a bitwise combination of FIRST_IN_BATCH and LAST_IN_BATCH. */
   readonly flags: number;
   /** Header checksum of the previous log record. It shows whether records are lost, swapped or repeated. */
   readonly previous: number;
-  /**
-   * Number of the last batch that was known to be on the disk when this log record was written. Recovery uses it to tell torn
-   * writes from damage.
-   */
+  /** The last batch known to be on disk when this record was written. It tells torn writes from damage. */
   readonly durableBatch: number;
   readonly commitHint: number;
 }

@@ -41,9 +41,7 @@ import {
 } from './segment.ts';
 
 const SECTOR_BYTES = 512;
-/**
- * A write that stopped within a log record leaves at least this many zero bytes at the record's end. Valid records have fewer.
- */
+/** A write that stopped within a record leaves at least this many zeros at its end. Valid records have fewer. */
 const UNWRITTEN_BYTES = 8;
 
 /**
@@ -171,10 +169,7 @@ class Scan {
     }
   }
 
-  /**
-   * Returns why a valid record header is wrong at this position of the log: it is stale, misplaced or repeated. Null if it is
-   * right.
-   */
+  /** Why a valid header is wrong at this position: it is stale, misplaced or repeated. Null if it is right. */
   #findProblem(header: LogRecordHeader): string | null {
     const { index, term: inTerm, batch } = header;
     const starts = (header.flags & FIRST_IN_BATCH) !== 0;
@@ -222,10 +217,7 @@ class Scan {
     this.#open = null;
   }
 
-  /**
-   * Removes the log entries before `keepFrom`, which were read without their text. No batch is incomplete at this point, so no
-   * replacement must be undone.
-   */
+  /** Drops the entries before `keepFrom`, which were read without text. No batch is open, so nothing must be undone. */
   #forgetOld(): void {
     this.#entries.forgetBefore(this.#keepFrom);
   }
@@ -285,10 +277,7 @@ class Scan {
     return this.#cut(findEndOfNonZeroBytes(bytes));
   }
 
-  /**
-   * Returns the highest durable batch number in the header of the damaged log record and in all later ones. It may prove that the
-   * damaged batch was durable.
-   */
+  /** The highest durable batch in this header and all later ones. It may prove that the damaged batch was durable. */
   #laterEvidence(header: LogRecordHeader | null): number {
     let durable = header?.durableBatch ?? 0;
     let from = this.#end + 8;
@@ -357,10 +346,7 @@ const viewOf = (bytes: Buffer): BufferWithView => ({
   view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength),
 });
 
-/**
- * Whether a disk sector, or the part of a sector within these bytes, is all zeros. No valid log record has one, so the sector was
- * not written.
- */
+/** No valid record has a sector, or the part of one within these bytes, that is all zeros: it was not written. */
 function hasZeroedSector(bytes: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to; ) {
     const end = Math.min(to, at - (at % SECTOR_BYTES) + SECTOR_BYTES);

@@ -34,7 +34,6 @@ export class ScannedLogEntries {
     return before === -1 ? this.offset.term : 0;
   }
 
-  /** Keeps the first `count` log entries and removes all later ones. */
   cut(count: number): void {
     this.packed.cut(count);
   }

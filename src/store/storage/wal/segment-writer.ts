@@ -37,23 +37,16 @@ export interface SegmentWriterOptions {
   readonly extents: readonly LogSegmentHighestIndex[];
 }
 
-/** The last batch and the last entry of the log that are durable on disk. */
 export interface DurableLogEnd {
   readonly batch: number;
   readonly last: LogEntryId;
 }
 
-/**
- * Share of the log's preallocated space that is kept free for deletes and the first entries of new leaders while the disk is
- * full.
- */
+/** Share of the preallocated space that a full disk keeps for deletes and the first entries of new leaders. */
 const KEPT_SHARE = 1 / 4;
 const SMALL_SHARE = 1 / 16;
 const PROBE_BYTES = 4_096;
-/**
- * Number of checks of a full disk after which the log tries to grow although too few bytes seem free: the number of free bytes is
- * only a hint.
- */
+/** After this many checks, the log tries to grow although too few bytes seem free: that number is only a hint. */
 const LOOKS_PER_TRY = 25;
 
 interface Group {
@@ -62,10 +55,7 @@ interface Group {
   readonly highest: LogIndex;
 }
 
-/**
- * Appends records to the log's last segment, and starts the next one when it is full. The caller waits for each call before the
- * next.
- */
+/** Appends to the last segment, and starts the next when it is full. The caller makes one call at a time. */
 export class LogSegmentWriter {
   readonly #options: SegmentWriterOptions;
   #file: DiskFile;
@@ -78,10 +68,7 @@ export class LogSegmentWriter {
   #filling = false;
   #whenFilled: (() => void) | null = null;
   #zeros: Buffer | null = null;
-  /**
-   * True after writing zeros ahead of the log's end has failed for another reason than a full disk. The log can still be written
-   * without them.
-   */
+  /** Writing zeros ahead has failed for another reason than a full disk. The log can be written without them. */
   #fillOff = false;
   /** Error of the last attempt to extend the log's file, as long as the disk is full; null otherwise. */
   #lack: Error | null = null;
@@ -154,10 +141,7 @@ export class LogSegmentWriter {
     else this.#filled(() => this.#growFor(bytes, this.#unlessSmall(bytes, done)));
   }
 
-  /**
-   * Wraps a callback so that a small group of log records is written even if the disk is full: the zeros written ahead may have
-   * room for it.
-   */
+  /** Lets a small group be written even if the disk is full: the zeros written ahead may have room for it. */
   #unlessSmall(bytes: number, done: ErrorFirstCallback): ErrorFirstCallback {
     return (error) => {
       if (!this.#options.room.isLacking(error)) done(error);
@@ -230,10 +214,7 @@ export class LogSegmentWriter {
     room.later(() => this.#lookForRoom());
   }
 
-  /**
-   * Tries to extend the log's file once enough bytes of the disk are free. Trying earlier would take the room that a vote may
-   * need.
-   */
+  /** Extends the file once enough bytes are free. Trying earlier would take the room that a vote may need. */
   #lookForRoom(looks = 1): void {
     const { disk, room, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
@@ -244,10 +225,7 @@ export class LogSegmentWriter {
     });
   }
 
-  /**
-   * Detects a full disk before the zeros written ahead in the log are used up. All nodes on that disk then refuse writes at about
-   * the same time.
-   */
+  /** Detects a full disk before the zeros written ahead are used up, so all nodes on it refuse writes at about one time. */
   #lookAhead(): void {
     const { disk, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
@@ -256,10 +234,7 @@ export class LogSegmentWriter {
     });
   }
 
-  /**
-   * Restarts the log after the entries that a received snapshot replaces, and removes the old segments. `end`: the last of
-   * these entries.
-   */
+  /** Restarts the log after `end`, the last entry of a received snapshot, and removes the old segments. */
   reset(end: DurableLogEnd, done: ErrorFirstCallback): void {
     const begin = (next: ErrorFirstCallback): void => this.#rotate(end, true, next);
     this.#filled(() =>
@@ -272,10 +247,7 @@ export class LogSegmentWriter {
     );
   }
 
-  /**
-   * Removes the log segments without entries after `upTo`, which a snapshot replaces. After a crash, some of them may still
-   * exist.
-   */
+  /** Removes the segments without entries after `upTo`. After a crash, some of them may still exist. */
   remove(upTo: LogIndex, done: ErrorFirstCallback): void {
     const gone = this.#extents.filter(({ segment, highest }) => highest <= upTo && segment !== this.#segment);
     // Position of the first log segment that is still needed. Only the segments before it are removed, since each one is needed

@@ -45,7 +45,6 @@ export interface LogSegmentHeader {
   readonly isReset: boolean;
 }
 
-/** The header of the first log segment in a new data directory. */
 export const FIRST_LOG_SEGMENT_HEADER: LogSegmentHeader = {
   segment: 1,
   previous: 0,
@@ -67,10 +66,7 @@ export function parseLogSegmentNumber(name: string): number | null {
   return /^\d{8}\.log$/.test(name) ? Number(name.slice(0, 8)) : null;
 }
 
-/**
- * Writes the node to which a data file belongs at offset `at`: length of the node id, cluster id and node id, in at most 88
- * bytes.
- */
+/** Writes the length of the node id, the cluster id and the node id, in at most 88 bytes. */
 export function encodeStorageOwner(target: Buffer, at: number, { clusterId, nodeId }: StorageOwner): void {
   target.writeUInt8(Buffer.byteLength(nodeId), at);
   target.write(clusterId, at + 8, 'hex');
@@ -108,16 +104,10 @@ export function readLogSegmentOwner(bytes: Buffer): StorageOwner | null {
   return { clusterId, nodeId: asNodeId(nodeId) };
 }
 
-/**
- * Returns the seed for the checksums of all records in a log segment: the checksum of its header. A record of another segment is
- * therefore never valid.
- */
+/** The checksum of the header seeds those of all records, so a record of another segment is never valid. */
 export const logSegmentChecksumSeed = (bytes: Buffer): number => bytes.readUInt32LE(4);
 
-/**
- * Decodes the header of a log segment. Returns an error for a damaged header, for a file of another member, and for one with a
- * wrong name.
- */
+/** Returns an error for a damaged header, for a file of another member, and for one with a wrong name. */
 export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: StorageOwner): LogSegmentHeader | StorageError {
   const damaged = (offset: number, detail: string): StorageError => new StorageError({ kind: 'corrupt', file, offset, detail });
   if (bytes.length < LOG_SEGMENT_HEADER_BYTES) return damaged(bytes.length, 'the file ends within its header');
@@ -142,10 +132,7 @@ export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: St
   return file.endsWith(name) ? header : damaged(16, `this file is ${name} under another name`);
 }
 
-/**
- * Creates the error for a data file with an unknown format version. The file's checksum is valid, so another release of this
- * program wrote it.
- */
+/** The file's checksum is valid, so another release of this program wrote it. */
 export function unknownFormatError(version: number, file: string): StorageError {
   return new StorageError({ kind: 'version', file, offset: 8, detail: `version ${version} of the format is not known here` });
 }

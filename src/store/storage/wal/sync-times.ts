@@ -3,7 +3,6 @@ const WINDOW = 1_024;
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk } from '../disk.ts';
 
-/** Durations of a node's last disk syncs, for its status. */
 export class DiskSyncDurationStats {
   readonly #onSync: ((milliseconds: number) => void) | undefined;
   readonly #ring = new Float64Array(WINDOW);
@@ -27,7 +26,6 @@ export class DiskSyncDurationStats {
   }
 }
 
-/** Wraps an asynchronous step that syncs a file, so that its duration is recorded. */
 export function withSyncDurationRecording(
   disk: Pick<Disk, 'now'>,
   syncTimes: DiskSyncDurationStats,

@@ -71,10 +71,7 @@ export class WriteAheadLog implements RaftLogStore {
     this.#buffer = new GroupCommitEncoder(options.commitHint);
   }
 
-  /**
-   * Writes a batch of log entries. `done` is called synchronously only after a failure, which is final, or if there is nothing to
-   * write.
-   */
+  /** `done` is called synchronously only after a failure, which is final, or if there is nothing to write. */
   append(batch: RaftPersistBatch, done: LogAppendCallback): void {
     const refusal = this.#failure ?? (this.#closing === null ? null : closedError(this.#options.dir));
     if (refusal !== null) {
@@ -112,10 +109,7 @@ export class WriteAheadLog implements RaftLogStore {
     if (!this.#working) this.#finish(done);
   }
 
-  /**
-   * Makes all waiting and later appends to the log fail with the first error. Also called for errors of the file with the last
-   * synced batch's number.
-   */
+  /** Makes all waiting and later appends fail with the first error. Also called for errors of the durable mark. */
   readonly fail = (error: Error): void => {
     this.#failure ??= toStorageError(error, this.#options.dir);
   };
