@@ -15,10 +15,7 @@ import type { ClusterSettings, LogRow, MemberStatus } from '../../store/replica/
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
 
-/**
- * Optional features of a cluster driver. `power-loss` needs nodes that log their disk operations, so that a power loss
- * can be simulated.
- */
+/** `power-loss` needs nodes that log their disk operations. */
 export type DriverCapability =
   | 'process-faults'
   | 'link-faults'
@@ -27,10 +24,7 @@ export type DriverCapability =
   | 'transfer-leadership'
   | 'elections'
   | 'member-changes'
-  /**
-   * The database engine deletes old revisions of keys on command. Defragmentation, a separate command, frees their space in the
-   * database files.
-   */
+  /** The engine deletes old revisions on command. Defragmentation, a separate command, frees their space. */
   | 'compaction'
   | 'defragmentation'
   | 'alarms'
@@ -43,10 +37,7 @@ export type DriverCapability =
 
 export type NodeProcessState = 'up' | 'down' | 'paused';
 
-/**
- * Size of a node's database file. `allocatedBytes` is its size on disk, which includes deleted data until the file is
- * defragmented.
- */
+/** `allocatedBytes` is the size on disk, which includes deleted data until the file is defragmented. */
 export interface EtcdDatabaseSize {
   readonly usedBytes: number;
   readonly allocatedBytes: number;
@@ -54,10 +45,7 @@ export interface EtcdDatabaseSize {
   readonly quotaBytes: number | null;
 }
 
-/**
- * Alarm of an etcd node. `no-space`: its database has reached the quota, and the cluster refuses writes until the alarm is
- * disarmed.
- */
+/** `no-space`: the database has reached the quota, and writes are refused until the alarm is disarmed. */
 export type EtcdMemberAlarm = 'no-space' | 'corrupt';
 
 export interface EtcdAlarm {
@@ -72,7 +60,6 @@ export interface DataComparison {
   readonly skipped: readonly { readonly node: NodeId; readonly reason: string }[];
 }
 
-/** What concerns etcd's databases together. */
 export interface EtcdDatabasesStatus {
   /** Alarms of members that have left. They still block writes. */
   readonly formerAlarms?: readonly EtcdAlarm[] | undefined;
@@ -81,7 +68,6 @@ export interface EtcdDatabasesStatus {
 }
 
 export interface SnapshotPart {
-  /** The node that sends the snapshot. */
   readonly node: string;
   /** The node has no leader, so others may have newer data. */
   readonly mayBeStale: boolean;
@@ -95,7 +81,6 @@ export interface UsageOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Load that this program causes by polling the status of nodes that send no events. */
 export interface StatusPollingLoad {
   /** Requests per second that this program sends to one node: the highest rate of all nodes. */
   readonly requestsPerSecond: number;
@@ -103,10 +88,7 @@ export interface StatusPollingLoad {
   readonly isSlowedDown: boolean;
 }
 
-/**
- * A node of the cluster as this program sees it. `status` is its latest response, kept when the node is gone; `seenAt` tells its
- * age.
- */
+/** A node as this program sees it. `status` is its latest response, which is kept when the node is gone. */
 export interface ObservedNode {
   readonly id: NodeId;
   /** Other names that select the node in commands. For etcd, first the member's full name, then its id. */
@@ -130,7 +112,6 @@ export interface ObservedNode {
   readonly exitReason?: string | undefined;
 }
 
-/** What `doctor` compares beyond the status. */
 export interface ClusterAudit {
   readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;
   /** Why a running node did not list its credentials. */
@@ -188,28 +169,18 @@ export interface ClusterStatus {
 /** A Raft invariant and the result of its checks so far. A violation is permanent. */
 export interface InvariantCheckResult extends ClusterInvariantDescription {
   readonly state: 'holds' | 'broken' | 'not-yet';
-  /** How many comparisons have checked this Raft invariant so far. */
   readonly checked: number;
   /** When this Raft invariant was last checked, in wall-clock milliseconds since 1970; null if it never was. */
   readonly lastAt: number | null;
-  /**
-   * Describes the first violation of this Raft invariant; null if there is none. May contain characters from peers: escape it
-   * before drawing.
-   */
+  /** The first violation, if any. May contain characters from peers: escape it before drawing. */
   readonly detail: string | null;
 }
 
-/**
- * The range of log entries that was compared entry by entry between the nodes. Skipped entries are checked only through
- * hashes of the state.
- */
+/** The entries that were compared one by one between nodes. Skipped ones are checked only through state hashes. */
 export interface ComparedLogRange {
   readonly from: number;
   readonly to: number;
-  /**
-   * Number of committed log entries that were not read for the comparison between the nodes yet, on the node where this backlog
-   * is largest.
-   */
+  /** Committed entries that were not read yet, on the node with the largest backlog. */
   readonly behind: number;
   /** Number of log entries that were never compared between the nodes, since the log grew faster than it was read. */
   readonly skipped: number;
@@ -218,9 +189,7 @@ export interface ComparedLogRange {
 /** Result of the linearizability check of this program's own reads and writes. */
 export interface LinearizabilityStatus {
   readonly verdict: 'none' | 'linearizable' | 'not-linearizable' | 'gave-up';
-  /** Number of operations that were checked for linearizability. */
   readonly checked: number;
-  /** Number of recorded operations that wait for their linearizability check. */
   readonly waiting: number;
   /** Number of operations that are never checked for linearizability, since the buffer was full or the search gave up. */
   readonly leftOut: number;
@@ -259,7 +228,6 @@ export interface ClusterEvent {
   readonly raft?: RaftEvent;
 }
 
-/** An operation on the cluster: faults, process control, leadership and member changes. */
 export type ClusterAction =
   | FaultAction
   | { readonly type: 'restart' | 'resume'; readonly nodes: readonly NodeId[] }
@@ -282,10 +250,7 @@ export type ClusterAction =
 /** Address of a new member; null for a free port on this machine. */
 export type NewMemberAddress = { readonly host: string; readonly port: number } | null;
 
-/**
- * A change of the cluster's members. `force` allows a change after which writes may stop. `out` is the operator's
- * folder (written by `init`), in which the new member's folder is created.
- */
+/** `force` allows a change after which writes may stop. `out` is the operator's folder, for the new member's files. */
 export type MembershipChangeAction =
   /** Adds a member. `node` is its name; null selects the next free name. */
   | {
@@ -310,30 +275,21 @@ export function isMembershipChangeAction(action: ClusterAction): action is Membe
   return action.type.endsWith('-member');
 }
 
-/**
- * What an action on the cluster has done. `text` describes it in one line: `killed n2 (pid 4211)`. `fault` is the id of the fault
- * that is active afterwards; null if there is none.
- */
+/** `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active afterwards. */
 export interface ClusterActionResult {
   readonly text: string;
-  /** Further lines for the user. */
   readonly notes?: readonly string[];
   readonly fault: number | null;
 }
 
-/**
- * How much is stored and written in one level of the key hierarchy, by prefix. Prefixes are user data: escape them before
- * drawing.
- */
+/** One level of the key hierarchy. Prefixes are user data: escape them before drawing. */
 export interface KeyStorageUsageByPrefix {
   readonly keys: number;
   /** Keys, size and recent writes of each prefix, the largest prefix first. */
   readonly rows: readonly {
     readonly prefix: string;
     readonly keys: number;
-    /**
-     * Size of the data below this key prefix, in bytes; null if the database engine would have to read all values to compute it.
-     */
+    /** Null if the engine would have to read all values to compute it. */
     readonly bytes: number | null;
     readonly writes: number;
     readonly writers: readonly { readonly session: number | null; readonly name: string | null; readonly writes: number }[];
@@ -373,9 +329,7 @@ export interface ClusterDriver {
   status(): ClusterStatus;
   /** Asks every node for its status once and resolves when all have answered or `timeoutMs` has passed. */
   refresh(timeoutMs: number): Promise<void>;
-  /**
-   * Calls `listener` after changes of the cluster status, at most once per event-loop turn. Returns a function that ends this.
-   */
+  /** Calls `listener` after changes, at most once per event-loop turn. Returns a function that unsubscribes. */
   onStatus(listener: () => void): () => void;
   /** Calls `listener` with each past event of the cluster in order, then with each new one. */
   onEvent(listener: (event: ClusterEvent) => void): () => void;
@@ -391,23 +345,15 @@ export interface ClusterDriver {
   snapshot?(signal: AbortSignal): AsyncIterable<SnapshotPart>;
   /** Latest results of the checks of Raft's invariants and of linearizability; null if this driver checks nothing. */
   checks(): SafetyChecks | null;
-  /**
-   * Calls `listener` when a check of Raft's invariants or of linearizability has a new verdict, not when only its counters grow.
-   */
+  /** Calls `listener` when a check has a new verdict, not when only its counters grow. */
   onChecks(listener: () => void): () => void;
-  /**
-   * Reports a write that was acknowledged to another client than this driver, so that its log entry is checked like the
-   * driver's own writes.
-   */
+  /** Reports a write that was acknowledged to another client, so that it is checked like the driver's own. */
   noteAcknowledged(written: Written): void;
   /** Whether the operator's folder knows this node. After an interrupted `member remove`, the cluster does not. */
   hasFolderOf?(node: string): boolean;
   act(action: ClusterAction): Promise<ClusterActionResult>;
   /** Makes the driver leave the nodes running when it closes, even if this program launched them. */
   detach(): void;
-  /**
-   * Ends the use of the cluster: heals the faults that this driver injected, stops the nodes if this program owns them, and
-   * closes all connections.
-   */
+  /** Heals the faults that this driver injected, stops the nodes if it owns them, and closes all connections. */
   close(): Promise<void>;
 }

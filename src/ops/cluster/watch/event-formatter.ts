@@ -28,10 +28,7 @@ export class RaftEventFormatter {
   readonly #leaders = new Set<NodeId>();
   readonly #learners = new Set<NodeId>();
 
-  /**
-   * Describes an event of `node` at `time` (milliseconds) in words; null if another event describes the same better.
-   * `voters` is the number of voting members; null if unknown.
-   */
+  /** Null if another event describes the same better. `voters` is the number of voters, if known. */
   describe(node: NodeId, time: number, event: RaftEvent, voters: number | null): ClusterEventDescription | null {
     switch (event.type) {
       case 'role':
