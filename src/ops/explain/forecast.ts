@@ -24,13 +24,11 @@ import { doesClusterReportLogEntries, findLeaderNode } from './log-cells.ts';
 export type LeaderLossDetectionCause = 'closed' | 'silence' | 'disk';
 
 export interface FaultForecast {
-  /** The leader before the fault is injected; null if there was none. */
   readonly leader: NodeId | null;
   /** Nodes that lose contact with a majority because of the fault. */
   readonly lost: readonly NodeId[];
   /** Whether the fault causes the election of another leader; null if that cannot be predicted. */
   readonly election: boolean | null;
-  /** Nodes that can win the election that the fault causes. */
   readonly winners: readonly NodeId[];
   /** Predicted upper bound for the time until a new leader is elected after the fault, in milliseconds. */
   readonly withinMs: number;
@@ -51,10 +49,7 @@ const WITHIN_MS: Readonly<Record<LeaderLossDetectionCause, number>> = {
 /** By default etcd waits up to 2 s, however the leader is lost, and as long again after a split vote. Polling adds 1 s. */
 const ETCD_WITHIN_MS = 5_000;
 
-/**
- * Maximum lag in log entries at which a follower is assumed to have all committed entries. A small lag can result from statuses
- * of different times.
- */
+/** A follower this close counts as having all committed entries: statuses of different times show a small lag. */
 const CLOSE_ENTRIES = 1_000;
 
 /** Forecasts know links as working or cut, and a fault for one kind of message makes a link neither. */
@@ -108,17 +103,13 @@ export function noticeOf(action: ClusterAction): LeaderLossDetectionCause {
   return action.type === 'kill' || action.type === 'power-loss' ? 'closed' : 'silence';
 }
 
-/**
- * Whether it cannot be predicted if a fault causes an election: a leader with a wrong clock, a slow disk or a bad link may or may
- * not send its heartbeats in time.
- */
+/** A leader with a wrong clock, a slow disk or a bad link may or may not send its heartbeats in time. */
 function isUnsure({ leader }: ClusterStatus, { kind, nodes, action }: ActiveFault): boolean {
   const hits = leader !== null && nodes.includes(leader);
   const isBadLink = action.type === 'link' && (action.delayMs[1] > 0 || (action.drop > 0 && action.drop < 1));
   return hits && (kind === 'clock' || kind === 'disk' || isBadLink);
 }
 
-/** Formats a duration in milliseconds as seconds: `2 s`, `0.5 s`. */
 const secondsText = (ms: number): string => `${ms / 1_000} s`;
 
 export function formatElectionForecast({ winners, withinMs }: FaultForecast): string {
@@ -126,7 +117,6 @@ export function formatElectionForecast({ winners, withinMs }: FaultForecast): st
   return `a new leader${winners.length > 2 ? '' : ` (${joinWithConjunction(winners, 'or')})`} within ${secondsText(withinMs)}`;
 }
 
-/** Formats the whole prediction of a fault's effect in one line: lost nodes, election, and whether writes continue. */
 export function formatFaultForecast(forecast: FaultForecast): string {
   const lost =
     forecast.lost.length === 0
