@@ -14,7 +14,6 @@ import {
   toBidirectionalLinkFaults,
 } from './presets.ts';
 
-/** Fault action: cuts each of the nodes off from all others. */
 export interface IsolateNodesFaultAction {
   readonly type: 'isolate';
   readonly nodes: readonly NodeId[];
@@ -28,7 +27,6 @@ export interface PartitionNodesFaultAction {
   readonly forMs: number | null;
 }
 
-/** Fault action: drops, delays or duplicates messages on one link between two nodes. */
 export interface ImpairLinkFaultAction {
   readonly type: 'link';
   readonly from: NodeId;
