@@ -69,10 +69,7 @@ export function ask(state: State, { id, line, action, consequence, where }: Ques
   });
 }
 
-/**
- * Returns the target nodes (`n1,n2`) of a command line that does not name them itself, such as `kill leader`; empty if
- * it names them.
- */
+/** The nodes (`n1,n2`) of a line that does not name them, such as `kill leader`; empty if it names them. */
 function implicitTargets(line: string, action: ClusterAction | null): string {
   if (action === null || !('nodes' in action)) return '';
   const words = line.split(/[\s,]+/);

@@ -70,7 +70,6 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
   return label === '' ? row : spread(row, [key, dim(`${label} `)], width, glyphs.ellipsis);
 }
 
-/** Describes the displayed past moment for the status line, and names the key that returns to the present. */
 function momentText({ replay }: State, moment: Moment, wall: number): string {
   const { count, of } = moment.place;
   const where = `Showing ${formatClockTime(moment.wall)}`;

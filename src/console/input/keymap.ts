@@ -44,7 +44,6 @@ const SHOWN: Readonly<Record<string, string>> = {
   delete: 'Del',
 };
 
-/** Returns the label of an action's first key, for use in sentences. */
 export function keyFor(keymap: Keymap, action: string): string {
   const key = keymap.find((binding) => binding.action === action)?.keys[0];
   return key === undefined ? '(no key)' : keyLabel(key);

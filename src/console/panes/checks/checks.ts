@@ -40,7 +40,6 @@ function openReport(state: State, checks: SafetyChecks): State {
   return show(state, 'output', { title: 'checks', lines: formatInvariantReport(checks, status), prose: false });
 }
 
-/** Formats the results of all invariant checks, violated ones first, as lines for a full page. */
 function formatInvariantReport({ promises, coverage, traffic }: SafetyChecks, status: readonly string[]): readonly string[] {
   const { from, to, behind, skipped } = coverage;
   const entries = `Entries ${from} to ${to} were compared one by one; ${skipped} skipped, ${behind} left to check.`;
@@ -105,7 +104,6 @@ function titleOf({ promises }: SafetyChecks): string {
   return `CHECKS ${holding} of ${formatCountWithNoun(promises.length, 'invariant')} verified`;
 }
 
-/** Describes which part of the logs the invariant checks have compared entry by entry. */
 function coverageWords({ from, to, behind, skipped }: ComparedLogRange): Row {
   if (to === 0) return [dim('no entries read yet')];
   const late: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} left`, 'warn')];

@@ -63,7 +63,6 @@ function eventRows(state: State, seq: number, { width, height }: Area, glyphs: G
       .flatMap((step) => renderEvent(step, { shown: [...kept], width, wraps: false }, glyphs)),
   ];
 }
-/** Describes the forecast of a fault and its observed effects, as lines below its event. */
 function describePrediction(state: State, fault: number | null): readonly string[] {
   const outcome = outcomeOfFault(state, fault);
   if (outcome === null) return [];

@@ -88,7 +88,6 @@ function renderFaultsView(state: State, { width, height }: Area, glyphs: Glyphs)
   return [title, ...rows, ...pane, ...ended];
 }
 
-/** Draws the faults view without active faults. It explains how to inject faults, unless the console is read-only. */
 function nothingBroken(state: State): readonly Row[] {
   const { keymap } = state;
   const none: Row = [span(' No active faults.')];
