@@ -9,7 +9,7 @@ import { VirtualEnvironment } from '../../src/lab/scenario/virtual-world.ts';
 import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/world.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
-import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../src/ops/cluster/write-gate.ts';
+import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
 import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
 import { findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
@@ -118,7 +118,7 @@ it('gives the same at the prompt, through the recorder and an open write gate', 
   const cluster = await testCluster();
   const driver = await openLocalCluster('default', { home: cluster.home });
   onTestFinished(() => driver.close());
-  const gated = addWriteGateToClusterDriver(driver, createClusterDriverWriteProtection({ isOpen: true, pinned: null }));
+  const gated = withWriteGate(driver, createWriteProtection({ isOpen: true, pinned: null }));
   expect(await runTable((line) => prompt(gated, line))).toEqual(await inVirtualTime());
 });
 

@@ -7,9 +7,9 @@ import type { EditorOutcome, Message } from '../../src/console/state/messages.ts
 import { Traveller } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
-import { createDriverWithReplacedMethods } from '../../src/ops/cluster/driver-with.ts';
+import { driverWith } from '../../src/ops/cluster/driver-with.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
-import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../src/ops/cluster/write-gate.ts';
+import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
 import { ShellCommandHistory } from '../../src/ops/shell/line-history.ts';
 import { consoleState, keys, screenText } from './console-state.ts';
 import { FakeDriver } from './fake-driver.ts';
@@ -27,8 +27,8 @@ export class ConsoleSession {
   /** With `driver`, the console runs on it instead of the fake cluster. */
   constructor(changes: Partial<State> = {}, driver?: ClusterDriver) {
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
-    const gate = createClusterDriverWriteProtection({ isOpen: changes.writable !== false, pinned: null });
-    this.driver = addWriteGateToClusterDriver(driver ?? createDriverWithReplacedMethods(this.cluster, { kv }), gate);
+    const gate = createWriteProtection({ isOpen: changes.writable !== false, pinned: null });
+    this.driver = withWriteGate(driver ?? driverWith(this.cluster, { kv }), gate);
     this.cluster.capabilities = changes.capabilities ?? this.cluster.capabilities;
     const nothing = (): void => {};
     const effects = new EffectRunner({

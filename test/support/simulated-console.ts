@@ -4,7 +4,7 @@ import type { Size } from '../../src/console/drawing/layout.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import { MEAN_ROUND_TRIP_MS, VirtualEnvironment } from '../../src/lab/scenario/virtual-world.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { createDriverWithReplacedMethods } from '../../src/ops/cluster/driver-with.ts';
+import { driverWith } from '../../src/ops/cluster/driver-with.ts';
 import { RaftEventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import { ConsoleSession } from './console-session.ts';
 import { fakeChecks } from './fake-checks.ts';
@@ -31,7 +31,7 @@ export class SimulatedConsole {
       if (text) for (const listener of this.#listeners) listener({ ...event, ...text });
     });
     this.world = world;
-    this.driver = createDriverWithReplacedMethods(world.driver, {
+    this.driver = driverWith(world.driver, {
       status: () => asRealNodesReport(world),
       onEvent: (listener) => {
         for (const event of this.#events) listener(event);

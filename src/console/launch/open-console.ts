@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
+import { driverWith } from '../../ops/cluster/driver-with.ts';
 import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -98,7 +98,7 @@ async function showWithLessons(invocation: CliCommandInvocation, driver: Cluster
   const scenarios = new ConsoleScenarioPlayer(driver);
   const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
   // Adds the scenario's texts to the cluster's events, so that the console lists both.
-  const shown = createDriverWithReplacedMethods(driver, { onEvent: scenarios.narrator.eventsOf(driver) });
+  const shown = driverWith(driver, { onEvent: scenarios.narrator.eventsOf(driver) });
   try {
     return await runFullScreenConsole(invocation, shown, { lessons, narration: scenarios.narrator.narration, ...more });
   } finally {

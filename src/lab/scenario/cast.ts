@@ -5,7 +5,7 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
+import { driverWith } from '../../ops/cluster/driver-with.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import type { ScenarioEnvironment } from './world.ts';
 
@@ -47,7 +47,7 @@ export class Cast {
       return this.#renames ? rename(data, this.#parts) : data;
     };
     return {
-      driver: createDriverWithReplacedMethods(driver, {
+      driver: driverWith(driver, {
         status: () => {
           const { dir, name, ...rest } = driver.status();
           const status = toParts(rest);

@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { createDriverWithReplacedMethods } from '../../ops/cluster/driver-with.ts';
+import { driverWith } from '../../ops/cluster/driver-with.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
@@ -204,7 +204,7 @@ export class ScenarioInterpreter {
       sequences[writes] ??= ++this.#sequence;
       return call(method, Object.assign({ session: this.#session, sequence: sequences[writes++] }, params), options);
     });
-    return this.#begin(filled, sequences, createDriverWithReplacedMethods(this.#world.driver, { kv }));
+    return this.#begin(filled, sequences, driverWith(this.#world.driver, { kv }));
   }
 
   #begin(line: string, sequences: number[] | null, driver: ClusterDriver): Begun {

@@ -1,6 +1,6 @@
 import type { ClusterDriver } from './driver.ts';
 
-export function createDriverWithReplacedMethods(driver: ClusterDriver, instead: Partial<ClusterDriver>): ClusterDriver {
+export function driverWith(driver: ClusterDriver, instead: Partial<ClusterDriver>): ClusterDriver {
   return new Proxy(driver, {
     get: (target, name) => {
       if (Object.hasOwn(instead, name)) return Reflect.get(instead, name);

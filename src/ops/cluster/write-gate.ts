@@ -3,12 +3,12 @@ import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isReadOnly } from '../../client/call.ts';
 import type { ClusterDriver, WriteProtection } from './driver.ts';
-import { createDriverWithReplacedMethods } from './driver-with.ts';
+import { driverWith } from './driver-with.ts';
 
 const READ_ONLY = 'Read-only: nothing was sent.';
 
 /** `pinned` is the cluster's name if the configuration forbids changes; null if they can be enabled. */
-export function createClusterDriverWriteProtection({
+export function createWriteProtection({
   isOpen,
   pinned,
 }: {
@@ -36,7 +36,7 @@ export function assertWritable(gate: WriteProtection | undefined): void {
 }
 
 /** Wraps a driver so that writes and actions are refused while `gate` is closed. Closing and detaching are always allowed. */
-export function addWriteGateToClusterDriver(driver: ClusterDriver, gate: WriteProtection): ClusterDriver {
+export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): ClusterDriver {
   const gated =
     <Argument, Result>(run: (argument: Argument) => Promise<Result>) =>
     async (argument: Argument): Promise<Result> => {
@@ -50,5 +50,5 @@ export function addWriteGateToClusterDriver(driver: ClusterDriver, gate: WritePr
     },
     { retryUnknown: gated((options) => driver.kv.retryUnknown(options)) },
   );
-  return createDriverWithReplacedMethods(driver, { kv, gate, act: gated((action) => driver.act(action)) });
+  return driverWith(driver, { kv, gate, act: gated((action) => driver.act(action)) });
 }

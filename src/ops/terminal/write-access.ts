@@ -1,6 +1,6 @@
 /** Protects clusters from changes: `config set read-only NAME` refuses all writes to that cluster. */
 import type { ClusterDriver } from '../cluster/driver.ts';
-import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../cluster/write-gate.ts';
+import { createWriteProtection, withWriteGate } from '../cluster/write-gate.ts';
 import { readUserSettings } from './settings-file.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -9,7 +9,7 @@ const isPinned = (env: Environment, name: string): boolean => readUserSettings(e
 
 /** For commands that change a local cluster without a driver. Throws if the preferences make it read-only. */
 export function assertClusterNotReadOnly(env: Environment, name: string): void {
-  createClusterDriverWriteProtection({ isOpen: true, pinned: isPinned(env, name) ? name : null }).setOpen(true);
+  createWriteProtection({ isOpen: true, pinned: isPinned(env, name) ? name : null }).setOpen(true);
 }
 
 /** Finds the read-only cluster of this machine that serves one of `urls`. Members of etcd do not report that name. */
@@ -34,8 +34,5 @@ export function protectWrites(
     name = driver.status().name,
   }: { readonly env: Environment; readonly isOpen: boolean; readonly name?: string | undefined },
 ): ClusterDriver {
-  return addWriteGateToClusterDriver(
-    driver,
-    createClusterDriverWriteProtection({ isOpen, pinned: isPinned(env, name) ? name : null }),
-  );
+  return withWriteGate(driver, createWriteProtection({ isOpen, pinned: isPinned(env, name) ? name : null }));
 }

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { addWriteGateToClusterDriver, createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
+import { createWriteProtection, withWriteGate } from '../../../src/ops/cluster/write-gate.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeCluster } from '../commands/fake-cluster.ts';
 
 describe('a protected cluster', () => {
   it('refuses every write and every action until its gate is open', async () => {
     const driver = new FakeDriver();
-    const gate = createClusterDriverWriteProtection({ isOpen: false, pinned: null });
-    const guarded = addWriteGateToClusterDriver(driver, gate);
+    const gate = createWriteProtection({ isOpen: false, pinned: null });
+    const guarded = withWriteGate(driver, gate);
     const changes: readonly (() => Promise<unknown>)[] = [
       () => guarded.kv.put('k', 'v'),
       () => guarded.kv.delete('k'),
@@ -26,8 +26,8 @@ describe('a protected cluster', () => {
   });
 
   it('refuses every method that may change something, and a retry', async () => {
-    const gate = createClusterDriverWriteProtection({ isOpen: false, pinned: null });
-    const { kv } = addWriteGateToClusterDriver(fakeCluster(), gate);
+    const gate = createWriteProtection({ isOpen: false, pinned: null });
+    const { kv } = withWriteGate(fakeCluster(), gate);
     const changes = [
       kv.deleteRange({ prefix: 'a' }),
       kv.compact(1),
@@ -44,8 +44,8 @@ describe('a protected cluster', () => {
   });
 
   it('stays closed where the configuration says so, and names the way out', async () => {
-    const gate = createClusterDriverWriteProtection({ isOpen: true, pinned: 'prod' });
+    const gate = createWriteProtection({ isOpen: true, pinned: 'prod' });
     expect(() => gate.setOpen(true)).toThrow(/config unset read-only/);
-    await expect(addWriteGateToClusterDriver(new FakeDriver(), gate).kv.put('k', 'v')).rejects.toThrow(/prod is read-only/);
+    await expect(withWriteGate(new FakeDriver(), gate).kv.put('k', 'v')).rejects.toThrow(/prod is read-only/);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
+import { createWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
 import type { CommandContext } from '../../../src/ops/commands/command.ts';
 import type { PreparedCommand } from '../../../src/ops/commands/gate.ts';
 import { COMMAND_REGISTRY, findCommand } from '../../../src/ops/commands/registry.ts';
@@ -48,7 +48,7 @@ it.each(['put k v', 'del --all', 'kill n1', 'member add', 'scenario figure-8', '
   'refuses %s on a read-only cluster without a question',
   async (line) => {
     const cluster = await filled();
-    const gate = createClusterDriverWriteProtection({ isOpen: true, pinned: 'test' });
+    const gate = createWriteProtection({ isOpen: true, pinned: 'test' });
     for (const context of [contextOf(cluster, { readOnly: 'read-only' }), contextOf({ ...cluster, gate })]) {
       const { question, run } = prepare(line, context);
       expect(await question('prompt')).toBeNull();

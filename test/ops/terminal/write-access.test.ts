@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createClusterFolder } from '../../../src/ops/cluster/launch/lifecycle.ts';
-import { createClusterDriverWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
+import { createWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
 import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../../src/ops/etcd/local-etcd.ts';
 import { assertClusterNotReadOnly, findPinnedLocalName, protectWrites } from '../../../src/ops/terminal/write-access.ts';
 import { cli } from '../../cli/fake-io.ts';
@@ -44,7 +44,7 @@ describe('config read-only', () => {
   it.each(['bench --seconds 1', 'scenario leader-removed --live', 'learn cap --plain'])(
     'refuses %s before it begins',
     async (line) => {
-      const gate = createClusterDriverWriteProtection({ isOpen: true, pinned: 'prod' });
+      const gate = createWriteProtection({ isOpen: true, pinned: 'prod' });
       const cluster = Object.assign(fakeCluster(), { gate });
       const run = await cli([...line.split(' '), '--cluster', 'prod'], { cluster });
       expect(run.out + run.err).toContain('prod is read-only by configuration');

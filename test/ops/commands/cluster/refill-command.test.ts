@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision } from '../../../../src/base/brand.ts';
 import type { KvClient } from '../../../../src/client/kv-client.ts';
-import { createClusterDriverWriteProtection } from '../../../../src/ops/cluster/write-gate.ts';
+import { createWriteProtection } from '../../../../src/ops/cluster/write-gate.ts';
 import { compareDataWithLeader } from '../../../../src/ops/commands/cluster/own-data.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
@@ -112,7 +112,7 @@ describe('refill', () => {
 
   it('only shows it on a read-only cluster', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
-    const gate = createClusterDriverWriteProtection({ isOpen: true, pinned: 'test' });
+    const gate = createWriteProtection({ isOpen: true, pinned: 'test' });
     const context = contextOf({ ...driver, gate }, { confirm: async () => true });
     expect((await runShellLine('refill n3', context)).json).toMatchObject({ refilled: false, onlyHere: { length: 2 } });
     expect((await runShellLine('refill n3 --yes', context)).lines[0]).toContain('read-only');
