@@ -10,7 +10,7 @@ import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { driverWith } from '../../src/ops/cluster/driver-with.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
-import { ShellCommandHistory } from '../../src/ops/shell/line-history.ts';
+import { ShellHistory } from '../../src/ops/shell/line-history.ts';
 import { consoleState, keys, screenText } from './console-state.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FakeStore, fakeBackend } from './fake-kv.ts';
@@ -33,7 +33,7 @@ export class ConsoleSession {
     const nothing = (): void => {};
     const effects = new EffectRunner({
       driver: this.driver,
-      history: new ShellCommandHistory(null),
+      history: new ShellHistory(null),
       dispatch: (message) => this.#console.dispatch(message),
       take: (message) => this.#console.take(message),
       state: () => this.state,

@@ -16,7 +16,7 @@ function parseShellHistory(text: string): readonly string[] {
     .slice(-MAX_HISTORY_LINES);
 }
 
-export class ShellCommandHistory {
+export class ShellHistory {
   readonly #file: string | null;
   #lines: string[];
 

@@ -22,7 +22,7 @@ import {
   type LineEditorState,
   replaceEditorText,
 } from './line-editor.ts';
-import { ShellCommandHistory } from './line-history.ts';
+import { ShellHistory } from './line-history.ts';
 import { parseShellLineToCommand } from './run-line.ts';
 import {
   arrangeWordsInColumns,
@@ -47,7 +47,7 @@ export class InteractiveShell {
   readonly #io: CliIo;
   readonly #color: boolean;
   readonly #driver: ClusterDriver;
-  readonly #history: ShellCommandHistory;
+  readonly #history: ShellHistory;
   readonly #limits: Pick<CommandContext, 'readOnly'>;
   readonly #spoken: boolean;
   readonly #ended = Promise.withResolvers<number>();
@@ -75,7 +75,7 @@ export class InteractiveShell {
     this.#color = globals.color;
     this.#output = createOutputFormatSetting(globals);
     this.#driver = driver;
-    this.#history = new ShellCommandHistory(historyFile);
+    this.#history = new ShellHistory(historyFile);
   }
 
   async run(): Promise<number> {
