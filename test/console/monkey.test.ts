@@ -11,7 +11,7 @@ import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
 import { update } from '../../src/console/frame/update.ts';
 import type { Effect, Message } from '../../src/console/state/messages.ts';
-import { Traveller } from '../../src/console/state/recording-navigator.ts';
+import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
@@ -91,10 +91,10 @@ const KEYS = [
 ];
 
 /** What stands in for effects: the past is travelled, everything else gets some answer or none. */
-function answer(effect: Effect, traveller: Traveller, random: RandomSource, { now, wall }: State): Message | null {
+function answer(effect: Effect, navigator: RecordingNavigator, random: RandomSource, { now, wall }: State): Message | null {
   switch (effect.type) {
     case 'travel':
-      return { type: 'moment', move: effect.move, moment: traveller.go(effect.move) };
+      return { type: 'moment', move: effect.move, moment: navigator.go(effect.move) };
     case 'run-line':
     case 'act': {
       const lines = Array.from({ length: random.integer(0, 5) }, () => pick(random, [...HOSTILE, 'one', 'two words']));
@@ -143,14 +143,14 @@ describe(`a monkey with seed ${SEED}`, () => {
   it('finds no state that cannot be drawn within the terminal', () => {
     const random = createSeededRandom(SEED);
     const recording = new ClusterRecording(400_000);
-    const traveller = new Traveller(recording);
+    const navigator = new RecordingNavigator(recording);
     let state: State = { ...consoleState(), capabilities: EVERY_CAPABILITY };
     const send = (message: Message): void => {
       const step = update(state, message);
       state = step.state;
       for (const effect of step.effects) {
-        if (effect.type === 'present') traveller.return();
-        const reply = answer(effect, traveller, random, state);
+        if (effect.type === 'present') navigator.return();
+        const reply = answer(effect, navigator, random, state);
         if (reply !== null) send(reply);
       }
     };

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../src/base/brand.ts';
 import { keyList } from '../../src/console/panes/keys/pages.ts';
 import { NO_METRICS } from '../../src/console/state/metrics.ts';
-import { type Moment, Traveller } from '../../src/console/state/recording-navigator.ts';
+import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import { NO_PREDICTIONS } from '../../src/console/state/trials.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { RecordedClusterDriver } from '../../src/ops/cluster/recording/past-driver.ts';
@@ -66,10 +66,10 @@ function recording(): ClusterRecording {
 
 describe('time travel', () => {
   it('steps from event to event, each with its status', () => {
-    const traveller = new Traveller(recording());
+    const navigator = new RecordingNavigator(recording());
     const steps = ['event-back', 'event-back', 'event-back', 'event-back', 'event-back', 'event-on', 'event-on'] as const;
     const seen = steps.map((move) => {
-      const moment = traveller.go(move);
+      const moment = navigator.go(move);
       return moment === null ? null : [moment.events.at(-1)?.seq, moment.status.leader, moment.place.count];
     });
     // What was told as the past when the recording began has no picture of its own.
@@ -77,35 +77,35 @@ describe('time travel', () => {
   });
 
   it('jumps from election to election', () => {
-    const traveller = new Traveller(recording());
+    const navigator = new RecordingNavigator(recording());
     const terms = (['election-back', 'election-back', 'election-back', 'election-on', 'election-on'] as const).map(
-      (move) => traveller.go(move)?.status.term ?? null,
+      (move) => navigator.go(move)?.status.term ?? null,
     );
     expect(terms).toEqual([2, 1, null, 2, null]);
   });
 
   it('scrubs by seconds and stops at both ends', () => {
-    const traveller = new Traveller(recording());
-    const back = Array.from({ length: 6 }, () => traveller.go('time-back')?.wall ?? null);
+    const navigator = new RecordingNavigator(recording());
+    const back = Array.from({ length: 6 }, () => navigator.go('time-back')?.wall ?? null);
     expect(back).toEqual([3_000, 2_000, 1_000, 0, null, null].map((ms) => (ms === null ? null : FAKE_NOW + ms)));
-    expect(traveller.go('time-on')?.events.map(({ seq }) => seq)).toEqual([1, 2]);
-    expect(traveller.go('end')?.wall).toBe(FAKE_NOW + 4_000);
+    expect(navigator.go('time-on')?.events.map(({ seq }) => seq)).toEqual([1, 2]);
+    expect(navigator.go('end')?.wall).toBe(FAKE_NOW + 4_000);
   });
 
   it('keeps its position while the recording grows', () => {
     const made = recording();
-    const traveller = new Traveller(made);
-    expect(traveller.go('event-back')?.events.at(-1)?.seq).toBe(5);
+    const navigator = new RecordingNavigator(made);
+    expect(navigator.go('event-back')?.events.at(-1)?.seq).toBe(5);
     made.append(led('n3', 3), [won(6, 4_900, 'n3', 3)], 5_000, FAKE_NOW + 5_000);
-    expect(traveller.go('event-on')?.events.at(-1)?.seq).toBe(6);
-    expect(traveller.go('event-back')?.place).toEqual({ count: 5, of: 6 });
+    expect(navigator.go('event-on')?.events.at(-1)?.seq).toBe(6);
+    expect(navigator.go('event-back')?.place).toEqual({ count: 5, of: 6 });
   });
 });
 
 describe('the past in the state', () => {
   const frozen = () => {
     const start = consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3));
-    return send(start, { type: 'moment', move: 'here', moment: new Traveller(recording()).go('event-back') }).state;
+    return send(start, { type: 'moment', move: 'here', moment: new RecordingNavigator(recording()).go('event-back') }).state;
   };
 
   it('stays fixed while the cluster changes, and returns to the newest status', () => {
@@ -159,7 +159,7 @@ describe('the past in the state', () => {
     const now = fakeChecks({ 'one-vote': 'n1 voted twice' });
     const live = { ...consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3)), checks: now };
     const moment = {
-      ...new Traveller(recording()).go('event-back'),
+      ...new RecordingNavigator(recording()).go('event-back'),
       checks: fakeChecks(),
     } as Moment;
     const { state } = send(live, { type: 'moment', move: 'here', moment });

@@ -4,7 +4,7 @@ import { KvClient } from '../../src/client/kv-client.ts';
 import { EffectRunner } from '../../src/console/frame/effects.ts';
 import { Store } from '../../src/console/frame/store.ts';
 import type { EditorOutcome, Message } from '../../src/console/state/messages.ts';
-import { Traveller } from '../../src/console/state/recording-navigator.ts';
+import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { driverWith } from '../../src/ops/cluster/driver-with.ts';
@@ -39,7 +39,7 @@ export class ConsoleSession {
       state: () => this.state,
       clock: { now: () => this.state.now, wall: () => this.state.wall },
       openEditor: async (text) => this.editor(text),
-      traveller: new Traveller(new ClusterRecording()),
+      navigator: new RecordingNavigator(new ClusterRecording()),
       ...{ quit: nothing, suspend: nothing, redraw: nothing, copy: nothing, lesson: nothing, record: nothing },
       ...{ openLesson: async () => '', playScenario: async () => '', saveRecording: async () => '' },
     });

@@ -24,7 +24,7 @@ import { clientAt, markAsPast } from '../state/key-moment.ts';
 import type { EditorOutcome, Effect, Message, Task } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
-import type { TimeStep, Traveller } from '../state/recording-navigator.ts';
+import type { RecordingNavigator, TimeStep } from '../state/recording-navigator.ts';
 import { readOnlyReason, type State } from '../state/state.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import { OutputBatcher } from './output-batcher.ts';
@@ -42,7 +42,7 @@ export interface EffectContext {
   readonly clock: Pick<Timers, 'now' | 'wall'>;
   copy(text: string): void;
   state(): State;
-  readonly traveller: Traveller;
+  readonly navigator: RecordingNavigator;
   record(event: ClusterEvent): void;
   lesson(input: LessonUserInput | null): void;
   openLesson(name: string | null): Promise<string>;
@@ -127,7 +127,7 @@ export class EffectRunner {
       case 'travel':
         return this.#travel(effect.move);
       case 'present':
-        return world.traveller.return();
+        return world.navigator.return();
       case 'record':
         return world.record(effect.event);
       case 'save-recording':
@@ -175,8 +175,8 @@ export class EffectRunner {
   }
 
   #travel(move: TimeStep): void {
-    const moment = this.#world.traveller.go(move);
-    const { begins } = this.#world.traveller;
+    const moment = this.#world.navigator.go(move);
+    const { begins } = this.#world.navigator;
     later(() => this.#world.dispatch({ type: 'moment', move, moment, begins }));
   }
 

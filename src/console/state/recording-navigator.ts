@@ -19,7 +19,7 @@ export interface Moment {
 
 const SCRUB_MS = 1_000;
 
-export class Traveller {
+export class RecordingNavigator {
   readonly #recording: ClusterRecording;
   /** Displayed position in the recording; null in the present. `seq`: the selected event at that time; null between events. */
   #at: { readonly time: number; readonly seq: number | null } | null = null;

@@ -19,7 +19,7 @@ import { type Screen, Store } from '../frame/store.ts';
 import { PANES } from '../panes/all.ts';
 import type { EditorOutcome } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
-import { Traveller } from '../state/recording-navigator.ts';
+import { RecordingNavigator } from '../state/recording-navigator.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
 import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './background.ts';
 import { ConsoleInputStream, discardInput, type TerminalInputStream } from './console-input.ts';
@@ -56,7 +56,7 @@ class Session {
   readonly #resolve: (end: ConsoleExitResult) => void;
   readonly #store: Store;
   readonly #recording: ClusterRecording;
-  readonly #navigator: Traveller;
+  readonly #navigator: RecordingNavigator;
   readonly #replay: boolean;
   readonly #effects: EffectRunner;
   #app: MountedConsoleApp | null = null;
@@ -90,7 +90,7 @@ class Session {
     this.#lessons = options.lessons ?? null;
     this.#recording = options.replay?.recording ?? new ClusterRecording();
     this.#replay = options.replay !== undefined;
-    this.#navigator = new Traveller(this.#recording);
+    this.#navigator = new RecordingNavigator(this.#recording);
     const history = new ShellHistory(options.historyFile);
     this.#effects = this.#createEffectRunner(history);
     const glyphs = options.ascii ? ASCII_GLYPHS : UTF8_GLYPHS;
@@ -138,7 +138,7 @@ class Session {
       previewPlay: async (kind, name) => (await this.#lessons?.preview(kind, name)) ?? null,
       playScenario: (name) => this.#playScenario(name),
       state: () => this.#store.state,
-      traveller: this.#navigator,
+      navigator: this.#navigator,
       record: (event) => this.#recording.append(this.#driver.status(), [event], this.#timers.now(), this.#timers.wall()),
       saveRecording: (file) => this.#saveRecording(file),
     });

@@ -6,7 +6,7 @@ import { EffectRunner } from '../../../../src/console/frame/effects.ts';
 import { update } from '../../../../src/console/frame/update.ts';
 import { keyList } from '../../../../src/console/panes/keys/pages.ts';
 import type { Effect, Message } from '../../../../src/console/state/messages.ts';
-import { Traveller } from '../../../../src/console/state/recording-navigator.ts';
+import { RecordingNavigator } from '../../../../src/console/state/recording-navigator.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
 import { ShellHistory } from '../../../../src/ops/shell/line-history.ts';
@@ -40,7 +40,7 @@ class Bench {
       lesson: () => {},
       openLesson: () => Promise.resolve(''),
       state: () => this.state,
-      traveller: new Traveller(new ClusterRecording()),
+      navigator: new RecordingNavigator(new ClusterRecording()),
       record: () => {},
       saveRecording: () => Promise.resolve('recording.ndjson'),
     };
