@@ -41,7 +41,9 @@ const footerShape = lazyValue(() =>
     term: position,
     time: position,
     configuration: z.strictObject({
-      ...{ voters: names, outgoing: names, learners: names },
+      voters: names,
+      outgoing: names,
+      learners: names,
       // Learners that become voters as soon as they have caught up; present only after a member change. Release 0.1.0 rejects a
       // snapshot with this field, but clusters with a member of that release never change members.
       joining: names.optional(),
@@ -268,7 +270,9 @@ export class SnapshotParser {
     this.#footer = {
       ...head,
       configuration: {
-        ...{ voters: members(voters), outgoing: members(outgoing), learners: members(learners) },
+        voters: members(voters),
+        outgoing: members(outgoing),
+        learners: members(learners),
         ...(joining === undefined ? {} : { joining: members(joining) }),
         ...(addresses === undefined ? {} : { addresses }),
         ...(removed === undefined ? {} : { removed: members(removed) }),
