@@ -114,7 +114,7 @@ export function startFeed(
       drawnAt = now;
       store.dispatch(message);
     } else store.take(message);
-    // New data also set the time that the console shows, so the timer that redraws ages and countdowns starts anew.
+    // New data also set the time that the console shows, so the timer that redraws ages and countdowns starts again.
     clock.rewind();
   };
   const next = alarm(timers, flush);

@@ -36,7 +36,7 @@ const LEAST_PEAK = 8;
 export function drawTimeline(timeline: Timeline, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const { phases, end, cursor } = timeline;
   const count = Math.max(1, width - LABEL_CELLS - 1);
-  // The picture moves once a second.
+  // The drawing moves once a second.
   const present = Math.floor(end / 1_000 + 1) * 1_000 - count * COLUMN_MS;
   const start = cursor === null ? present : Math.min(present, (Math.floor(cursor / COLUMN_MS) - (count >> 2)) * COLUMN_MS);
   const recent = phases.slice(

@@ -35,7 +35,7 @@ export const DEPOSING_FAULTS: readonly TortureFaultKind[] = [
   'power-loss-all',
 ];
 
-/** Never combined: they may damage a third of the nodes for good, which is safe only while the others are intact. */
+/** Never combined: they may damage a third of the nodes permanently, which is safe only while the others are intact. */
 export const EXCLUSIVE_FAULTS: readonly TortureFaultKind[] = ['rot', 'kill-all', 'power-loss-all'];
 
 /** Takes kinds, groups, or first words of kinds (`kill`), separated by commas. Returns the first unknown word. */
