@@ -96,8 +96,8 @@ export function startFeed(
   const isActive = (): boolean => timers.now() < activeUntil;
   const isWorthDrawing = (status: ClusterStatus, ageMs: number): boolean => {
     const motion = classifyStatusChange(flushed, status);
-    if (hasChanged || motion === 'turns') return true;
-    if (motion === 'still') return ageMs >= DRAW_QUIET_MS || isTimeDependent(store.state);
+    if (hasChanged || motion === 'state') return true;
+    if (motion === 'none') return ageMs >= DRAW_QUIET_MS || isTimeDependent(store.state);
     return isActive() || !isUnderSteadyLoad(store.state) || ageMs >= 1.5 * STEADY_MS;
   };
   const flush = (): void => {
@@ -129,8 +129,8 @@ export function startFeed(
   };
   const observe = (): void => {
     const motion = classifyStatusChange(flushed, driver.status());
-    if (motion === 'turns') soon();
-    else if (motion === 'runs') scheduleIdle();
+    if (motion === 'state') soon();
+    else if (motion === 'counters') scheduleIdle();
     else next.by(flushedAt + QUIET_MS);
   };
   const take = (event: ClusterEvent): void => {

@@ -5,27 +5,27 @@
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { type MemberStatus, problemSignature } from '../../store/replica/status.ts';
 
-/** `runs`: only indexes and counters have grown. `turns`: a leader, term, role, fault or connection has changed. */
-export type Motion = 'still' | 'runs' | 'turns';
+/** `counters`: only indexes and counters have grown. `state`: a leader, term, role, fault or connection has changed. */
+export type Motion = 'none' | 'counters' | 'state';
 
 export function classifyStatusChange(before: ClusterStatus | null, after: ClusterStatus): Motion {
   if (before === null || before.leader !== after.leader || before.term !== after.term || before.faults !== after.faults)
-    return 'turns';
-  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced) return 'turns';
-  let motion: Motion = 'still';
+    return 'state';
+  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced) return 'state';
+  let motion: Motion = 'none';
   for (const [i, node] of after.nodes.entries()) {
-    const moved = node === before.nodes[i] ? 'still' : nodeMotion(before.nodes[i], node);
-    if (moved === 'turns') return moved;
-    if (moved === 'runs') motion = moved;
+    const moved = node === before.nodes[i] ? 'none' : nodeMotion(before.nodes[i], node);
+    if (moved === 'state') return moved;
+    if (moved === 'counters') motion = moved;
   }
   return motion;
 }
 
 function nodeMotion(before: ObservedNode | undefined, after: ObservedNode): Motion {
-  if (before === undefined || before.id !== after.id || before.state !== after.state || before.pid !== after.pid) return 'turns';
-  if (before.unknown !== after.unknown || before.exitReason !== after.exitReason) return 'turns';
-  if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length) return 'turns';
-  if (before.status === null || after.status === null) return before.status === after.status ? 'still' : 'turns';
+  if (before === undefined || before.id !== after.id || before.state !== after.state || before.pid !== after.pid) return 'state';
+  if (before.unknown !== after.unknown || before.exitReason !== after.exitReason) return 'state';
+  if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length) return 'state';
+  if (before.status === null || after.status === null) return before.status === after.status ? 'none' : 'state';
   return statusMotion(before.status, after.status);
 }
 
@@ -43,8 +43,8 @@ const RUNNING = [
 ] as const satisfies readonly (keyof MemberStatus)[];
 
 function statusMotion(before: MemberStatus, after: MemberStatus): Motion {
-  if (STANDING.some((field) => before[field] !== after[field])) return 'turns';
-  if (before.divergence?.stopped !== after.divergence?.stopped || before.halted?.cause !== after.halted?.cause) return 'turns';
-  if (problemSignature(before) !== problemSignature(after)) return 'turns';
-  return RUNNING.some((field) => before[field] !== after[field]) ? 'runs' : 'still';
+  if (STANDING.some((field) => before[field] !== after[field])) return 'state';
+  if (before.divergence?.stopped !== after.divergence?.stopped || before.halted?.cause !== after.halted?.cause) return 'state';
+  if (problemSignature(before) !== problemSignature(after)) return 'state';
+  return RUNNING.some((field) => before[field] !== after[field]) ? 'counters' : 'none';
 }
