@@ -3,10 +3,10 @@
 import type { KeyBinding } from '../input/keymap.ts';
 import { NO_METRICS } from '../state/metrics.ts';
 import { type Binding, type Panes, type Registry, registry, type View } from '../state/pane.ts';
+import { NO_PREDICTIONS } from '../state/predictions.ts';
 import { steadyRoundTrips } from '../state/round-trips.ts';
 import { goTo, type State } from '../state/state.ts';
 import { NO_TRAFFIC } from '../state/traffic-generator.ts';
-import { NO_PREDICTIONS } from '../state/trials.ts';
 import { GENERAL_KEYS } from './general-keys.ts';
 import { inVirtualTime } from './virtual-time.ts';
 

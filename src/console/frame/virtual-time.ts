@@ -9,8 +9,8 @@ import { keyDetail } from '../state/key-detail.ts';
 import { leaseData } from '../state/leases.ts';
 import { forgetLogs } from '../state/logs.ts';
 import { NO_METRICS } from '../state/metrics.ts';
+import { NO_PREDICTIONS } from '../state/predictions.ts';
 import { isRewound, type State } from '../state/state.ts';
-import { NO_PREDICTIONS } from '../state/trials.ts';
 
 export function takeDebugStatus(before: State, debug: DebuggerStatus, items: readonly ClusterEvent[]): State {
   const state = { ...before, debug, narration: debug.narration, events: { ...before.events, items } };

@@ -7,7 +7,7 @@ import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts'
 import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
 import { addMetricsSample, NO_METRICS } from '../state/metrics.ts';
-import { NO_PREDICTIONS, updatePredictions } from '../state/trials.ts';
+import { NO_PREDICTIONS, updatePredictions } from '../state/predictions.ts';
 import { formatEventLine } from './event-stream.ts';
 import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
 

@@ -4,7 +4,7 @@ import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { evaluatePrediction, formatOutcome } from '../state/outcome.ts';
 import { canOutcomeChange, markReported, unreportedOutcomes } from '../state/prediction-reports.ts';
-import { NO_PREDICTIONS, updatePredictions } from '../state/trials.ts';
+import { NO_PREDICTIONS, updatePredictions } from '../state/predictions.ts';
 
 /** Forecasts are also checked without an event, since the outcome may be that nothing changed. */
 const POLL_MS = 500;

@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
-import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './trials.ts';
+import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
 
 /**
  * For this many milliseconds after a fault, commits do not contradict the forecast that writes stop: they may be proposals from

@@ -2,8 +2,8 @@
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { addOwnEvent } from './events.ts';
 import { evaluatePrediction, formatOutcome, type PredictionOutcome } from './outcome.ts';
+import { FAULT_OBSERVATION_MS, type Prediction, type Predictions } from './predictions.ts';
 import type { State } from './state.ts';
-import { FAULT_OBSERVATION_MS, type Prediction, type Predictions } from './trials.ts';
 
 /** Milliseconds after the observation of a fault has ended during which its result can still change. */
 const LATE_MS = 2_000;

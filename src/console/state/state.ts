@@ -10,9 +10,9 @@ import type { LastFailure } from '../../ops/explain/explanation-context.ts';
 import type { Size } from '../drawing/layout.ts';
 import { type Keymap, keyFor } from '../input/keymap.ts';
 import type { MetricsHistory } from './metrics.ts';
+import type { Predictions } from './predictions.ts';
 import type { Moment } from './recording-navigator.ts';
 import type { TrafficReport } from './traffic-generator.ts';
-import type { Predictions } from './trials.ts';
 
 export type Severity = 'info' | 'warn' | 'error';
 

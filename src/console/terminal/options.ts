@@ -7,7 +7,7 @@ import type { ThemeName } from '../../ops/commands/command.ts';
 import type { Keymap } from '../input/keymap.ts';
 import type { MetricsHistory } from '../state/metrics.ts';
 import type { Timers } from '../state/pane.ts';
-import type { Predictions } from '../state/trials.ts';
+import type { Predictions } from '../state/predictions.ts';
 import type { TerminalInputStream } from './console-input.ts';
 import type { TerminalOutput } from './console-output.ts';
 

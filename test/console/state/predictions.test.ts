@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import type { Message } from '../../../src/console/state/messages.ts';
 import { evaluatePrediction, formatOutcome } from '../../../src/console/state/outcome.ts';
-import { NO_PREDICTIONS, type Prediction, type Predictions, updatePredictions } from '../../../src/console/state/trials.ts';
+import { NO_PREDICTIONS, type Prediction, type Predictions, updatePredictions } from '../../../src/console/state/predictions.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
 import { parseClusterRecording } from '../../../src/ops/cluster/recording/recording-file.ts';
