@@ -10,7 +10,7 @@ import { life } from './histories.ts';
 const GET = '{"process":"c1","call":1,"return":2,"op":"get","key":"x","outcome":"ok","result":{"value":null}}';
 
 describe('the format', () => {
-  it('gives back what was written, whatever the pieces', () => {
+  it('parses what was written, in chunks of any size', () => {
     const options = {
       operations: 40,
       processes: 3,
@@ -115,7 +115,7 @@ describe('the recorder', () => {
     expect(parseOperationHistory(operations.map(encodeRecordedOperation).join('\n'))).toEqual(operations);
   });
 
-  it('goes on under a new name after an unknown outcome, and leaves nothing open', () => {
+  it('renames a process after an unknown outcome, and leaves no operation open', () => {
     const operations = recorded((recorder) => {
       recorder.unknown(recorder.call('c1', 1, { op: 'put', key: 'x', value: '1' }));
       recorder.ok(recorder.call('c1', 2, { op: 'get', key: 'x' }), 3, { value: null });
