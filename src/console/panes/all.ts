@@ -20,7 +20,7 @@ import { lessonDock } from './lesson/lesson.ts';
 import { linksView } from './links/links.ts';
 import { logView } from './log/log.ts';
 import { messagesView } from './messages/messages.ts';
-import { narrationDock } from './messages/narration.ts';
+import { narrationDock } from './messages/narration-dock.ts';
 import { metricsView } from './metrics/metrics.ts';
 import { nodePage } from './node/node.ts';
 import { outputPage } from './output/output.ts';

@@ -13,7 +13,7 @@ import { type Binding, type HelpEntry, type Hint, type List, show, type View } f
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
 import { startTraceFeed } from './feed.ts';
 import { chosenLine, cursorOf, isOnMessages, listTraceLines, traceView } from './lines.ts';
-import { toggleHint } from './narration.ts';
+import { toggleHint } from './narration-dock.ts';
 import { describeLine } from './text.ts';
 import { renderTraceView } from './view.ts';
 
