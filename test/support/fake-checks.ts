@@ -1,3 +1,4 @@
+import { asWallClockTime } from '../../src/base/brand.ts';
 import type { InvariantCheckResult, LinearizabilityStatus, SafetyChecks } from '../../src/ops/cluster/driver.ts';
 import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/store/raft/invariants/invariant-list.ts';
 import { FAKE_NOW } from './fake-picture.ts';
@@ -11,7 +12,7 @@ export function fakeChecks(
     const detail = broken[promise.id] ?? null;
     if (promise.id === 'leader-completeness') return { ...promise, state: 'not-yet', checked: 0, lastAt: null, detail: null };
     const state = detail === null ? 'holds' : 'broken';
-    return { ...promise, state, checked: 1_284 + 7 * at, lastAt: FAKE_NOW - 1_000 * at, detail };
+    return { ...promise, state, checked: 1_284 + 7 * at, lastAt: asWallClockTime(FAKE_NOW - 1_000 * at), detail };
   });
   return {
     promises,
@@ -22,7 +23,7 @@ export function fakeChecks(
       waiting: 4,
       leftOut: 0,
       unknown: 1,
-      lastAt: FAKE_NOW,
+      lastAt: asWallClockTime(FAKE_NOW),
       detail: null,
       culprit: null,
       ...traffic,

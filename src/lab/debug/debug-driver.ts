@@ -83,7 +83,7 @@ export class DebugDriver implements ClusterDriver {
       const detail =
         violation instanceof ClusterInvariantViolation && violation.promise === invariant.id ? violation.message : null;
       const state = detail !== null ? 'broken' : checked > 0 ? 'holds' : 'not-yet';
-      return { ...invariant, state, checked, lastAt: checked > 0 ? world.now : null, detail } as const;
+      return { ...invariant, state, checked, lastAt: checked > 0 ? asWallClockTime(world.now) : null, detail } as const;
     });
     const coverage = { from: 1, to: world.invariants.commitIndex, behind: 0, skipped: 0 };
     return { promises, coverage, traffic: { verdict: 'none', ...NO_TRAFFIC } };

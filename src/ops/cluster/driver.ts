@@ -3,7 +3,7 @@
  * which database engine it runs.
  */
 
-import type { LogIndex, NodeId, Term } from '../../base/brand.ts';
+import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { LinearizabilityReport } from '../../check/check.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
@@ -170,8 +170,7 @@ export interface ClusterStatus {
 export interface InvariantCheckResult extends ClusterInvariantDescription {
   readonly state: 'holds' | 'broken' | 'not-yet';
   readonly checked: number;
-  /** When this Raft invariant was last checked, in wall-clock milliseconds since 1970; null if it never was. */
-  readonly lastAt: number | null;
+  readonly lastAt: WallClockTime | null;
   /** The first violation, if any. May contain characters from peers: escape it before drawing. */
   readonly detail: string | null;
 }
@@ -195,8 +194,7 @@ export interface LinearizabilityStatus {
   readonly leftOut: number;
   /** Number of this program's operations with an unknown outcome, for example since the response was lost. */
   readonly unknown: number;
-  /** When the linearizability check last had a verdict, in wall-clock milliseconds since 1970; null if it never had one. */
-  readonly lastAt: number | null;
+  readonly lastAt: WallClockTime | null;
   /** Describes the linearizability violation in one sentence; null if there is none. Contains unescaped keys and values. */
   readonly detail: string | null;
   /** A report on the operations that violate linearizability, for drawing; null if there are none. */

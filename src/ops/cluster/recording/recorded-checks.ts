@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import { CLUSTER_INVARIANTS } from '../../../store/raft/invariants/invariant-list.ts';
-import { nonNegativeIntSchema } from '../../../store/wire/fields.ts';
+import { nonNegativeIntSchema, wallClockTimeSchema } from '../../../store/wire/fields.ts';
 import type { InvariantCheckResult, SafetyChecks } from '../driver.ts';
 
 /** Minimum interval in milliseconds at which changed counters of the cluster's checks are recorded. */
@@ -15,7 +15,7 @@ const MAX_DETAIL = 4_000;
 /** Schema of the results of the cluster's checks in a recording. Invariants that only newer versions know are ignored. */
 export const recordedChecksSchema = lazyValue(() => {
   const detail = z.string().max(MAX_DETAIL).nullable();
-  const time = z.number().nullable();
+  const time = wallClockTimeSchema.nullable();
   return z.object({
     promises: z
       .array(

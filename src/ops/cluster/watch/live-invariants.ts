@@ -5,7 +5,14 @@
  * - pages of committed log entries, read slowly
  * - responses to this program's own writes
  */
-import { type LogIndex, logIndexAfter, type NodeId, type Term } from '../../../base/brand.ts';
+import {
+  asWallClockTime,
+  type LogIndex,
+  logIndexAfter,
+  type NodeId,
+  type Term,
+  type WallClockTime,
+} from '../../../base/brand.ts';
 import {
   CLUSTER_INVARIANTS,
   type ClusterInvariantId,
@@ -37,7 +44,7 @@ interface Vote {
 
 interface Verdict {
   checked: number;
-  lastAt: number | null;
+  lastAt: WallClockTime | null;
   detail: string | null;
 }
 
@@ -188,7 +195,7 @@ export class LiveInvariantMonitor {
       const checked = this.#checker.checked(id);
       if (checked === verdict.checked) continue;
       verdict.checked = checked;
-      verdict.lastAt = now;
+      verdict.lastAt = asWallClockTime(now);
     }
   }
 

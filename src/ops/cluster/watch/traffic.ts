@@ -2,6 +2,7 @@
  * Checks whether the responses to this program's calls are linearizable. Revisions are compared with real time immediately; the
  * full check runs on batches. Memory is bounded: under high load some operations are left out and counted.
  */
+import { asWallClockTime } from '../../../base/brand.ts';
 import type { RecordedOperation } from '../../../check/history.ts';
 import { describeOperation } from '../../../check/operation-description.ts';
 import { OperationRecorder, type RecordedOperationRequest, type RecordedOperationResponse } from '../../../check/recorder.ts';
@@ -133,7 +134,7 @@ export class LinearizabilityMonitor {
   #judged({ linearizable, gaveUp, culprit }: WindowedVerdict): void {
     this.#leaveOut(gaveUp);
     const checked = this.#status.checked + linearizable;
-    this.#status = { ...this.#status, checked, lastAt: Date.now() };
+    this.#status = { ...this.#status, checked, lastAt: asWallClockTime(Date.now()) };
     if (culprit !== null) this.#breach(culprit.violations[0]?.text ?? 'no order explains the answers', culprit);
     else if (this.#status.verdict !== 'not-linearizable') {
       this.#status = { ...this.#status, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
@@ -149,7 +150,7 @@ export class LinearizabilityMonitor {
 
   #breach(detail: string, culprit: LinearizabilityStatus['culprit']): void {
     if (this.#status.verdict === 'not-linearizable') return;
-    this.#status = { ...this.#status, verdict: 'not-linearizable', lastAt: Date.now(), detail, culprit };
+    this.#status = { ...this.#status, verdict: 'not-linearizable', lastAt: asWallClockTime(Date.now()), detail, culprit };
   }
 
   #leaveOut(operations: number): void {
