@@ -58,7 +58,7 @@ it("loads the code of etcd's API only in a node that serves it", async () => {
       '--new-cluster',
     ]);
     const texts = await Promise.all(files.map((url) => readFile(new URL(url), 'utf8')));
-    return texts.some((text) => /etcdserverpb|createConnectionInjector/.test(text));
+    return texts.some((text) => /etcdserverpb|performServerHandshake/.test(text));
   };
   expect([await hasGrpc('off', {}), await hasGrpc('on', { etcdApi: { noLogin: true } })]).toEqual([false, true]);
 });

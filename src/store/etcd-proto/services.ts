@@ -1,4 +1,4 @@
-/** etcd's methods: for clients and servers of @grpc/grpc-js, and by their paths in the JSON gateway. */
+/** etcd's methods: for gRPC, and by their paths in the JSON gateway. */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { decodeMessage, encodeMessage } from './binary.ts';
 import type { Messages } from './generated/messages.ts';

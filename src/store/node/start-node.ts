@@ -327,6 +327,8 @@ class NodeParts implements RunningNode {
       ...this.#api,
       ...{ host: config.listen.host, port, tls, needsLogin: !noLogin, authenticator, ...shared },
       url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
+      connections: this.#limits.connections,
+      maxStreams: this.#limits.connections.limit.limit + this.#limits.watches.limit,
       term: () => this.#replica.term,
       measure: this.#metrics.measureCall,
       log: this.#wireLog,

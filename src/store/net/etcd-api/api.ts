@@ -23,6 +23,8 @@ import { WatchStream } from './watch-stream.ts';
 export interface EtcdApiParts extends ClusterParts {
   readonly service: NodeKvService;
   readonly watches: Pick<KeyWatchRegistry, 'follow'>;
+  /** The most streams of watches and renewals. A stream costs memory also without a watch. */
+  readonly maxStreams: number;
   readonly pace: PaceRead;
   readonly term: () => number;
   /** Times a call and counts its error, for the node's metrics. */
@@ -58,6 +60,8 @@ const TICK_MS = 50;
 const PROGRESS_MS = 5_000;
 const LEADERLESS_MS = 3_000;
 const KEEP_ALIVES_AT_ONCE = 256;
+/** Streams that are ended in one tick, so that the election is not held up. */
+const ENDED_AT_ONCE = 256;
 
 const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/^Member/, 'change members with: raftkv-tui member add|remove|promote|update'],
@@ -79,6 +83,9 @@ export class EtcdApi {
   readonly #cluster: EtcdCluster;
   readonly #router: LeaderCallRouter;
   readonly #streams = new Set<WatchStream>();
+  /** Ends each stream that needs a leader. */
+  readonly #needLeader = new Set<(error: unknown) => void>();
+  #openStreams = 0;
   #firstRevision: Promise<unknown> | null = null;
   /** Whether this process has once applied all that a leader had committed. */
   #hasCaughtUp = false;
@@ -103,8 +110,19 @@ export class EtcdApi {
   /** Catches up with a leader and learns the URLs of the members, until `signal` aborts. */
   async start(signal: AbortSignal): Promise<void> {
     void this.#cluster.learn(signal);
+    void this.#endLeaderlessStreams(signal);
     const canRead = () => this.#service.leader() !== null && this.isHealthy(LIMITS.requestDeadlineMs);
     this.#hasCaughtUp = (await poll(canRead, { timeoutMs: Number.POSITIVE_INFINITY, signal })) !== null;
+  }
+
+  async #endLeaderlessStreams(signal: AbortSignal): Promise<void> {
+    let leaderSeenAt = performance.now();
+    for (; !signal.aborted; await pause(TICK_MS, signal)) {
+      if (this.#needLeader.size === 0 || this.#service.leader() !== null) leaderSeenAt = performance.now();
+      if (performance.now() - leaderSeenAt <= LEADERLESS_MS) continue;
+      const error = etcdError('noLeader');
+      for (const end of [...this.#needLeader].slice(0, ENDED_AT_ONCE)) end(error);
+    }
   }
 
   /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
@@ -299,25 +317,23 @@ export class EtcdApi {
         this.#service.unfitness()?.message ?? 'this node is starting, and has not caught up with a leader',
       );
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
+    if (this.#openStreams >= this.#parts.maxStreams) {
+      const detail = `the node has reached its limit of ${this.#parts.maxStreams} streams (the sum of maxWatches and maxConnections)`;
+      this.#parts.log('warn', `${detail}: more are refused`);
+      throw ownError('exhausted', detail);
+    }
+    this.#openStreams += 1;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const cleanups: (() => void)[] = [];
-    const every = (ms: number, run: () => void): void => {
-      const timer = setInterval(() => Promise.resolve().then(run).catch(reject), ms);
-      cleanups.push(() => clearInterval(timer));
-    };
-    let leaderSeenAt = performance.now();
-    if (call.needsLeader) {
-      every(LEADERLESS_MS / 6, () => {
-        if (this.#service.leader() !== null) leaderSeenAt = performance.now();
-        if (performance.now() - leaderSeenAt > LEADERLESS_MS) throw etcdError('noLeader');
-      });
-    }
+    if (call.needsLeader) this.#needLeader.add(reject);
     stream.closed.addEventListener('abort', () => resolve());
     if (stream.closed.aborted) resolve();
     const quiet = { ...call, needsLeader: false };
     if (method === 'LeaseKeepAlive') this.#keepAlive(stream as Stream<'LeaseKeepAlive'>, quiet, reject).then(resolve, reject);
-    else this.#watch(stream as Stream<'Watch'>, quiet, { cleanups, every, reject }).catch(reject);
+    else this.#watch(stream as Stream<'Watch'>, quiet, { cleanups, reject }).catch(reject);
     await promise.finally(() => {
+      this.#openStreams -= 1;
+      this.#needLeader.delete(reject);
       for (const cleanup of cleanups.splice(0)) cleanup();
     });
   }
@@ -337,7 +353,7 @@ export class EtcdApi {
   }
 
   /** As in etcd, the watches continue after the client has sent its last request. */
-  async #watch(stream: Stream<'Watch'>, call: Call, { cleanups, every, reject }: StreamLife): Promise<void> {
+  async #watch(stream: Stream<'Watch'>, call: Call, { cleanups, reject }: StreamLife): Promise<void> {
     const watches = new WatchStream(this.#service, this.#parts.watches, {
       get bufferedBytes() {
         return stream.bufferedBytes;
@@ -348,14 +364,27 @@ export class EtcdApi {
     });
     this.#streams.add(watches);
     cleanups.push(() => this.#streams.delete(watches));
-    every(TICK_MS, () => watches.answerProgress());
-    every(PROGRESS_MS, () => watches.notifyProgress());
+    const isOpen = (): boolean => this.#streams.has(watches);
+    // Timers run only for the streams that ask for progress, so that idle ones cost nothing.
+    let [isAnswering, isNotifying] = [false, false];
+    const answerProgress = async (): Promise<void> => {
+      isAnswering = true;
+      for (; watches.owesProgress && isOpen(); await pause(TICK_MS)) watches.answerProgress();
+      isAnswering = false;
+    };
+    const notifyProgress = async (): Promise<void> => {
+      isNotifying = true;
+      for (await pause(PROGRESS_MS, stream.closed); isOpen() && !stream.closed.aborted; await pause(PROGRESS_MS, stream.closed))
+        watches.notifyProgress();
+    };
     for await (const request of stream.requests) {
       await call.connection.admitMessage(async () => {
         this.#count('Watch', call);
         await this.#begin();
-        if (this.#streams.has(watches)) watches.receive(request);
+        if (isOpen()) watches.receive(request);
       });
+      if (watches.owesProgress && !isAnswering) answerProgress().catch(reject);
+      if (request.create_request?.progress_notify === true && !isNotifying) notifyProgress().catch(reject);
       await hasRoom(stream);
     }
   }
@@ -363,7 +392,6 @@ export class EtcdApi {
 
 interface StreamLife {
   readonly cleanups: (() => void)[];
-  readonly every: (ms: number, run: () => void) => void;
   readonly reject: (error: unknown) => void;
 }
 

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
+import type { ConnectionTable } from '../connection-table.ts';
 import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
 import type { ConnectionQueue } from '../rpc/connection-queue.ts';
@@ -17,6 +18,9 @@ export interface LoginRules {
   readonly needsTls: boolean;
 }
 
+/** A request to log in has only a name and a token, and is the only one that is read without a login. */
+export const MAX_LOGIN_BYTES = 8_192;
+
 const NO_FRAME = Buffer.alloc(0);
 /** The store's own client repeats a call that admission control refuses. etcd's clients do not, so it queues again here. */
 const MAX_WAIT_MS = 2_000;
@@ -24,7 +28,7 @@ const MAX_WAIT_MS = 2_000;
 export class EtcdConnection {
   readonly socket: Socket;
   readonly #rules: LoginRules;
-  readonly #onLogin: () => void;
+  readonly #table: ConnectionTable;
   readonly #queue: ConnectionQueue;
   /** The calls that wait for admission, in the order of the queue's frames. */
   readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
@@ -32,14 +36,19 @@ export class EtcdConnection {
   readonly #tokens = new Map<string, Caller>();
   #certified: Caller | null = null;
   #bytes = 0;
+  /** Those of `#waiting` that are not messages of streams. */
+  #waitingCalls = 0;
+  /** Whether it has a place among the node's connections. */
+  isAdmitted = false;
   isPlain = true;
   /** Size of the responses that the client has not taken yet. */
   bufferedBytes = 0;
 
-  constructor(socket: Socket, rules: LoginRules, admission: CallAdmissionController, onLogin: () => void) {
+  constructor(socket: Socket, rules: LoginRules, admission: CallAdmissionController, table: ConnectionTable) {
     this.socket = socket;
     this.#rules = rules;
-    this.#onLogin = onLogin;
+    this.#table = table;
+    if (!rules.needsLogin) this.#enterIfRoom();
     // Each call is a stream or request of its own, so there is nothing to pause: the transports limit their number.
     this.#queue = admission.join({
       hasRoom: () => this.#queue.calls < LIMITS.inflightPerConnection && this.#bytes < LIMITS.inflightPerConnectionBytes,
@@ -62,7 +71,7 @@ export class EtcdConnection {
     this.isPlain = false;
     if (!socket.authorized) return;
     this.#certified = { role: socket.getPeerCertificate().subject?.OU === ADMIN_CERTIFICATE_UNIT ? 'admin' : 'client' };
-    this.#onLogin();
+    this.#enterIfRoom();
   }
 
   /** Returns the caller with this token, or else with the connection's certificate. Throws EtcdError. */
@@ -76,18 +85,38 @@ export class EtcdConnection {
 
   loginOrNull(token: string | undefined): Caller | null {
     this.#checkTls();
-    if (!this.#rules.needsLogin) return { role: 'admin' };
+    const caller = this.#rules.needsLogin ? this.#identify(token) : ({ role: 'admin' } as const);
+    // Without logins, every caller is an admin, so none may take the places that are kept for admins.
+    if (caller !== null) this.#enter(this.#rules.needsLogin ? caller.role : 'client');
+    return caller;
+  }
+
+  #identify(token: string | undefined): Caller | null {
     if (token === undefined || token === '') return this.#certified;
     const caller = this.#callerOf(token.replace(/^bearer /i, ''));
     if (caller === null) throw etcdError('invalidToken');
     return caller;
   }
 
+  /** Throws at the node's limit of connections. Each later call tries again. */
+  #enter(role: Caller['role']): void {
+    const full = this.isAdmitted ? null : this.#table.admit(this.socket, role);
+    if (full !== null) throw ownError('exhausted', full.message);
+    this.isAdmitted = true;
+  }
+
+  /** For a connection that is logged in before its first call, and may stay idle. */
+  #enterIfRoom(): void {
+    if (!this.#table.limit.isReached) this.#enter('client');
+  }
+
   /** etcd's Authenticate. The password is an access token, and serves as the token of later calls, at every node. */
   authenticate(password: string): string {
     this.#checkTls();
     if (!this.#rules.needsLogin) throw etcdError('loginOff');
-    if (this.#callerOf(password) === null) throw etcdError('loginFailed');
+    const caller = this.#callerOf(password);
+    if (caller === null) throw etcdError('loginFailed');
+    this.#enter(caller.role);
     return password;
   }
 
@@ -101,7 +130,6 @@ export class EtcdConnection {
     const role = this.#rules.tokens.roleOf(`Bearer ${token}`);
     if (role === null || role === 'peer') return null;
     this.#tokens.set(token, { role });
-    this.#onLogin();
     return { role };
   }
 
@@ -114,11 +142,15 @@ export class EtcdConnection {
     if (this.#queue.admits()) return this.#run(bytes, run);
     if (!this.isOpen) return Promise.reject(etcdError('stopped'));
     const until = performance.now() + maxWaitMs;
+    const isCall = Number.isFinite(maxWaitMs);
+    if (isCall) this.#waitingCalls += 1;
     return new Promise((resolve, reject) => {
       this.#waiting.push((isAdmitted) => {
+        if (isCall) this.#waitingCalls -= 1;
         const leftMs = until - performance.now();
         if (isAdmitted) resolve(this.#run(bytes, run));
-        else if (leftMs <= 0 || this.#waiting.length > LIMITS.inflightPerConnection) reject(etcdError('tooManyRequests'));
+        else if (leftMs <= 0 || (isCall && this.#waitingCalls > LIMITS.inflightPerConnection))
+          reject(etcdError('tooManyRequests'));
         else resolve(Promise.resolve().then(() => this.admit(bytes, run, leftMs)));
       });
       this.#queue.hold(NO_FRAME);

@@ -8,7 +8,7 @@ import type { HandshakeAuthenticator } from '../handshake.ts';
 import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
 import { ETCD_VERSION } from './cluster.ts';
-import type { EtcdConnection } from './connection.ts';
+import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { CODES, etcdError, ownError } from './errors.ts';
 import { ObjectScanner, splitObjects } from './json-objects.ts';
 import { answerProbe, type ProbedNode } from './probes.ts';
@@ -85,7 +85,7 @@ async function route(
     return [405, { error: message, message, code: CODES.unimplemented }];
   }
   if (method === 'Authenticate') {
-    const { password } = decode(method, await readJson(request));
+    const { password } = decode(method, await readJson(request, MAX_LOGIN_BYTES));
     return [200, messageToJson('AuthenticateResponse', { header: api.header(), token: connection.authenticate(password) })];
   }
   const { authorization, host, 'grpc-metadata-hasleader': hasLeader } = request.headers;
@@ -174,18 +174,18 @@ async function* chunksOf(request: IncomingMessage): AsyncIterable<Buffer> {
 }
 
 /** Returns the body up to the end of its first JSON object. etcd ignores the rest, such as one brace too many. */
-async function readJson(request: IncomingMessage): Promise<Buffer> {
-  const body = await readBody(request);
+async function readJson(request: IncomingMessage, maxBytes: number = MAX_BODY_BYTES): Promise<Buffer> {
+  const body = await readBody(request, maxBytes);
   return body.subarray(0, new ObjectScanner().findEnd(body) ?? body.length);
 }
 
-async function readBody(request: IncomingMessage): Promise<Buffer> {
-  if (Number(request.headers['content-length']) > MAX_BODY_BYTES) throw etcdError('tooLarge');
+async function readBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
+  if (Number(request.headers['content-length']) > maxBytes) throw etcdError('tooLarge');
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of chunksOf(request)) {
     bytes += chunk.length;
-    if (bytes > MAX_BODY_BYTES) throw etcdError('tooLarge');
+    if (bytes > maxBytes) throw etcdError('tooLarge');
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

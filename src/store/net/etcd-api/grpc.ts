@@ -1,134 +1,144 @@
-/** Serves etcd's methods over gRPC. Messages pass @grpc/grpc-js as bytes, so that they are decoded only after their admission. */
-import * as grpc from '@grpc/grpc-js';
+/**
+ * Serves etcd's methods over gRPC, directly on Node's HTTP/2. @grpc/grpc-js hides the session, whose limits on open and on
+ * cancelled streams would break programs that work with etcd. Messages are decoded only after their admission.
+ */
+import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
 import { LIMITS } from '../../../base/limits.ts';
 import { grpcMethod, METHOD_NAMES, type MethodName, type RequestOf } from '../../etcd-proto/services.ts';
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
-import type { EtcdConnection } from './connection.ts';
+import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { etcdError, ownError } from './errors.ts';
-import { addHealthService } from './grpc-health.ts';
-
-type GrpcCall = Pick<grpc.ServerUnaryCall<Buffer, Buffer>, 'metadata' | 'getDeadline'>;
-type Duplex = grpc.ServerDuplexStream<Buffer, Buffer>;
+import { GrpcCall } from './grpc-call.ts';
+import { checkHealth, watchHealth } from './grpc-health.ts';
 
 /** As in etcd: a little more than a request may have, so that most oversized ones get etcd's own error. */
-export const MAX_MESSAGE_BYTES = LIMITS.recordBytes + 512 * 1_024;
+const MAX_MESSAGE_BYTES = LIMITS.recordBytes + 512 * 1_024;
 const SMALL_RESPONSE_BYTES = 16 * 1_024;
-const OTHER_SERVICES = {
-  'v3lockpb.Lock': ['Lock', 'Unlock'],
-  'v3electionpb.Election': ['Campaign', 'Proclaim', 'Leader', 'Observe', 'Resign'],
+/** Calls that a connection may have open beside its streams of watches and renewals. The client queues further ones. */
+const OPEN_CALLS = 1_024;
+/** The client is allowed more streams each time that it has opened this many long-lived ones. */
+const STREAMS_STEP = 256;
+/** When connections without a login have too many calls open together, one that has more than its share is closed. */
+const PENDING_CALLS = { all: 4_096, each: 16 };
+const UNLIMITED = 2 ** 32 - 1;
+const SESSION_OPTIONS = {
+  settings: { maxConcurrentStreams: OPEN_CALLS },
+  // Go's KeepAliveOnce cancels a stream for each renewal. Admission control bounds the work that such calls cause.
+  streamResetBurst: UNLIMITED,
+  streamResetRate: UNLIMITED,
+  // Node would refuse new streams while large responses wait to be sent. The read pacer bounds those.
+  maxSessionMemory: UNLIMITED,
 };
 
-/** `connectionOf` finds a connection by its remote `address:port`. `onCall` gets that address before a call's body is read. */
-export function createGrpcServer(
-  api: EtcdApi,
-  connectionOf: (peer: string) => EtcdConnection | undefined,
-  onCall: (peer: string) => void,
-): grpc.Server {
-  const noteCall: grpc.ServerInterceptor = (_, call) => {
-    onCall(call.getPeer());
-    return new grpc.ServerInterceptingCall(call);
-  };
-  const server = new grpc.Server({
-    interceptors: [noteCall],
-    'grpc.enable_channelz': 0,
-    'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
-    'grpc.max_concurrent_streams': LIMITS.watchesPerConnection,
-  });
-  const statusOf = (error: unknown) => {
-    const { code, message } = api.explain(error);
-    return { code, details: message };
-  };
-  const connect = (call: Pick<Duplex, 'getPeer'>): EtcdConnection => {
-    const connection = connectionOf(call.getPeer());
-    if (connection === undefined) throw etcdError('stopped');
-    return connection;
-  };
-  const same = (bytes: Buffer): Buffer => bytes;
-  const addUnary = (path: string, answer: (call: grpc.ServerUnaryCall<Buffer, Buffer>) => Promise<Buffer>): void => {
-    const handler: grpc.handleUnaryCall<Buffer, Buffer> = (call, done) => {
-      answer(call).then(
-        (bytes) => done(null, bytes),
-        (error) => done(statusOf(error)),
-      );
-    };
-    server.register(path, handler, same, same, 'unary');
-  };
-  for (const method of METHOD_NAMES) {
-    const { path } = grpcMethod(method);
-    if (method === 'Watch' || method === 'LeaseKeepAlive') {
-      const serve = async (call: Duplex): Promise<void> => serveStream(api, method, call, connect(call));
-      const handler = (call: Duplex): void =>
-        void serve(call).then(
-          () => call.end(),
-          (error) => call.emit('error', statusOf(error)),
-        );
-      server.register(path, handler, same, same, 'bidi');
-    } else addUnary(path, async (call) => serveUnary(api, method, call, connect(call)));
-  }
-  for (const [service, methods] of Object.entries(OTHER_SERVICES))
-    for (const method of methods) addUnary(`/${service}/${method}`, () => Promise.reject(unimplemented(method)));
-  addHealthService(server);
-  return server;
-}
-
-function serveUnary(api: EtcdApi, method: MethodName, call: grpc.ServerUnaryCall<Buffer, Buffer>, connection: EtcdConnection) {
-  const context = method === 'Authenticate' ? null : contextOf(call, connection);
-  return connection.admit(call.request.length, async () => {
-    const response =
-      context === null
-        ? { header: api.header(), token: connection.authenticate(decode('Authenticate', call.request).password) }
-        : await api.unary(method, decode(method, call.request), context);
-    // Protocol buffers in a row are one message.
-    const bytes = Buffer.concat(await api.encode(response, connection, codecOf(method).responseSerialize));
-    if (bytes.length > SMALL_RESPONSE_BYTES && !call.cancelled) {
-      connection.bufferedBytes += bytes.length;
-      // The event also ends a call that succeeded.
-      call.once('cancelled', () => {
-        connection.bufferedBytes -= bytes.length;
-      });
-    }
-    return bytes;
-  });
-}
-
-async function serveStream(api: EtcdApi, method: StreamMethod, call: Duplex, connection: EtcdConnection): Promise<void> {
-  const context = contextOf(call, connection);
-  const closed = new AbortController();
-  call.once('cancelled', () => closed.abort());
-  const stream = {
-    requests: (async function* () {
-      try {
-        for await (const bytes of call.iterator({ destroyOnReturn: false })) yield decode(method, bytes);
-      } catch (error) {
-        if (!closed.signal.aborted) throw error;
-      }
-    })(),
-    bufferedBytes: 0,
-    closed: closed.signal,
-    send(response: object): void {
-      if (closed.signal.aborted) return;
-      const bytes = codecOf(method).responseSerialize(response);
-      stream.bufferedBytes += bytes.length;
-      call.write(bytes, () => {
-        stream.bufferedBytes -= bytes.length;
-      });
-    },
-  };
-  // etcd's clients take the headers as the sign that the stream is open.
-  call.sendMetadata(new grpc.Metadata());
-  await api.stream(method, stream, { ...context, deadlineMs: LIMITS.requestDeadlineMs }).finally(() => closed.abort());
-}
-
-function contextOf(call: GrpcCall, connection: EtcdConnection): Call {
-  const { metadata } = call;
-  const deadlineMs = Math.max(1, Math.min(LIMITS.requestDeadlineMs, Number(call.getDeadline()) - Date.now()));
-  const token = metadata.get('token')[0] ?? metadata.get('authorization')[0];
-  const needsLeader = metadata.get('hasleader')[0] === 'true';
-  return { connection, caller: connection.login(token?.toString()), deadlineMs, needsLeader };
-}
-
 const CODECS = new Map(METHOD_NAMES.map((method) => [method, grpcMethod(method)]));
+const METHOD_BY_PATH = new Map([...CODECS].map(([method, { path }]) => [path, method]));
 const codecOf = (method: MethodName) => CODECS.get(method) ?? grpcMethod(method);
+const ignore = (): void => {};
+
+export class GrpcServer {
+  readonly #api: EtcdApi;
+  #pendingCalls = 0;
+
+  constructor(api: EtcdApi) {
+    this.#api = api;
+  }
+
+  /** `socket` is that of the connection, or its TLS socket. `onCall` runs before a call's body is read. */
+  serve(socket: Socket, connection: EtcdConnection, onCall: () => void): void {
+    const session = performServerHandshake(socket, SESSION_OPTIONS);
+    const open = { pending: 0, longLived: 0, allowed: 0 };
+    session.on('error', ignore);
+    session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      stream.on('error', ignore);
+      onCall();
+      const call = new GrpcCall(stream, headers);
+      const method = METHOD_BY_PATH.get(headers[':path'] ?? '');
+      this.#answer(method, call, connection).catch((error) => call.end(this.#api.explain(error)));
+      if (!connection.isAdmitted) {
+        open.pending += 1;
+        this.#pendingCalls += 1;
+        stream.once('close', () => {
+          open.pending -= 1;
+          this.#pendingCalls -= 1;
+        });
+        if (this.#pendingCalls > PENDING_CALLS.all && open.pending > PENDING_CALLS.each) connection.socket.destroy();
+      } else if (isStream(method)) {
+        open.longLived += 1;
+        stream.once('close', () => {
+          open.longLived -= 1;
+        });
+        if (open.longLived < open.allowed + STREAMS_STEP || session.destroyed) return;
+        open.allowed = open.longLived;
+        session.settings({ maxConcurrentStreams: OPEN_CALLS + open.allowed });
+      }
+    });
+  }
+
+  async #answer(method: MethodName | undefined, call: GrpcCall, connection: EtcdConnection): Promise<void> {
+    const { ':path': path = '', 'content-type': type } = call.headers;
+    if (type?.startsWith('application/grpc') !== true) return call.stream.respond({ ':status': 415 }, { endStream: true });
+    if (path === '/grpc.health.v1.Health/Check') return checkHealth(call);
+    if (path === '/grpc.health.v1.Health/Watch') return watchHealth(call);
+    if (method === undefined) {
+      const known = /^\/v3(?:lock|election)pb\.\w+\/(\w+)$/.exec(path)?.[1];
+      throw known === undefined ? ownError('unimplemented', `there is no method ${path}`) : unimplemented(known);
+    }
+    if (isStream(method)) await this.#serveStream(method, call, contextOf(call, connection));
+    else await this.#serveUnary(method, call, connection);
+    call.end();
+  }
+
+  async #serveUnary(method: MethodName, call: GrpcCall, connection: EtcdConnection): Promise<void> {
+    const api = this.#api;
+    const context = method === 'Authenticate' ? null : contextOf(call, connection);
+    const request = await call.readOne(context === null ? MAX_LOGIN_BYTES : MAX_MESSAGE_BYTES);
+    await connection.admit(request.length, async () => {
+      if (!call.isOpen) return;
+      const response =
+        context === null
+          ? { header: api.header(), token: connection.authenticate(decode('Authenticate', request).password) }
+          : await api.unary(method, decode(method, request), context);
+      const parts = await api.encode(response, connection, codecOf(method).responseSerialize);
+      const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+      if (bytes > SMALL_RESPONSE_BYTES && call.isOpen) {
+        connection.bufferedBytes += bytes;
+        call.stream.once('close', () => {
+          connection.bufferedBytes -= bytes;
+        });
+      }
+      call.send(parts);
+    });
+  }
+
+  async #serveStream(method: StreamMethod, call: GrpcCall, context: Call): Promise<void> {
+    const closed = new AbortController();
+    const abort = (): void => closed.abort(null);
+    // A cancelled stream closes only after its requests were read, but is aborted at once.
+    call.stream.once('aborted', abort).once('close', abort);
+    const stream = {
+      requests: call.readAll(MAX_MESSAGE_BYTES, (message) => decode(method, message)),
+      get bufferedBytes() {
+        return call.stream.writableLength;
+      },
+      closed: closed.signal,
+      send: (response: object) => call.send([codecOf(method).responseSerialize(response)]),
+    };
+    // etcd's clients take the headers as the sign that the stream is open.
+    call.sendHeaders();
+    await this.#api.stream(method, stream, { ...context, deadlineMs: LIMITS.requestDeadlineMs }).finally(abort);
+  }
+}
+
+const isStream = (method: MethodName | undefined): method is StreamMethod => method === 'Watch' || method === 'LeaseKeepAlive';
+
+function contextOf({ headers, timeoutMs }: GrpcCall, connection: EtcdConnection): Call {
+  const deadlineMs = Math.max(1, Math.min(LIMITS.requestDeadlineMs, Math.ceil(timeoutMs)));
+  // Node joins the values of a repeated header with commas.
+  const first = (name: string): string | undefined => headers[name]?.toString().split(',', 1)[0];
+  const caller = connection.login(first('token') ?? first('authorization'));
+  return { connection, caller, deadlineMs, needsLeader: first('hasleader') === 'true' };
+}
 
 function decode<M extends MethodName>(method: M, bytes: Buffer): RequestOf<M> {
   if (bytes.length > LIMITS.recordBytes) throw etcdError('tooLarge');

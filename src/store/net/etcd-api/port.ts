@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
-import { ServerCredentials } from '@grpc/grpc-js';
 import { LIMITS } from '../../../base/limits.ts';
 import type { EtcdApiStatus } from '../../replica/status.ts';
+import type { ConnectionTable } from '../connection-table.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
 import type { HttpPageHandler } from '../http-pages.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
@@ -14,10 +14,11 @@ import { EtcdApi, type EtcdApiParts } from './api.ts';
 import { alarmsOf } from './cluster.ts';
 import { EtcdConnection } from './connection.ts';
 import { type GatewayParts, serveGateway } from './gateway.ts';
-import { createGrpcServer, MAX_MESSAGE_BYTES } from './grpc.ts';
+import { GrpcServer } from './grpc.ts';
 import { RefusedClients } from './refused-clients.ts';
 
 export interface EtcdPortOptions extends EtcdApiParts {
+  readonly connections: ConnectionTable;
   readonly host: string;
   readonly port: number;
   /** Where clients reach this port. */
@@ -30,25 +31,24 @@ export interface EtcdPortOptions extends EtcdApiParts {
   readonly pages: HttpPageHandler;
 }
 
-/** Limits of connections without a login. kube-apiserver opens about 60 at once, and clients keep idle ones to other members. */
-const STRANGERS = { count: 256, ms: 30_000, bytes: 8 * MAX_MESSAGE_BYTES, checkMs: 100 };
+/** Time for a connection to log in. Clients log in with their first call, and keep idle connections to other members. */
+const LOGIN_MS = 30_000;
+const KEEP_ALIVE_MS = 30_000;
+const CHECK_REFUSED_MS = 500;
 const TLS_HANDSHAKE = 0x16;
 const HTTP2_PREFACE = 'PRI';
 
 export class EtcdPort {
   readonly #options: EtcdPortOptions;
   readonly #api: EtcdApi;
-  readonly #listener = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: STRANGERS.ms }, (socket) =>
+  readonly #listener = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }, (socket) =>
     this.#accept(socket),
   );
   readonly #tls: TlsServer | null;
-  readonly #grpc;
-  readonly #injector;
+  readonly #grpc: GrpcServer;
   readonly #http;
   /** By remote `address:port`, which TLS and HTTP/2 keep. */
   readonly #connections = new Map<string, EtcdConnection>();
-  /** When each connection without a login arrived, oldest first. */
-  readonly #strangers = new Map<Socket, number>();
   readonly #refused: RefusedClients;
   readonly #closed = new AbortController();
   #timer: NodeJS.Timeout | undefined;
@@ -58,12 +58,7 @@ export class EtcdPort {
     const api = new EtcdApi(options);
     this.#api = api;
     this.#refused = new RefusedClients(options.log);
-    this.#grpc = createGrpcServer(
-      api,
-      (peer) => this.#connections.get(peer),
-      (peer) => this.#refused.noteCall(peer),
-    );
-    this.#injector = this.#grpc.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#grpc = new GrpcServer(api);
     this.#http = process.getBuiltinModule('node:http').createServer({ maxHeaderSize: LIMITS.headerBytes, keepAliveTimeout: 0 });
     const { authenticator, pages, service } = options;
     const node = {
@@ -81,7 +76,6 @@ export class EtcdPort {
     const choice = { ALPNProtocols: ['http/1.1', 'h2'], requestCert: true, rejectUnauthorized: false };
     this.#tls = options.tls && createTlsServer({ ...options.tls, ...choice }, (socket) => this.#secured(socket));
     this.#tls?.on('tlsClientError', (_, socket) => socket.destroy());
-    this.#listener.maxConnections = LIMITS.minConnections + STRANGERS.count;
   }
 
   /** Rejects with the system's error, such as EADDRINUSE. */
@@ -89,10 +83,7 @@ export class EtcdPort {
     const { host, port, log } = this.#options;
     await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port }), 'listening');
     this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
-    this.#timer = setInterval(() => {
-      this.#dropStrangers();
-      this.#refused.checkAll();
-    }, STRANGERS.checkMs);
+    this.#timer = setInterval(() => this.#refused.checkAll(), CHECK_REFUSED_MS);
     void this.#api.start(this.#closed.signal);
   }
 
@@ -121,25 +112,21 @@ export class EtcdPort {
     clearInterval(this.#timer);
     this.#closed.abort();
     const closed = new Promise((resolve) => this.#listener.close(resolve));
-    this.#injector.destroy();
-    this.#grpc.forceShutdown();
     for (const { socket } of this.#connections.values()) socket.destroy();
     await closed;
   }
 
   #accept(socket: Socket): void {
-    const { authenticator: tokens, admission, host, needsLogin } = this.#options;
+    const { authenticator: tokens, admission, connections, host, needsLogin } = this.#options;
     const peer = peerOf(socket);
     const rules = { tokens, needsLogin, needsTls: !isLoopbackHost(host) };
-    const connection = new EtcdConnection(socket, rules, admission, () => this.#strangers.delete(socket));
+    connections.add(socket, LOGIN_MS);
+    const connection = new EtcdConnection(socket, rules, admission, connections);
     this.#connections.get(peer)?.socket.destroy();
     this.#connections.set(peer, connection);
-    if (needsLogin) this.#strangers.set(socket, performance.now());
-    if (this.#strangers.size > STRANGERS.count) this.#drop(this.#strangers.keys().next().value);
     socket.on('error', () => {});
     socket.once('close', () => {
       if (this.#connections.get(peer) === connection) this.#connections.delete(peer);
-      this.#strangers.delete(socket);
     });
     this.#sniff(socket);
   }
@@ -163,20 +150,13 @@ export class EtcdPort {
   }
 
   #serve(socket: Socket, isGrpc: boolean): void {
-    if (isGrpc) {
-      this.#refused.observe(peerOf(socket), socket);
-      this.#injector.injectConnection(socket);
+    const peer = peerOf(socket);
+    const connection = this.#connections.get(peer);
+    if (connection === undefined) socket.destroy();
+    else if (isGrpc) {
+      this.#refused.observe(peer, socket);
+      this.#grpc.serve(socket, connection, () => this.#refused.noteCall(peer));
     } else this.#http.emit('connection', socket);
-  }
-
-  #dropStrangers(): void {
-    const now = performance.now();
-    for (const [socket, since] of this.#strangers)
-      if (now - since > STRANGERS.ms || socket.bytesRead > STRANGERS.bytes) this.#drop(socket);
-  }
-
-  #drop(socket: Socket | undefined): void {
-    if (socket !== undefined && this.#strangers.delete(socket)) socket.destroy();
   }
 }
 

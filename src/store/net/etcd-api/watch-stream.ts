@@ -49,6 +49,10 @@ export class WatchStream {
     return this.#watches.size;
   }
 
+  get owesProgress(): boolean {
+    return this.#owesProgress;
+  }
+
   receive({ create_request, cancel_request, progress_request }: WatchRequest): void {
     if (create_request !== undefined) this.#create(create_request);
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id, {});

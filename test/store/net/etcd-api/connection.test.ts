@@ -1,6 +1,7 @@
 import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
+import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
 import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
 import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
 
@@ -14,7 +15,7 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
   const clock = { now: () => asMillis(performance.now()), soon: (run: () => void) => void after(1, run), after };
   const admission = new CallAdmissionController({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
   const rules = { tokens: { roleOf: () => null }, needsLogin: false, needsTls: false };
-  const connection = new EtcdConnection(new Socket(), rules, admission, () => {});
+  const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   const slow = Promise.withResolvers<void>();
   const outcomes: string[] = [];
   const note = (call: Promise<string>) => call.catch(({ message }) => message).then((text) => outcomes.push(text));
@@ -37,7 +38,7 @@ it('refuses a login without TLS where other machines can reach the port', () => 
     after: () => () => {},
   });
   const rules = { tokens: { roleOf: () => 'client' as const }, needsLogin: true, needsTls: true };
-  const connection = new EtcdConnection(new Socket(), rules, admission, () => {});
+  const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   expect(() => connection.login('token')).toThrow('needs TLS');
   expect(() => connection.authenticate('token')).toThrow('needs TLS');
 });
