@@ -64,7 +64,7 @@ function ownMember({ id, token, url }: Leader): Member {
   const watch = (key: string): Promise<void> => {
     const [started, moved] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const onStart = (node: string): void => (node === id ? started : moved).resolve();
-    const events = client.watch({ key, fromRevision: 1 }, { firstNode: id, onStart });
+    const events = client.watch({ key, fromRevision: 1 }, { firstNode: id, onStart, onTrouble: () => {} });
     events[Symbol.asyncIterator]().next().catch(moved.reject);
     moves.push(moved.promise);
     return Promise.race([started.promise, moved.promise]);

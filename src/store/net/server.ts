@@ -57,6 +57,7 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   /** Default: a table of its own. */
   readonly connections?: ConnectionTable | undefined;
   readonly handshakeMs?: number | undefined;
+  readonly onAccept?: () => void;
   readonly log: NetworkLogger;
   /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
   readonly onMembersTold?: (peer: NodeId, list: VoterList | null) => void;
@@ -76,7 +77,9 @@ export class InsecureListenError extends Error {
 const LOGGED_REFUSALS = 20;
 const GOING_AWAY = 1001;
 const CLOSE_MS = 1_000;
-const BACKLOG = 511;
+
+/** Connections that may wait to be accepted: as many as a node takes in about a second, since clients give up after two. */
+export const backlogFor = (tls: TlsCredentials | null): number => (tls === null ? 4_096 : 1_024);
 
 /** Resolves once the server listens. Rejects with InsecureListenError or a system error, such as EADDRINUSE. */
 export async function startWebSocketServer(options: NodeWebSocketServerOptions): Promise<NodeWebSocketServer> {
@@ -145,7 +148,7 @@ export class NodeWebSocketServer {
       this.#http.once('error', reject);
       const { host, port } = this.#options;
       // Without a host, Node listens on `::`, or on 0.0.0.0 where the machine has no IPv6.
-      this.#http.listen({ ...(host === '::' ? {} : { host }), port, backlog: BACKLOG }, () => {
+      this.#http.listen({ ...(host === '::' ? {} : { host }), port, backlog: backlogFor(this.#options.tls) }, () => {
         this.#http.off('error', reject);
         this.#port = (this.#http.address() as AddressInfo).port;
         this.#http.on('error', (error) => this.#options.log('error', 'server error', { error: error.message }));
@@ -221,6 +224,7 @@ export class NodeWebSocketServer {
       socket.destroy();
       return;
     }
+    this.#options.onAccept?.();
     const address = addressOf(socket);
     this.#pending.set(address, socket);
     socket.once('close', () => this.#pending.get(address) === socket && this.#pending.delete(address));

@@ -290,6 +290,7 @@ class NodeParts implements RunningNode {
       leases: config.leaseReads === true,
       tokens: accessTokens,
       connections: this.#limits.connections,
+      onAccept: () => admission.accepted(),
       log: this.#wireLog,
       pages,
       onConnection: (socket, identity) => {

@@ -8,7 +8,7 @@ import type { ConnectionTable } from '../connection-table.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
 import type { HttpPageHandler } from '../http-pages.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
-import type { TlsCredentials } from '../server.ts';
+import { backlogFor, type TlsCredentials } from '../server.ts';
 import { isLoopbackHost } from '../ws-limits.ts';
 import { EtcdApi, type EtcdApiParts } from './api.ts';
 import { alarmsOf } from './cluster.ts';
@@ -80,8 +80,8 @@ export class EtcdPort {
 
   /** Rejects with the system's error, such as EADDRINUSE. */
   async listen(): Promise<void> {
-    const { host, port, log } = this.#options;
-    await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port }), 'listening');
+    const { host, port, log, tls } = this.#options;
+    await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port, backlog: backlogFor(tls) }), 'listening');
     this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
     this.#timer = setInterval(() => this.#refused.checkAll(), CHECK_REFUSED_MS);
     void this.#api.start(this.#closed.signal);
@@ -120,6 +120,7 @@ export class EtcdPort {
     const { authenticator: tokens, admission, connections, host, needsLogin } = this.#options;
     const peer = peerOf(socket);
     const rules = { tokens, needsLogin, needsTls: !isLoopbackHost(host) };
+    admission.accepted();
     connections.add(socket, LOGIN_MS);
     const connection = new EtcdConnection(socket, rules, admission, connections);
     this.#connections.get(peer)?.socket.destroy();

@@ -41,6 +41,8 @@ export const DEFAULT_ADMISSION_LIMITS: CallAdmissionLimits = {
 const REFUSE_EVERY_MS = 10;
 const RATE_OVER_MS = 100;
 const MIN_TURN_FRAMES = 4;
+/** Calls that a turn starts after a connection was accepted. */
+const ACCEPTING_TURN_FRAMES = 8;
 
 export class CallAdmissionController {
   readonly #bounds: CallAdmissionLimits;
@@ -58,6 +60,7 @@ export class CallAdmissionController {
   #turnBytes = 0;
   #turnScheduled = false;
   #turnSince = 0;
+  #hasAccepted = false;
   #refusing = false;
   #refusedAt = 0;
   /** Milliseconds that this overloaded node may still spend on refusing calls; below 0 if the last refusals took longer. */
@@ -103,6 +106,11 @@ export class CallAdmissionController {
     return true;
   }
 
+  /** Keeps the next turn short. Node accepts one connection in each turn, so long turns would starve those that wait for it. */
+  accepted(): void {
+    this.#hasAccepted = true;
+  }
+
   enqueue(queue: ConnectionQueue): void {
     this.#waiting.push(queue);
     this.#scheduleTurn();
@@ -143,7 +151,8 @@ export class CallAdmissionController {
     this.#turnScheduled = false;
     this.#adapt(now - this.#turnSince - this.#refusalMs);
     this.#countEnded(now);
-    this.#framesLeft = this.#turnFrames;
+    this.#framesLeft = Math.min(this.#turnFrames, this.#hasAccepted ? ACCEPTING_TURN_FRAMES : Number.POSITIVE_INFINITY);
+    this.#hasAccepted = false;
     this.#turnBytes = 0;
     if (this.#waiting.length > 0) this.#serveWaiting(now);
   };

@@ -109,6 +109,17 @@ describe('the admission of calls', () => {
     expect(one.served).toEqual(Array.from({ length: 50 }, (_, i) => `${i}`));
   });
 
+  it('keeps the turn after an accepted connection short', () => {
+    const world = new World({ calls: [1_000, 1_000], turnFrames: 100 });
+    const one = new Connection(world);
+    one.send(0, 300);
+    world.controller.accepted();
+    world.turn();
+    expect(one.served).toHaveLength(108);
+    world.turn();
+    expect(one.served).toHaveLength(208);
+  });
+
   it('begins only so many frames in a turn, however many connections have some', () => {
     const world = new World({ calls: [1_000, 1_000] });
     const all = Array.from({ length: 8 }, () => new Connection(world));
