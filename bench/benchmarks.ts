@@ -3,6 +3,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['apply', 'apply.ts'],
   ['builds', 'builds.ts'],
   ['check', 'check.ts'],
+  ['commands', 'commands.ts'],
   ['console', 'console.ts'],
   ['counts', 'counts.ts'],
   ['etcd', 'etcd/compare.ts'],

@@ -29,6 +29,30 @@ export function median(numbers: readonly number[]): number {
   return sorted.length % 2 === 1 ? (sorted[half] ?? 0) : ((sorted[half - 1] ?? 0) + (sorted[half] ?? 0)) / 2;
 }
 
+/**
+ * The interval that has the true median with a probability of at least 95 %, whatever the distribution: it follows from the sign
+ * test. Null for fewer than six numbers.
+ */
+export function medianInterval(numbers: readonly number[]): readonly [low: number, high: number] | null {
+  const sorted = numbers.toSorted((a, b) => a - b);
+  const count = sorted.length;
+  // The probability that exactly `below` numbers are below the median, and that at most so many are.
+  let [below, exactly, atMost] = [0, 0.5 ** count, 0.5 ** count];
+  while (atMost <= 0.025 && below < count / 2) {
+    below += 1;
+    exactly *= (count - below + 1) / below;
+    atMost += exactly;
+  }
+  return below === 0 ? null : [sorted[below - 1] ?? 0, sorted[count - below] ?? 0];
+}
+
+/** The median of the ratios within each pair of rounds, with its interval. */
+export function formatRatios(first: readonly number[], second: readonly number[]): string {
+  const ratios = first.map((value, round) => value / (second[round] ?? Number.NaN));
+  const interval = medianInterval(ratios)?.map((bound) => bound.toFixed(2));
+  return `${median(ratios).toFixed(2)} (${interval?.join(' to ') ?? 'too few rounds'})`;
+}
+
 /** Whole numbers from 100, three digits below. */
 export function formatFigure(value: number): string {
   return value.toLocaleString('en', { maximumFractionDigits: value >= 100 ? 0 : value >= 10 ? 1 : 2 });

@@ -1,6 +1,7 @@
 /**
- * This store and etcd on the same machine, in the same run, with the same generator, in alternating rounds. Linux.
- * Run with: npm run bench -- etcd [--nodes 3,5] [--rounds 5] [--seconds 3] [--only put,get] [--clients 1,64,256,256/16]
+ * This store and etcd on the same machine, in the same run, with the same generator, in many short rounds that alternate.
+ * A ratio is the median over the pairs of rounds, so a drift of the machine cancels out. Linux.
+ * Run with: npm run bench -- etcd [--nodes 3,5] [--rounds 20] [--seconds 0.4] [--only put,get] [--clients 1,64,256,256/16]
  *   [--value-size 256] [--etcd-api] [--json FILE]
  * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches.
  * `--clients`: CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
@@ -9,14 +10,14 @@
  * - renew: renewals of 10,000 leases by one client
  * - fan-out: a put, until 1,000 watches have reported it
  * - idle-watches: puts of 64 clients beside 10,000 watches of other keys, and without them
- * - limit: one client, also against three bare processes that only pass a message over ws and sync it
+ * - limit: one client against three bare processes that only pass a message over ws and sync it
  */
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { BENCH_MIXES } from '../../src/ops/commands/program-commands.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
-import { formatFigure, formatSamples, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
+import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
 import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing, etcdVersion } from './etcd-cluster.ts';
@@ -25,8 +26,8 @@ import { type Measured, measureInTurn, prepare } from './measure.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   nodes: { type: 'string', default: '3,5' },
-  rounds: { type: 'string', default: '5' },
-  seconds: { type: 'string', default: '3' },
+  rounds: { type: 'string', default: '20' },
+  seconds: { type: 'string', default: '0.4' },
   'value-size': { type: 'string', default: '256' },
   only: { type: 'string', default: 'put,get' },
   clients: { type: 'string', default: '1,64,256,256/16' },
@@ -39,7 +40,7 @@ const wanted = values.only.split(',').map((each) => {
   return { name, clients: clients.split(',') };
 });
 const LOADS: readonly string[] = [...BENCH_MIXES, 'put-2k', 'renew', 'fan-out', 'idle-watches', 'limit'];
-const HEAD = ['nodes', 'load', 'clients / connections', 'against', 'ops/s (range)', 'the other', 'ratio (range)'];
+const HEAD = ['nodes', 'load', 'clients / connections', 'against', 'ratio (95 % interval)', 'ops/s'];
 
 const missing = etcdMissing();
 const unknown = wanted.find(({ name }) => !LOADS.includes(name));
@@ -65,7 +66,7 @@ const home = cleanup.home('raftkv-etcd-');
 const rows: Row[] = [];
 try {
   printMarkdown(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}.\n`);
-  printMarkdown(tableHead([...HEAD, 'p50 ms', 'p99 ms', 'leader µs', 'follower µs', 'client µs']));
+  printMarkdown(tableHead([...HEAD, 'p50 ms', 'p99 ms', 'leader µs', 'follower µs', 'client µs', 'leader MiB']));
   for (const nodes of values.nodes.split(',').map(Number)) await compareAt(nodes);
   if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);
 } finally {
@@ -122,10 +123,10 @@ async function* compareIdleWatches(stores: readonly Contender[]): AsyncGenerator
 
 async function* compareWithLimit(stores: readonly Contender[]): AsyncGenerator<Omit<Row, 'nodes'>> {
   const bare = await Promise.all([startBare(home, 'thread'), startBare(home, 'loop')]);
-  const others = { put: ['etcd', 'bare, a thread writes', 'bare, the event loop writes'], get: ['etcd', 'bare'] };
+  const others = { put: ['bare, a thread writes', 'bare, the event loop writes'], get: ['bare'] };
   try {
     for (const mix of ['put', 'get'] as const) {
-      const measured = [...stores, ...bare].slice(0, 1 + others[mix].length);
+      const measured = [...stores.slice(0, 1), ...bare].slice(0, 1 + others[mix].length);
       const [first = [], ...rest] = await run(measured.map((store) => ({ store, mix, valueBytes, clients: 1, connections: 1 })));
       for (const [i, against] of others[mix].entries())
         yield { load: mix, clients: '1 / 1', against, first, second: rest[i] ?? [] };
@@ -145,12 +146,12 @@ async function run(loads: readonly Load[]): Promise<readonly Rounds[]> {
 
 function rowText({ against, clients, first, load, nodes, second }: Row): string {
   const of = (rounds: Rounds, name: keyof Measured): readonly number[] => rounds.map((round) => round[name]);
-  const both = (name: keyof Measured): string => [first, second].map((each) => formatFigure(median(of(each, name)))).join('; ');
-  const speed = (rounds: Rounds): string => {
-    const errors = rounds.reduce((sum, round) => sum + round.errors, 0);
-    return formatSamples(of(rounds, 'perSecond')) + (errors > 0 ? `, ${errors} errors` : '');
-  };
-  const ratios = first.map(({ perSecond }, i) => perSecond / (second[i]?.perSecond ?? Number.NaN));
-  const pairs = (['p50', 'p99', 'leader', 'follower', 'client'] as const).map(both);
-  return tableRow([`${nodes}`, load, clients, against, speed(first), speed(second), formatSamples(ratios, 'x'), ...pairs]);
+  const both = (name: keyof Measured, summarize = median): string =>
+    [first, second].map((each) => formatFigure(summarize(of(each, name)))).join('; ');
+  const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+  // The kernel counts processor time in steps of 10 ms, which even out only in a mean.
+  const costs = (['leader', 'follower', 'client'] as const).map((name) => both(name, (all) => sum(all) / all.length));
+  const errors = sum(of([...first, ...second], 'errors')) > 0 ? `, with ${both('errors', sum)} errors` : '';
+  const speeds = [formatRatios(of(first, 'perSecond'), of(second, 'perSecond')), both('perSecond') + errors];
+  return tableRow([`${nodes}`, load, clients, against, ...speeds, both('p50'), both('p99'), ...costs, both('leaderMiB')]);
 }

@@ -40,6 +40,7 @@ export interface Measured {
   readonly leader: number;
   readonly follower: number;
   readonly client: number;
+  readonly leaderMiB: number;
   readonly errors: number;
 }
 
@@ -47,11 +48,11 @@ type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', nu
 
 const KEYS = 10_000;
 const PREPARATION = [
-  ['put', 8],
-  ['get', 3],
+  ['put', 3],
+  ['get', 2],
 ] as const;
 /** The first round also compiles the code. */
-const WARM_UP_SECONDS = { first: 1, later: 0.2 };
+const WARM_UP_SECONDS = { first: 1, later: 0.1, afterSetUp: 0.3 };
 
 /** Returns the rounds of each trial. Their order alternates, so that a drift of the machine affects all alike. */
 export async function measureInTurn(trials: readonly Trial[], rounds: number, seconds: number): Promise<Measured[][]> {
@@ -63,12 +64,12 @@ export async function measureInTurn(trials: readonly Trial[], rounds: number, se
     })),
   );
   try {
-    // Opens the connections, one after the other: a node takes only so many handshakes at once.
-    for (const target of all.flatMap(({ targets }) => targets)) await target.put('first', '');
+    // Opens the connections.
+    await Promise.all(all.flatMap(({ targets }) => targets.map((target) => target.put('first', ''))));
     for (let round = 0; round < rounds; round += 1) {
       for (const { trial, targets, measured } of round % 2 === 0 ? all : all.toReversed()) {
         const remove = await trial.surround?.();
-        const warmUpSeconds = round === 0 || remove !== undefined ? WARM_UP_SECONDS.first : WARM_UP_SECONDS.later;
+        const warmUpSeconds = WARM_UP_SECONDS[round === 0 ? 'first' : remove === undefined ? 'later' : 'afterSetUp'];
         measured.push(await measure(trial, targets, { ...defaultOptions(), ...trial, seconds, warmUpSeconds }).finally(remove));
       }
     }
@@ -86,7 +87,7 @@ export async function prepare(store: Measurable): Promise<void> {
   const target = await store.open();
   await prefillBenchmarkKeys(target, defaultOptions(), () => {});
   for (const [mix, seconds] of PREPARATION)
-    await runBenchmarkLoad([target], { ...defaultOptions(), mix, seconds, clients: 3 }, {});
+    await runBenchmarkLoad([target], { ...defaultOptions(), mix, seconds, clients: 16 }, {});
   target.close();
 }
 
@@ -114,6 +115,7 @@ async function measure(trial: Trial, targets: readonly BenchmarkTarget[], option
     leader: each('leader'),
     follower: followers.length === 0 ? 0 : each('followers') / followers.length,
     client: each('client'),
+    leaderMiB: residentMiB(leader),
     errors: [...errors.values()].reduce((sum, count) => sum + count, 0),
   };
 }

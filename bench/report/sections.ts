@@ -20,13 +20,19 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   /** Of one load on one store, with its warm-up. */
   const load = rounds * (seconds + 0.3) + 1;
   const millions = keys / 1e6;
-  const etcd = (only: string): string => `etcd --nodes 3 ${timing} --only ${only}`;
+  // Comparisons with etcd take more and shorter rounds.
+  const pairs = { rounds: 4 * rounds, seconds: Number((seconds / 7.5).toPrecision(2)) };
+  const paired = pairs.rounds * (pairs.seconds + 0.15) + 1;
+  const etcd = (only: string): string => `etcd --nodes 3 --rounds ${pairs.rounds} --seconds ${pairs.seconds} --only ${only}`;
   return {
-    throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 34 + 14 * load }],
+    throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 18 + 14 * paired }],
+    'etcd-api': [{ command: `${etcd('put:64,put-2k:64,get:64')} --etcd-api`, seconds: 18 + 6 * paired }],
+    fleet: [{ command: `fleet --seconds ${Math.ceil(rounds * seconds / 3)}`, seconds: 100 + 6 * rounds * seconds }],
+    commands: [{ command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds }],
     overload: [{ command: `overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds }],
-    limit: [{ command: etcd('limit'), seconds: 34 + 7 * load }],
-    loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 42 + 14 * load }],
-    watches: [{ command: etcd('fan-out,idle-watches'), seconds: 34 + 6 * load + 8 * rounds }],
+    limit: [{ command: etcd('limit'), seconds: 18 + 5 * paired }],
+    loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 26 + 14 * paired }],
+    watches: [{ command: etcd('fan-out,idle-watches'), seconds: 18 + 5 * paired + 2 * pairs.rounds }],
     outages: [
       { command: `etcd-outages --only launch,kill,pause ${trials}`, seconds: 10 + 15 * rounds },
       { command: `figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { BENCHMARKS } from '../../bench/benchmarks.ts';
 import { replaceSection } from '../../bench/report/page.ts';
 import { sectionsFor } from '../../bench/report/sections.ts';
-import { samplesTable } from '../../bench/samples.ts';
+import { formatRatios, medianInterval, samplesTable } from '../../bench/samples.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const sections = sectionsFor({ rounds: 5, seconds: 3, keys: 1_000_000 });
@@ -26,4 +26,14 @@ it('shows the median and the range of the samples of each figure', () => {
   const samples = [1_200.4, 9.876, 30].map((value) => ({ what: 'put', value, unit: 'ms' }));
   const rows = samplesTable([...samples, { what: 'elections', value: 0, unit: '' }]).split('\n');
   expect(rows.slice(2)).toEqual(['| put | 30 ms (9.88 to 1,200) | 3 |', '| elections | 0 | 1 |']);
+});
+
+it('gives the median the interval of the sign test', () => {
+  const ranks = (count: number) => medianInterval(Array.from({ length: count }, (_, at) => count - at));
+  expect([5, 6, 12, 20, 100].map(ranks)).toEqual([null, [1, 6], [3, 10], [6, 15], [40, 61]]);
+});
+
+it('compares within each pair of rounds, so a drift of the machine cancels out', () => {
+  const drift = [1, 2, 3, 5, 8, 13];
+  expect(formatRatios(drift.map((speed) => 2 * speed), drift)).toBe('2.00 (2.00 to 2.00)');
 });
