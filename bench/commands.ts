@@ -18,19 +18,30 @@ try {
   const home = cleanup.home('raftkv-commands-');
   const { url } = await (await startOurs(home, 3, { etcdApi: true })).leader();
   const env = { ...process.env, RAFTKV_HOME: home };
-  const ours = (line: string): [string, string[]] => [`raftkv-tui ${line}`, [process.execPath, PROGRAM, ...line.split(' '), '--cluster', 'ours-3']];
-  const commands: [string, string[]][] = [['node -e 0', [process.execPath, '-e', '0']], ...['put k v', 'get k', 'status'].map(ours)];
-  if (spawnSync('etcdctl', ['version']).status === 0) commands.push(['etcdctl get k', ['etcdctl', '--endpoints', new URL(url).host, 'get', 'k']]);
+  const ours = (line: string): [string, string[]] => [
+    `raftkv-tui ${line}`,
+    [process.execPath, PROGRAM, ...line.split(' '), '--cluster', 'ours-3'],
+  ];
+  const commands: [string, string[]][] = [
+    ['node -e 0', [process.execPath, '-e', '0']],
+    ...['put k v', 'get k', 'status'].map(ours),
+  ];
+  if (spawnSync('etcdctl', ['version']).status === 0)
+    commands.push(['etcdctl get k', ['etcdctl', '--endpoints', new URL(url).host, 'get', 'k']]);
   const rows = commands.map(([name, words]) => ({ name, words, ms: [] as number[] }));
   for (let round = 0; round <= Number(values.rounds); round += 1) {
-    for (const { words: [program = '', ...args], ms } of round % 2 === 0 ? rows : rows.toReversed()) {
+    for (const {
+      words: [program = '', ...args],
+      ms,
+    } of round % 2 === 0 ? rows : rows.toReversed()) {
       const began = performance.now();
       execFileSync(program, args, { env });
       if (round > 0) ms.push(performance.now() - began);
     }
   }
   printMarkdown(tableHead(['command', 'ms', 'times bare Node (95 % interval)']));
-  for (const { name, ms } of rows) printMarkdown(tableRow([`\`${name}\``, formatFigure(median(ms)), formatRatios(ms, rows[0]?.ms ?? [])]));
+  for (const { name, ms } of rows)
+    printMarkdown(tableRow([`\`${name}\``, formatFigure(median(ms)), formatRatios(ms, rows[0]?.ms ?? [])]));
 } finally {
   await cleanup.run();
 }

@@ -28,6 +28,7 @@ await build({
   output: { dir: DIST, format: 'es', entryFileNames: '[name].js', chunkFileNames: 'chunks/[name].js', comments: false },
 });
 
+await import('./one-shot.mjs');
 await import('./library.mjs');
 
 writeFileSync(`${DIST}NOTICES.txt`, noticesText());

@@ -27,7 +27,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   return {
     throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 18 + 14 * paired }],
     'etcd-api': [{ command: `${etcd('put:64,put-2k:64,get:64')} --etcd-api`, seconds: 18 + 6 * paired }],
-    fleet: [{ command: `fleet --seconds ${Math.ceil(rounds * seconds / 3)}`, seconds: 100 + 6 * rounds * seconds }],
+    fleet: [{ command: `fleet --seconds ${Math.ceil((rounds * seconds) / 3)}`, seconds: 100 + 6 * rounds * seconds }],
     commands: [{ command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds }],
     overload: [{ command: `overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds }],
     limit: [{ command: etcd('limit'), seconds: 18 + 5 * paired }],

@@ -1,12 +1,16 @@
 /** The entry point of the program. Exits with the command's exit code after all output was written. */
-import { enableCompileCache } from 'node:module';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { LOADERS } from './loaders.ts';
+import { runFromBundle } from './one-shot-bundle.ts';
 
-// Caches the program's compiled code in a folder of the user: in the shared temporary folder, other users could plant code.
-enableCompileCache(join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'raftkv-tui', 'code'));
-const code = await run(process.argv.slice(2));
-process.stdout.write('', () => process.exit(code));
+// An import statement would read every export of these modules, which loads further ones.
+const { enableCompileCache } = process.getBuiltinModule('node:module');
+const { homedir } = process.getBuiltinModule('node:os');
+const { join } = process.getBuiltinModule('node:path');
+
+// Compiled code is kept in a folder of the user: in the shared temporary folder, other users could plant code.
+const CACHE_DIR = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'raftkv-tui', 'code');
+
+await exit(await run(process.argv.slice(2)));
 
 async function run(argv: readonly string[]): Promise<number> {
   // Ignores failed writes to standard error: an error event without a listener would end the process.
@@ -15,6 +19,7 @@ async function run(argv: readonly string[]): Promise<number> {
   const isNewCluster = last === '--new-cluster';
   // Fast path for the command line with which `start` launches each node: it skips building the table of all commands.
   if (command === 'node' && flag === '--config' && file !== undefined && argv.length === (isNewCluster ? 4 : 3)) {
+    enableCompileCache(CACHE_DIR);
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -23,16 +28,14 @@ async function run(argv: readonly string[]): Promise<number> {
     process.stderr.write(`raftkv-tui: cannot write standard output: ${error.message}\n`);
     process.exit(1);
   });
-  const { createProcessIo } = await import('../ops/terminal/io.ts');
-  const { runCli } = await import('./program.ts');
-  if (argv.some((text) => text.includes('\ufffd'))) {
-    const refusal = (await import('./argument-bytes.ts')).invalidUtf8ArgumentError();
-    if (refusal !== null)
-      return (await import('../ops/terminal/print.ts')).printCommandError(
-        createProcessIo(),
-        { json: argv.includes('--json'), color: false },
-        refusal,
-      );
-  }
-  return runCli(argv, createProcessIo());
+  const runWholeProgram = async (): Promise<never> => {
+    enableCompileCache(CACHE_DIR);
+    return exit(await (await import('./run-process.ts')).runProcess(argv));
+  };
+  if (Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
+  return runFromBundle(argv, process.env['NODE_DISABLE_COMPILE_CACHE'] ? null : CACHE_DIR, runWholeProgram);
+}
+
+function exit(code: number): Promise<never> {
+  return new Promise(() => process.stdout.write('', () => process.exit(code)));
 }

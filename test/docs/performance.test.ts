@@ -35,5 +35,10 @@ it('gives the median the interval of the sign test', () => {
 
 it('compares within each pair of rounds, so a drift of the machine cancels out', () => {
   const drift = [1, 2, 3, 5, 8, 13];
-  expect(formatRatios(drift.map((speed) => 2 * speed), drift)).toBe('2.00 (2.00 to 2.00)');
+  expect(
+    formatRatios(
+      drift.map((speed) => 2 * speed),
+      drift,
+    ),
+  ).toBe('2.00 (2.00 to 2.00)');
 });

@@ -1,6 +1,6 @@
 /** What is built runs without the packages that it was made of, and loads nothing that it does not use. */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -42,6 +42,36 @@ it('runs a command without a file of a package, and without Ink or gRPC', async 
   const { files, builtins } = await loadedFor(PROGRAM);
   expect(files.filter((url) => url.includes('/node_modules/') || lazy.includes(basename(url)))).toEqual([]);
   expect(builtins.filter((name) => name.includes('undici'))).toEqual([]);
+});
+
+it('runs a one-shot command without the chunks, and without the modules of Node that it does not use', async () => {
+  const { files, builtins } = await loadedFor(PROGRAM, ['get', '--help']);
+  expect(files.map((url) => basename(url))).toEqual(['raftkv-tui.js', 'main.js', 'loaders.js']);
+  expect(builtins.filter((name) => /^NativeModule (?:child_process|https|tls|zlib)$/.test(name))).toEqual([]);
+});
+
+it('keeps the compiled code of a one-shot command, and does without it if it is damaged or cannot be written', async () => {
+  const cache = await mkdtemp(join(tmpdir(), 'raftkv-cache-'));
+  onTestFinished(() => rm(cache, { recursive: true, force: true }));
+  const help = async (XDG_CACHE_HOME: string): Promise<void> => {
+    const env = { ...process.env, XDG_CACHE_HOME };
+    expect((await run(process.execPath, ['bin/raftkv-tui.js', 'get', '--help'], { cwd: ROOT, env })).stdout).toContain('Usage:');
+  };
+  await help(cache);
+  const folder = join(cache, 'raftkv-tui/code');
+  const file = join(folder, (await readdir(folder))[0] ?? '');
+  const { ino, size } = await stat(file);
+  await help(cache);
+  expect((await stat(file)).ino).toBe(ino);
+  await truncate(file, 1_000);
+  await help(cache);
+  expect((await stat(file)).size).toBeGreaterThan(size / 2);
+  await help(file);
+});
+
+it('passes a command with a process of its own to the whole program, also after a global flag', async () => {
+  const { stdout } = await run(process.execPath, ['bin/raftkv-tui.js', '--home', '/nonexistent', 'ls', '--json'], { cwd: ROOT });
+  expect(JSON.parse(stdout)).toBeTypeOf('object');
 });
 
 it("loads the code of etcd's API only in a node that serves it", async () => {

@@ -66,7 +66,16 @@ interface Invocation<Flags> {
 }
 
 export function createProcessIo(): CliIo {
-  return { out: process.stdout, err: process.stderr, input: process.stdin, env: process.env, open: openTarget };
+  return {
+    out: process.stdout,
+    err: process.stderr,
+    // Node sets the stream up at the first access, which most commands can spare.
+    get input() {
+      return process.stdin;
+    },
+    env: process.env,
+    open: openTarget,
+  };
 }
 
 /** Opens the cluster that a command acts on, behind a write gate, which refuses changes to read-only clusters. */

@@ -17,7 +17,6 @@ export interface OsProcessInfo {
   readonly started: string;
 }
 
-const run = promisify(execFile);
 const procText = (name: string): string => readProcFile(name).toString();
 /** Without a boot id, the time of the boot serves as one. */
 const bootId = lazyValue(
@@ -164,5 +163,5 @@ async function ps(columns: readonly string[], ...selection: readonly string[]): 
   // On BSD systems, all text after the first "=" of an argument is a column header. So each column needs its own argument.
   const args = [...columns.flatMap((name) => ['-o', `${name}=`]), ...selection];
   // A start time identifies a process, so it must not depend on the user's language or time zone.
-  return (await run('ps', args, { env: { ...process.env, LC_ALL: 'C', TZ: 'UTC0' } })).stdout.trim();
+  return (await promisify(execFile)('ps', args, { env: { ...process.env, LC_ALL: 'C', TZ: 'UTC0' } })).stdout.trim();
 }

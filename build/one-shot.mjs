@@ -1,0 +1,42 @@
+/** Bundles the one-shot commands as scripts, which src/cli/one-shot-bundle.ts runs. What every command needs is in the first. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { build } from 'rolldown';
+import { notingPackages } from './notices.mjs';
+
+const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
+
+/** Modules that the source imports late, but that a command on a local cluster always needs. */
+const ALWAYS_NEEDED = [
+  'cli/dispatch',
+  'cli/one-shot',
+  'ops/terminal/write-access',
+  'ops/terminal/open-local',
+  'ops/cluster/open-driver',
+  'ops/cluster/files/file-schemas',
+];
+
+const MODULES = {
+  '\0main': `export * from '${DIST}cli/run-process.js';${ALWAYS_NEEDED.map((name) => `import '${DIST}${name}.js';`).join('')}`,
+  // The commands with a process of their own stay outside. Loading one passes the command line to the whole program.
+  [`${DIST}cli/loaders.js`]: 'export const LOADERS = new Proxy({}, { get: () => runWholeProgram });',
+};
+
+const { output } = await build({
+  input: { main: '\0main' },
+  platform: 'node',
+  preserveEntrySignatures: 'allow-extension',
+  // The documented switches of ws for its optional native addons.
+  transform: { define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' } },
+  checks: { ineffectiveDynamicImport: false },
+  plugins: [{ name: 'one-shot', resolveId: (id) => (id in MODULES ? id : null), load: (id) => MODULES[id] ?? null }, notingPackages],
+  output: { format: 'cjs', strict: true, codeSplitting: { groups: [{ name: 'common', tags: ['$initial'] }] }, entryFileNames: '[name].js', chunkFileNames: '[name].js', comments: false },
+  write: false,
+});
+
+mkdirSync(`${DIST}one-shot`);
+for (const { code, fileName } of output) {
+  // As ASCII, a script takes one byte for each character in memory, and needs no decoding.
+  const ascii = code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  writeFileSync(`${DIST}one-shot/${fileName}`, `(function (exports, require, __filename, runWholeProgram) {\n${ascii}\n})\n`);
+}

@@ -1,0 +1,102 @@
+/**
+ * Runs a one-shot command, such as `get`, from a bundle of its own (build/one-shot.mjs). Loading and compiling code takes most of
+ * such a command's time, so the bundle has few scripts, and their compiled code is kept between runs. Node's own compile cache
+ * would keep only the top level. This one is written after the command, and so has every function that has run.
+ */
+import type { Script } from 'node:vm';
+
+const { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } = process.getBuiltinModule('node:fs');
+const { dirname, join } = process.getBuiltinModule('node:path');
+const { fileURLToPath } = process.getBuiltinModule('node:url');
+const vm = process.getBuiltinModule('node:vm');
+
+/** Modules of Node that take milliseconds to load, and that most commands import but do not use. */
+const RARELY_USED = /^(?:node:)?(?:child_process|https|readline|tls|tty|worker_threads|zlib)$/;
+const MAX_CACHED_COMMANDS = 32;
+
+interface LoadedScript {
+  readonly exports: object;
+  /** Saves the compiled code, unless the cache has that of this command. */
+  save(command: string): void;
+}
+
+/** Resolves with the exit code. `runWholeProgram` takes over if the command is not in the bundle, and must end the process. */
+export async function runFromBundle(
+  argv: readonly string[],
+  cacheDir: string | null,
+  runWholeProgram: () => Promise<never>,
+): Promise<number> {
+  const scripts = new Map<string, LoadedScript>();
+  const load = (name: string): unknown => {
+    if (!name.startsWith('./')) return loadBuiltin(name);
+    const known = scripts.get(name);
+    if (known !== undefined) return known.exports;
+    const filename = fileURLToPath(new URL(`../../dist/one-shot/${name}`, import.meta.url));
+    const { script, save } = compile(filename, cacheDir);
+    const exports = {};
+    scripts.set(name, { exports, save });
+    script.runInThisContext()(exports, load, filename, runWholeProgram);
+    return exports;
+  };
+  const exitCode = await (load('./main.js') as typeof import('./run-process.ts')).runProcess(argv);
+  // Failed commands count as one: the name may be a typo, and the code has run only in part.
+  const command = exitCode === 0 ? (/^[a-z-]*/.exec(argv[0] ?? '')?.[0] ?? '') : '?';
+  for (const { save } of scripts.values()) save(command);
+  return exitCode;
+}
+
+function loadBuiltin(name: string): unknown {
+  const load = (): object => {
+    const builtin = process.getBuiltinModule(name);
+    if (builtin === undefined) throw new Error(`${name} is not in the bundle`);
+    return builtin;
+  };
+  // The bundle copies a module for a default import, but keeps its prototype.
+  return RARELY_USED.test(name) ? Object.create(new Proxy({}, { get: (_, key) => Reflect.get(load(), key) })) : load();
+}
+
+/** A cache file has one line with a stamp and the commands that have run, and then the code. */
+function compile(filename: string, cacheDir: string | null): { readonly script: Script } & Pick<LoadedScript, 'save'> {
+  const source = readFileSync(filename, 'latin1');
+  if (cacheDir === null) return { script: new vm.Script(source, { filename }), save: () => {} };
+  // V8 compares only the length of the source, so the stamp must name the very file.
+  const { ctimeMs, ino, size } = statSync(filename);
+  const stamp = [process.version, process.arch, ino, size, ctimeMs].join();
+  const file = join(cacheDir, `one-shot${filename.replace(/\W/g, '-').slice(-200)}`);
+  const bytes = readOrEmpty(file);
+  const end = bytes.indexOf('\n');
+  const [found, ...commands] = bytes.toString('latin1', 0, end).split(' ');
+  const script = new vm.Script(source, { filename, cachedData: found === stamp ? bytes.subarray(end + 1) : undefined });
+  const known = script.cachedDataRejected === false ? commands : [];
+  const save = (command: string): void => {
+    if (known.includes(command) || known.length >= MAX_CACHED_COMMANDS) return;
+    writeIfPossible(file, () =>
+      Buffer.concat([Buffer.from(`${[stamp, ...known, command].join(' ')}\n`), script.createCachedData()]),
+    );
+  };
+  return { script, save };
+}
+
+function readOrEmpty(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch {
+    return Buffer.alloc(0);
+  }
+}
+
+/** The file is synced and then renamed, since V8 does not check the code that it reads. */
+function writeIfPossible(file: string, createBytes: () => Buffer): void {
+  const temporary = `${file}.${process.pid}`;
+  try {
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    try {
+      writeFileSync(temporary, createBytes(), { mode: 0o600, flush: true });
+      renameSync(temporary, file);
+    } finally {
+      rmSync(temporary, { force: true });
+    }
+  } catch {
+    // Without a cache, the next start is only slower.
+  }
+}
