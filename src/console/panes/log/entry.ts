@@ -53,13 +53,16 @@ export function describeStatus(state: State, index: number): readonly string[] {
   const count = enough ? `${needed} are enough` : `${voterCopies} of ${needed} needed`;
   const copies = disks.length === 0 ? `not yet on any disk (${needed} needed)` : `${where}, ${count}`;
   const waits = explainPendingCommit(status, { index, term: own.term }, at, enough);
-  return [`Not committed yet: ${copies}${unwritten}. ${waits}`, ...others];
+  // The table lists these nodes too.
+  const stopped = status.nodes.filter((node) => node.state !== 'up' && at(node).term === own.term && !disks.includes(node.id));
+  const unsure = stopped.length === 0 ? '' : `; ${joinWithConjunction(stopped.map(({ id }) => id))} stopped while writing it`;
+  return [`Not committed yet: ${copies}${unwritten}${unsure}. ${waits}`, ...others];
 }
 
 /** Describes the content of a log entry: a command, a new leader's no-op, or a member change. */
 export function describeContent(row: LogRow | null): string {
   if (row === null) return '';
-  if (row.kind === 'noop') return 'no-op: the first entry of a new leader';
+  if (row.kind === 'noop') return 'no-op of a new leader';
   if (row.kind !== 'config') return row.text;
   return row.members === undefined ? 'a member change' : `members: ${describeMembers(row.members)}`;
 }

@@ -127,3 +127,10 @@ describe('an entry in words', () => {
     );
   });
 });
+
+it('names a node that stopped before it had the entry on its disk', () => {
+  const log = fakeLog([1, 1], 1);
+  const written = withNode({ ...fakeClusterStatus(3, [1]), leader: null }, 'n2', {}, log);
+  const status = withNode(written, 'n1', { state: 'down' }, { ...log, durableIndex: asLogIndex(1) });
+  expect(describeStatus(consoleState(undefined, status), 2)[0]).toContain('on n2, 1 of 2 needed; n1 stopped while writing it.');
+});
