@@ -52,3 +52,7 @@ export function userDataDir(): string {
   const { XDG_DATA_HOME } = process.env;
   return XDG_DATA_HOME && isAbsolute(XDG_DATA_HOME) ? XDG_DATA_HOME : join(homedir(), '.local', 'share');
 }
+
+export function isUtf8Locale(env: NodeJS.ProcessEnv): boolean {
+  return /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
+}

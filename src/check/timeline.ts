@@ -5,6 +5,7 @@
 import stringWidth from 'string-width';
 import { clamp } from '../base/numbers.ts';
 import { escapeForTerminal } from '../base/safe.ts';
+import { truncateGraphemes } from '../base/text/graphemes.ts';
 import type { LinearizabilityReport } from './check.ts';
 import { describeCall, formatModelState } from './operation-description.ts';
 import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
@@ -42,11 +43,11 @@ export function renderTimelineText(report: LinearizabilityReport, { width, ascii
   const marks = labelBars(layout.bars);
   return [...rows(layout, marks, cells, glyphs), '', ...legend(report, layout, marks)]
     .map((line) => (ascii ? toAscii(line) : line))
-    .map((line) => cut(line, cells, glyphs.cut));
+    .map((line) => truncateGraphemes(line, cells, glyphs.cut));
 }
 
 function rows({ lanes, bars, columns }: TimelineLayout, marks: readonly string[], width: number, glyphs: Glyphs): string[] {
-  const names = lanes.map((name) => cut(escapeForTerminal(name), MAX_NAME - 2, glyphs.cut));
+  const names = lanes.map((name) => truncateGraphemes(escapeForTerminal(name), MAX_NAME - 2, glyphs.cut));
   const nameCells = Math.max(0, ...names.map((name) => stringWidth(name)));
   const room = width - nameCells - 2;
   const pitch = clamp(Math.floor((room - 1) / Math.max(1, columns - 1)), 2, PITCH * 3);
@@ -96,16 +97,4 @@ function legend(report: LinearizabilityReport, { bars, hidden, state }: Timeline
 /** Replaces the arrows and ellipses of the timeline by ASCII characters. Other non-ASCII text, such as keys, stays. */
 function toAscii(line: string): string {
   return line.replaceAll('→', '->').replaceAll('…', '~');
-}
-
-function cut(text: string, width: number, ellipsis: string): string {
-  if (stringWidth(text) <= width) return text;
-  let kept = '';
-  let cells = 0;
-  for (const { segment } of new Intl.Segmenter().segment(text)) {
-    cells += stringWidth(segment);
-    if (cells > width - 1) break;
-    kept += segment;
-  }
-  return kept + ellipsis;
 }

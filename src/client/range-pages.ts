@@ -2,7 +2,7 @@
 import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
-import { compareKeys, prefixRangeEnd, smallestKeyAfter } from '../store/kv/key-order.ts';
+import { compareKeys, minBound, prefixRangeEnd, smallestKeyAfter } from '../store/kv/key-order.ts';
 import type { KvClient, ReadOptions } from './kv-client.ts';
 
 /** Combines the prefix and the bounds of a range query into one key range [start, end). `end` null: no upper bound. */
@@ -16,12 +16,6 @@ export function toKeyBounds(query: Partial<RangeQuery>): {
   if (prefix === null || prefix === '') return { start, end };
   const last = prefixRangeEnd(prefix);
   return { start: compareKeys(start, prefix) > 0 ? start : prefix, end: minBound(end, last) };
-}
-
-function minBound(a: string | null, b: string | null): string | null {
-  if (a === null) return b;
-  if (b === null) return a;
-  return compareKeys(a, b) <= 0 ? a : b;
 }
 
 /**

@@ -1,7 +1,8 @@
 /**
- * Finds the boundaries of graphemes and words for cursor movements. A grapheme such as "é" or a flag may consist of
+ * Finds the boundaries of graphemes and words, to move a cursor or cut a text. A grapheme such as "é" or a flag may consist of
  * several code points.
  */
+import stringWidth from 'string-width';
 import { lazyValue } from '../once.ts';
 
 const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));
@@ -45,4 +46,15 @@ export function previousWordStart(text: string, at: number): number {
 export function previousWhitespaceWordStart(text: string, at: number): number {
   const match = /\S+\s*$/.exec(text.slice(0, at));
   return match === null ? 0 : match.index;
+}
+
+/** Truncates plain output to `width` cells, measuring each grapheme as one character. `ellipsis` takes one cell. */
+export function truncateGraphemes(text: string, width: number, ellipsis: string): string {
+  if (stringWidth(text) <= width) return text;
+  let cells = 0;
+  for (const { segment, index } of segmenter().segment(text)) {
+    cells += stringWidth(segment);
+    if (cells >= width) return text.slice(0, index) + ellipsis;
+  }
+  return text + ellipsis;
 }

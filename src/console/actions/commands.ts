@@ -2,7 +2,7 @@
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import type { ClusterAction, ClusterEvent } from '../../ops/cluster/driver.ts';
-import type { CommandResult } from '../../ops/commands/command.ts';
+import { faultSetBy } from '../../ops/commands/command.ts';
 import { toLastFailure } from '../../ops/commands/failure.ts';
 import { predictActionConsequence } from '../../ops/explain/consequence.ts';
 import { keyFor } from '../input/keymap.ts';
@@ -126,10 +126,6 @@ function showResult(state: State, message: Message & { type: 'finished' }): Stat
     return show(next, 'output', { title: line, lines: [...all, ...remark], prose });
   }
   return notify(next, isLate ? `${line}: ${flash}` : flash, severity);
-}
-
-function faultSetBy({ json }: CommandResult): number | null {
-  return typeof json === 'object' && json !== null && 'fault' in json && typeof json.fault === 'number' ? json.fault : null;
 }
 
 export function recordChange(

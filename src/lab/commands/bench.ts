@@ -3,6 +3,7 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LIMITS } from '../../base/limits.ts';
+import { isUtf8Locale } from '../../base/platform.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
@@ -43,7 +44,7 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation<'benc
     const result = resultOf(asked, measured, usage);
     const compared = baseline === null ? {} : { comparedWith: baselineFile, ratios: computeBenchmarkRatios(result, baseline) };
     if (out !== null) writeFileSync(out, `${stringifyTerminalSafeJson(result)}\n`);
-    const lines = formatBenchmarkReport(result, measured, isAscii(io.env));
+    const lines = formatBenchmarkReport(result, measured, !isUtf8Locale(io.env));
     const ratioLines =
       baseline === null || baselineFile === null ? [] : ['', ...formatBenchmarkComparison(result, baseline, baselineFile)];
     const saved = out === null ? [] : [`saved in ${out}`];
@@ -131,8 +132,4 @@ function resultOf(
 
 function round(value: number): number {
   return Math.round(value * 1_000) / 1_000;
-}
-
-function isAscii(env: CliCommandInvocation['io']['env']): boolean {
-  return !/utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

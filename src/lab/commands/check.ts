@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import { isUtf8Locale } from '../../base/platform.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -37,7 +38,10 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
     const facts = factsOf(history, report, performance.now() - startedAt);
     const summary = summaryLines(report, facts, budget);
     await pageFile?.writeFile(renderTimelineHtml(report, { title: path, lines: summary }));
-    const timeline = renderTimelineText(report, { width: io.out.columns ?? PLAIN_WIDTH, ascii: asciiWanted(invocation) });
+    const timeline = renderTimelineText(report, {
+      width: io.out.columns ?? PLAIN_WIDTH,
+      ascii: invocation.flags.ascii || !isUtf8Locale(io.env),
+    });
     const drawn = timeline.length === 0 ? [] : ['', ...timeline];
     const lines = [...summary, ...(page === null ? [] : [`the picture is in ${page}`]), ...drawn];
     await printLinesOrJson(io, globals, lines, { file: path, ...reportJson(report), ...facts, html: page });
@@ -156,8 +160,4 @@ function reportJson({ verdict, violations, culprit, states, revisions, givenUp }
     revisions,
     givenUp,
   };
-}
-
-function asciiWanted({ io: { env }, flags }: CliCommandInvocation<'check'>): boolean {
-  return flags.ascii || !/utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

@@ -7,9 +7,9 @@ import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { MessageLog } from '../../ops/cluster/trace/message-log.ts';
 import { RaftEventFormatter } from '../../ops/cluster/watch/event-formatter.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
+import { faultSetBy } from '../../ops/commands/command.ts';
 import type { ScenarioCondition } from '../scenario/condition.ts';
 import { isScenarioConditionMet } from '../scenario/judge.ts';
-import { faultIdFromCommandResult } from '../scenario/outcome.ts';
 import type { ScenarioInterpreter } from '../scenario/player.ts';
 import { beginScenario } from '../scenario/run.ts';
 import { ScenarioContext } from '../scenario/stage.ts';
@@ -159,7 +159,7 @@ export class DebugRun {
     this.result = result;
     this.summary = summary;
     if (lines.length > 0) this.outputs.set(this.step, lines);
-    const fault = result === null ? null : faultIdFromCommandResult(result);
+    const fault = result === null ? null : faultSetBy(result);
     // The command comes before the events that it caused.
     this.events.splice(at, 0, {
       seq: ++this.#seq,

@@ -30,11 +30,6 @@ function hasError(json: unknown): json is CommandErrorJson {
   return typeof json === 'object' && json !== null && 'error' in json;
 }
 
-export function faultIdFromCommandResult({ json }: CommandResult): number | null {
-  if (typeof json !== 'object' || json === null || !('fault' in json)) return null;
-  return typeof json.fault === 'number' ? json.fault : null;
-}
-
 /** True for an action such as a kill. Its text is left out, since process and fault numbers differ between runs. */
 function isActionResult({ json }: CommandResult): boolean {
   return typeof json === 'object' && json !== null && 'done' in json;

@@ -6,11 +6,12 @@ import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { driverWith } from '../../ops/cluster/driver-with.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
+import { faultSetBy } from '../../ops/commands/command.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
 import { isScenarioConditionMet } from './judge.ts';
 import { assertLeads, nominate, replicate } from './large-steps.ts';
-import { faultIdFromCommandResult, findCommandError, formatCommandOutcome } from './outcome.ts';
+import { findCommandError, formatCommandOutcome } from './outcome.ts';
 import { describeRoles, describeStoredKeys, formatLogs } from './show.ts';
 import { describeEntry, type ScenarioContext } from './stage.ts';
 import type { ScenarioCommand, ScenarioStatement } from './statement.ts';
@@ -181,7 +182,7 @@ export class ScenarioInterpreter {
   async #command(command: ScenarioCommand): Promise<ScenarioStatementResult> {
     const { line, result } = this.#start(command);
     const came = await this.#world.run(result);
-    const fault = faultIdFromCommandResult(came);
+    const fault = faultSetBy(came);
     if (fault !== null) this.#faults.push({ line, id: fault });
     return { ...this.#report(came, line), result: came };
   }

@@ -195,3 +195,7 @@ export function effectOf({ effect }: CommandSpec, args: CommandArgs): Effect {
 }
 
 export const LESSON_LANGUAGES = ['en', 'zh'] as const;
+
+export function faultSetBy({ json }: CommandResult): number | null {
+  return typeof json === 'object' && json !== null && 'fault' in json && typeof json.fault === 'number' ? json.fault : null;
+}

@@ -141,7 +141,9 @@ function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionCons
   const { leader } = status;
   const words = describeNodeFault(action.type, action.effect, { nodes: action.nodes, leader });
   if (operationsBlockedBy(action.type, action.effect) !== null) return withWords(words, ofLosing(status, action, action.nodes));
-  const leads = leader !== null && action.nodes.includes(leader) && !words.includes(`${leader} leads`) ? `${leader} leads: ` : '';
+  // The description of a slow clock names the leader itself.
+  const namesLeader = action.type === 'clock' && action.effect.rate < 1;
+  const leads = leader !== null && action.nodes.includes(leader) && !namesLeader ? `${leader} leads: ` : '';
   return { level: 0, text: `${leads}${words}${lasting(action.forMs)}` };
 }
 

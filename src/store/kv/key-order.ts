@@ -118,3 +118,8 @@ function textProblem(what: string, text: string, limit: number): KeyOrValueProbl
   if (!text.isWellFormed()) return { kind: 'INVALID_PARAMS', detail: `the ${what} holds half of a surrogate pair` };
   return text.length * 3 > limit && utf8ByteLength(text) > limit ? tooLarge : null;
 }
+
+/** The smaller of two upper bounds, where null is after all keys. */
+export function minBound(a: string | null, b: string | null): string | null {
+  return a === null || (b !== null && compareKeys(a, b) > 0) ? b : a;
+}

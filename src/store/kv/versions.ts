@@ -10,7 +10,7 @@ import type { Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { createKeyValue, type RangeQuery, type StoredKeyValue } from './commands.ts';
-import { compareKeys, smallestKeyAfter, sortKeys } from './key-order.ts';
+import { compareKeys, minBound, smallestKeyAfter, sortKeys } from './key-order.ts';
 import type { OffHeapMemoryPage } from './memory/blocks.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
 import { PackedValueStore } from './memory/packed-values.ts';
@@ -380,12 +380,6 @@ export class VersionedKeyStore {
 
 function versionAt(versions: readonly PastVersion[] | null, at: Revision): StoredKeyValue | null {
   return versions?.find(({ kv, until }) => kv.modRevision <= at && at < until)?.kv ?? null;
-}
-
-function minBound(a: string | null, b: string | null): string | null {
-  if (a === null) return b;
-  if (b === null) return a;
-  return compareKeys(a, b) <= 0 ? a : b;
 }
 
 /** Finds keys in ascending order without a new search for each, as long as the list does not change. */

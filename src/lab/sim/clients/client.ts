@@ -18,6 +18,7 @@ import type { KvReplica } from '../../../store/replica/replica.ts';
 import type { ProposalOutcome } from '../../../store/replica/waiting.ts';
 import type { SimInvariantMonitor } from '../invariant-monitor.ts';
 import type { MillisecondRange } from '../machine/disk.ts';
+import { drawMs } from '../machine/disk.ts';
 import type { VirtualTimeQueue } from '../machine/event-queue.ts';
 import { type SimNode, simDeadlineFromNow } from '../machine/node.ts';
 import type { SimOptions } from '../options.ts';
@@ -117,7 +118,7 @@ export class SimClient {
 
   #next(): void {
     const pause = this.succeededFrom < this.#expectedSince ? SHORT_PAUSE : this.#behaviour.thinkMs;
-    this.#cancelPause = this.#options.queue.after(this.#drawMs(pause), () => {
+    this.#cancelPause = this.#options.queue.after(drawMs(this.#options.random, pause), () => {
       if (!this.#stopped) this.#begin();
     });
   }
@@ -188,7 +189,7 @@ export class SimClient {
     const { queue, latency, random } = this.#options;
     const { strayShare } = this.#behaviour;
     if (random.next() >= strayShare) queue.after(latency(), arrive);
-    else if (random.next() < 0.7) queue.after(this.#drawMs(LATE), arrive);
+    else if (random.next() < 0.7) queue.after(drawMs(this.#options.random, LATE), arrive);
   }
 
   #deliver(node: SimNode, current: PendingOperation, answer: (answer: SimClientAttemptResult) => void): void {
@@ -267,7 +268,7 @@ export class SimClient {
         this.#target = answer.error === 'NOT_LEADER' ? answer.leader : null;
     }
     if (!accepted && queue.now - current.callMs < patienceMs) {
-      queue.after(this.#drawMs(BACK_OFF), () => this.#current === current && this.#attempt(current));
+      queue.after(drawMs(this.#options.random, BACK_OFF), () => this.#current === current && this.#attempt(current));
       return;
     }
     this.#giveUp(current);
@@ -403,10 +404,6 @@ export class SimClient {
     const { readRandom } = this.#options;
     if (readsAnywhere > 0 && readRandom.next() < readsAnywhere) return 'here';
     return leases !== null && readRandom.next() < leases.share ? 'lease' : 'leader';
-  }
-
-  #drawMs([from, to]: MillisecondRange): number {
-    return from + this.#options.random.next() * (to - from);
   }
 }
 

@@ -4,6 +4,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { RaftRole } from '../../../store/raft/messages.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { MillisecondRange } from '../machine/disk.ts';
+import { drawMs } from '../machine/disk.ts';
 import type { SimNode } from '../machine/node.ts';
 
 /**
@@ -79,14 +80,14 @@ export class SimLeaderChurnInjector {
     const reach = this.#random.next() < FULL_TERM_SHARE ? 1 : storm.reach;
     const unreached = [...this.#cluster.nodes.keys()].filter((id) => id !== leader.id && this.#random.next() >= reach);
     const restore = this.#undoOnce(unreached.map((id) => this.#cluster.network.sever(leader.id, id)));
-    const awayMs = this.#drawMs(storm.awayMs);
+    const awayMs = drawMs(this.#random, storm.awayMs);
     const end = (): void => {
       if (!restore() || leader.life !== life || this.#storms.size === 0) return;
       if (storm.crash) this.#crash(leader, awayMs);
       else this.#isolate(leader, awayMs);
     };
     if (storm.untilCommit) this.#leaderships.set(leader, { commitIndex: leader.replica?.coreStatus().commitIndex ?? 0, end });
-    this.#cluster.queue.after(this.#drawMs(storm.reignMs), end);
+    this.#cluster.queue.after(drawMs(this.#random, storm.reignMs), end);
   }
 
   #crash(leader: SimNode, awayMs: number): void {
@@ -109,9 +110,5 @@ export class SimLeaderChurnInjector {
     };
     this.#endings.add(end);
     return end;
-  }
-
-  #drawMs([from, to]: MillisecondRange): number {
-    return from + this.#random.next() * (to - from);
   }
 }

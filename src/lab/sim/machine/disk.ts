@@ -155,11 +155,10 @@ export class SimDisk {
 
   #duration(operation: SimDiskOperationKind): number {
     const span = operation === 'sync' || operation === 'syncDir' ? this.#options.syncMs : QUICK;
-    return this.#draw(span) + (this.#slowMs === null || operation === 'close' ? 0 : this.#draw(this.#slowMs));
-  }
-
-  #draw([from, to]: MillisecondRange): number {
-    return from + this.#options.random.next() * (to - from);
+    return (
+      drawMs(this.#options.random, span) +
+      (this.#slowMs === null || operation === 'close' ? 0 : drawMs(this.#options.random, this.#slowMs))
+    );
   }
 
   #fault(operation: SimDiskOperationKind, grows: boolean): Error | null {
@@ -184,3 +183,5 @@ function endOfUse(bytes: Buffer): number {
   while (end > 0 && bytes[end - 1] === 0) end -= 1;
   return end;
 }
+
+export const drawMs = (random: RandomSource, [from, to]: MillisecondRange): number => from + random.next() * (to - from);

@@ -12,6 +12,7 @@ import type { RaftTransport } from '../../../store/replica/ports.ts';
 import { decodeRaftMessage, encodeRaftMessage } from '../../../store/wire/raft-codec.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../../store/wire/raft-frames.ts';
 import type { MillisecondRange } from './disk.ts';
+import { drawMs } from './disk.ts';
 import { type Distances, transitOf } from './distances.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 import type { SimFlights } from './flights.ts';
@@ -68,7 +69,7 @@ export class SimNetwork {
       if (this.flights === null) this.#options.queue.after(this.#travelMs(message), arrive);
       else this.flights.carry(message, { isOpen, decode: receive, deliver }, this.#travelMs(message));
       if (this.echo !== null && this.#options.random.next() < this.echo.probability)
-        this.#options.queue.after(this.#drawMs(this.echo.delayMs), arrive);
+        this.#options.queue.after(drawMs(this.#options.random, this.echo.delayMs), arrive);
     },
   };
 
@@ -89,7 +90,7 @@ export class SimNetwork {
   }
 
   latency(): number {
-    return this.#drawMs(this.#options.latencyMs);
+    return drawMs(this.#options.random, this.#options.latencyMs);
   }
 
   #travelMs(message: RaftMessage): number {
@@ -100,10 +101,6 @@ export class SimNetwork {
     const arrives = Math.max(now + this.latency() + delayMs, this.#busyUntil.get(link) ?? 0) + sendMs;
     this.#busyUntil.set(link, arrives);
     return arrives - now;
-  }
-
-  #drawMs([from, to]: MillisecondRange): number {
-    return from + this.#options.random.next() * (to - from);
   }
 
   #connection(a: NodeId, b: NodeId): number {
