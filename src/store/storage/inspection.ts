@@ -17,7 +17,6 @@ import { StorageError } from './storage-error.ts';
 import { lastScannedLogEntryId } from './wal/scan-result.ts';
 import { parseLogSegmentNumber, readLogSegmentOwner, type StorageOwner } from './wal/segment.ts';
 
-/** A damaged or missing file in a node's data directory, or a damaged part of one. */
 export interface StorageDamage {
   readonly file: string;
   /** Offset of the damage in the file, in bytes; null if the whole file is affected. */
@@ -41,9 +40,7 @@ export interface DataDirectoryInspection {
   readonly last: LogEntryId;
   /** Lower bound of the node's commit index, which is not stored exactly. */
   readonly commitIndex: LogIndex;
-  /**
-   * The newest cluster membership in the log or a snapshot; null when neither has one: the node then takes that of its node.json.
-   */
+  /** The newest in the log or a snapshot; null if neither has one: the node then takes that of its node.json. */
   readonly configuration: MembershipConfiguration | null;
   /** Size in bytes of an unfinished last write to the log. Its entries were never acknowledged. */
   readonly tornBytes: number;
@@ -52,10 +49,7 @@ export interface DataDirectoryInspection {
   readonly isWhole: boolean;
 }
 
-/**
- * Reads the data directory of a stopped node. Fails with a StorageError if it contains no files of a node, or if
- * another release wrote them.
- */
+/** Fails with a StorageError if the directory has no files of a node, or if another release wrote them. */
 export function inspectDataDirectory(disk: Disk, dir: string, done: ErrorFirstResultCallback<DataDirectoryInspection>): void {
   run(inspect(withMissingFolders(disk), dir), done);
 }

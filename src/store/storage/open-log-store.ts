@@ -28,15 +28,9 @@ export interface RaftLogStoreOptions extends DirectoryOptions {
   /** Id of the cluster: 32 hexadecimal digits. */
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /**
-   * Whether this node is the only voter. If its log is damaged, the node then refuses to start, since no other node has the lost
-   * entries. Default: true.
-   */
+  /** The only voter refuses to start with a damaged log, since no other node has the lost entries. Default: true. */
   readonly alone?: boolean;
-  /**
-   * Whether an operator accepts that log entries are lost, so that the node starts with the rest of a damaged log. Default:
-   * false.
-   */
+  /** Whether an operator lets the node start with the rest of a damaged log. Default: false. */
   readonly acceptLoss?: boolean;
 }
 

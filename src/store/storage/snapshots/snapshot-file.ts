@@ -20,25 +20,15 @@ import {
   SnapshotParser,
 } from './snapshot-format.ts';
 
-/**
- * Maximum number of bytes of a snapshot that are written but not synced. At this size they are synced: with more, a write of the
- * log might have to wait long for them.
- */
+/** With more unsynced bytes of a snapshot, a write of the log might have to wait long for them. */
 export const SNAPSHOT_SYNC_BYTES = 256 * 1_024;
-/**
- * Bytes of a snapshot that are decoded in one turn of the event loop, which takes a millisecond or two. The next ones are read
- * meanwhile.
- */
+/** Decoded in one turn of the event loop, which takes a millisecond or two. The next bytes are read meanwhile. */
 const READ_BYTES = 256 * 1_024;
-/**
- * Bytes of a snapshot that are decoded in the first turn of the event loop; the number doubles up to READ_BYTES. Code that V8 has
- * not optimized yet is ten times as slow.
- */
+/** The first portion, which doubles up to READ_BYTES. Code that V8 has not optimized yet is ten times as slow. */
 const FIRST_BYTES = 32 * 1_024;
 
 export type FileContent = Pick<SnapshotChunkSource, 'counts' | 'next'>;
 
-/** Writes the chunks of one snapshot to a new file, one at a time. */
 export class SnapshotFileWriter {
   readonly #file: DiskFile;
   readonly #cut: FileContent;
