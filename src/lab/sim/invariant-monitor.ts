@@ -28,18 +28,12 @@ export class SimInvariantMonitor {
   readonly #checker = new ClusterInvariantChecker();
   readonly features = new FeatureMonitor();
   readonly membership = new MembershipMonitor((id) => this.#checker.isCommitted(id));
-  /**
-   * The simulation's reference state machine: it applies every committed entry once, in order. Each node's state must have the
-   * same hash.
-   */
+  /** Applies every committed entry once, in order. Each node's state must have the same hash. */
   readonly #reference: KvStateMachine;
   /** The last vote that each simulated node gave to another node. It must survive a restart. */
   readonly #votes = new Map<NodeId, { readonly term: Term; readonly candidate: NodeId }>();
   readonly #acknowledgements = new Map<NodeId, { readonly term: Term; readonly matched: LogIndex }>();
-  /**
-   * Applied index of each simulated node when its revision history was last checked. Most event-loop turns apply no entry and
-   * need no new check.
-   */
+  /** The applied index at which each node's history was last checked. Most turns apply nothing and need no check. */
   readonly #lookedBack = new Map<NodeId, LogIndex>();
   /** Whether the simulated store may drop sessions and replies that clients still use, because the session limits are small. */
   readonly #mayForget: boolean;
@@ -48,7 +42,6 @@ export class SimInvariantMonitor {
   /** A node may lack the history up to this revision, whatever its limits are. */
   #mayLackUpTo = 0;
 
-  /** Creates the monitor of a simulation run. `now` returns the virtual time. */
   constructor(now: () => number, valuesRepeat = false, limits: Pick<ReplicaOptions, 'historyLimits' | 'sessionLimits'> = {}) {
     const { historyLimits, sessionLimits = LIMITS } = limits;
     this.leases = new SimLeaseLifetimeChecker(now);
@@ -90,10 +83,7 @@ export class SimInvariantMonitor {
       this.#acknowledgements.set(message.from, { term: message.term, matched: message.matched });
   }
 
-  /**
-   * Checks a restarted simulated node: all votes and acknowledgements that it had sent must be on its disk (Raft figure 2,
-   * "persistent state").
-   */
+  /** All votes and acknowledgements that the node had sent must be on its disk (Raft figure 2, "persistent state"). */
   restarted(id: NodeId, { hardState, entries, offset, snapshot }: RecoveredNodeState): void {
     const lastIndex = offset.index + entries.length;
     const last = snapshot?.snapshot.last ?? null;
@@ -132,7 +122,6 @@ export class SimInvariantMonitor {
     this.#checker.restarted(id);
   }
 
-  /** Checks the invariants on a simulated node after each turn of its event loop. */
   observe(node: SimNode, status: RaftStatus): void {
     const { id, replica } = node;
     if (replica === null) return;
@@ -188,7 +177,6 @@ export class SimInvariantMonitor {
     assert(isTrue, 'what a node remembers is what happened', () => ({ id, at, change, expected: this.model.at(key, at) }));
   }
 
-  /** Final check of a simulated node: it has applied exactly the committed entries. */
   checkLast({ id, replica }: SimNode): void {
     if (replica === null) return;
     const { appliedIndex } = replica;
@@ -200,10 +188,7 @@ export class SimInvariantMonitor {
     assert(hash === recomputed, 'the hash that is kept is that of the state', () => ({ id, hash, recomputed }));
   }
 
-  /**
-   * Checks the response that a simulated client got to a write: the write is committed, the response is correct, and its revision
-   * is not older than `floor`, the newest revision known when the write began.
-   */
+  /** The write must be committed, with the right reply and a revision not below `floor`, the newest at its start. */
   acknowledged(at: LogEntryId, reply: KvCommandReply, floor: number): void {
     this.acknowledgedEntry(at);
     const expected = this.model.replyAt(at.index);
@@ -215,10 +200,7 @@ export class SimInvariantMonitor {
     this.#seen(reply.revision);
   }
 
-  /**
-   * Checks a simulated client's read: it returned the state at its revision, which is not older than any revision that a client
-   * had observed before the read began.
-   */
+  /** The read must return the state at its revision, which is not below `floor`, the newest seen at its start. */
   read(key: string, seenAt: number, found: StoredKeyValue | null, floor: number): void {
     this.#checkFresh(seenAt, floor, key);
     const expected = this.model.at(key, seenAt);

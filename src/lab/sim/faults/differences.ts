@@ -10,11 +10,8 @@ import { HISTORY_FEATURE, REPLICA_FEATURES } from '../../../store/replica/featur
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
 export interface ConfigDifferences {
-  /**
-   * Which simulated nodes have unusual election timeouts: none, each process its own, or one node with three times the default.
-   */
+  /** Unusual election timeouts: none, each process its own, or one node with three times the default. */
   readonly timeouts: 'none' | 'each process' | NodeId;
-  /** The simulated node with a wrong member list; null: all nodes have the same list. */
   readonly wrongList: SimWrongMemberListFault | null;
   /** A node that reports neither `lacks` nor `history` until it is updated, as one of an older release. */
   readonly older?: { readonly node: NodeId; readonly lacks: string };
@@ -52,7 +49,6 @@ export function randomDifferences(seed: number, ids: readonly NodeId[], hasLease
   return { timeouts, wrongList: { node, voters } };
 }
 
-/** Describes the configuration differences between simulated nodes in words. */
 export function describeDifferences({ older, timeouts, wrongList }: ConfigDifferences): string {
   const lists =
     wrongList === null ? [] : [`${wrongList.node} counts only ${wrongList.voters.join(', ')} in half of its processes`];
@@ -76,7 +72,6 @@ export class SimNodeRaftSettingsSource {
     this.#random = random;
   }
 
-  /** Settings that process number `life` of simulated node `id` reads from its node.json. */
   of(id: NodeId, life: number): SimNodeRaftSettings {
     const { older, timeouts, wrongList } = this.#differences;
     const random = this.#random.fork(`${id} ${life}`);

@@ -22,37 +22,28 @@ import { createSimNodeIds, type SimNodeRaftSettings } from './node-settings.ts';
 
 export interface SimClusterOptions {
   readonly random: RandomSource;
-  /** Number of simulated nodes at the start, named n1, n2 and so on. */
   readonly nodes: number;
   readonly latencyMs: MillisecondRange;
   readonly distances?: Distances | null;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
-  /**
-   * Whether several writes in the simulated cluster may have the same value, which then does not identify its write. Default:
-   * false.
-   */
+  /** Whether several writes may have the same value, which then does not identify its write. Default: false. */
   readonly valuesRepeat?: boolean;
   readonly quotaBytes?: number | null;
   readonly replicaSettings?: SimReplicaSettings;
-  /** Configuration differences between simulated nodes. Absent: all nodes are configured alike. */
   readonly differences?: ConfigDifferences;
-  /** Limits for taking snapshots in which simulated nodes differ from base/limits.ts. */
   readonly snapshotPolicy?: Partial<SnapshotPolicy>;
-  /** Receives a line for the simulation's trace for every delivered message, every new role and every end of a process. */
   readonly note: (who: string, what: string | RaftMessage) => void;
   readonly onEvent?: (id: NodeId, event: RaftEvent) => void;
   /** Turns the message trace on, and with it `network.flights`. */
   readonly onRecord?: (record: TraceRecord) => void;
   readonly onRole?: (id: NodeId, role: RaftRole) => void;
-  /** Called after each turn of a simulated node's event loop, once the node has passed all checks. */
   readonly onTurn?: (node: SimNode, status: RaftStatus) => void;
   readonly onDiskStep?: (node: SimNode, step: PendingSimDiskOperation) => void;
   /** Called when the process of a simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
   readonly onDown?: (node: SimNode, byItself: boolean) => void;
 }
 
-/** Interval in virtual milliseconds at which the first simulated node checks whether a majority is up, to campaign then. */
 const CAMPAIGN_POLL_MS = 5;
 
 export class SimCluster {
@@ -96,7 +87,6 @@ export class SimCluster {
     return this.#membersMayChange;
   }
 
-  /** A node id that no machine of the simulated cluster has ever had. */
   get unusedNodeId(): NodeId {
     return asNodeId(`n${this.#highestNumber + 1}`);
   }
@@ -106,7 +96,6 @@ export class SimCluster {
     return committed === null ? createSimNodeIds(this.#parts.nodes) : listMemberIds(committed.configuration);
   }
 
-  /** Adds a machine to the simulated cluster. Its node is not a member yet. */
   addNode(id: NodeId): SimNode {
     this.#highestNumber = Math.max(this.#highestNumber, Number(id.slice(1)));
     if (!this.#nodes.has(id)) this.#settings.join(id, this.committedMembers);
@@ -115,7 +104,6 @@ export class SimCluster {
     return node;
   }
 
-  /** Stops the machine of a former member and removes it from the simulated cluster. */
   removeNode(id: NodeId): void {
     this.#nodes.get(id)?.crash('it is no member any more');
     this.#nodes.delete(id);
@@ -136,15 +124,11 @@ export class SimCluster {
     return isCommitted && status.configuration.outgoing.length === 0 && status.configuration.voters.includes(status.id);
   }
 
-  /** The members of the simulated cluster that may vote: all that are not learners. */
   get voters(): readonly SimNode[] {
     return this.members.filter(({ replica }) => replica?.coreStatus().role !== 'learner');
   }
 
-  /**
-   * Whether a majority of the simulated voters would still have intact disks if these nodes lost theirs, in each Raft
-   * configuration that may be in force.
-   */
+  /** Whether a majority would keep intact disks without these, in each configuration that may be in force. */
   canSpareDisks(ids: readonly NodeId[]): boolean {
     if (!this.#membersMayChange) return true;
     const statuses = [...this.#nodes.values()].flatMap(({ replica }) => replica?.coreStatus() ?? []);
@@ -155,17 +139,14 @@ export class SimCluster {
     return halves.every((half) => half.length === 0 || 2 * half.filter((id) => whole.has(id)).length > half.length);
   }
 
-  /** Number of elections won in the simulated cluster. */
   get elections(): number {
     return this.#elections;
   }
 
-  /** Number of processes of simulated nodes that ended. */
   get ends(): number {
     return this.#ends;
   }
 
-  /** Number of snapshots taken and installed, over all simulated nodes. */
   get snapshots(): { readonly taken: number; readonly installed: number } {
     return this.#snapshots;
   }
@@ -200,17 +181,12 @@ export class SimCluster {
     for (const id of this.nodes.keys()) if (id !== node.id) this.network.reset(node.id, id);
   }
 
-  /**
-   * Runs the next event of the simulated cluster; returns false if there is none up to the virtual time `end`, in milliseconds.
-   */
+  /** Runs the next event; returns false if there is none up to the virtual time `end`. */
   step(end: number): boolean {
     return this.queue.step(end);
   }
 
-  /**
-   * Runs events of the simulated cluster until `done` returns true; returns false if that takes more than `patienceMs` of virtual
-   * time.
-   */
+  /** Runs events until `done`; returns false after `timeoutMs` of virtual time. */
   until(done: () => boolean, timeoutMs: number): boolean {
     const end = this.queue.now + timeoutMs;
     for (let steps = 0; ; steps += 1) {
@@ -260,17 +236,13 @@ export class SimCluster {
     });
   }
 
-  /**
-   * Whether the simulated cluster may have lost acknowledged entries: a majority of the nodes has new disks, but another node has
-   * entries.
-   */
+  /** Whether acknowledged entries may be lost: a majority has new disks, but another node has entries. */
   mayHaveForgotten(): boolean {
     const statuses = this.committedMembers.map((id) => this.nodes.get(id)?.replica?.coreStatus());
     const waiting = statuses.filter((status) => status?.waitsFor !== undefined);
     return waiting.length > statuses.length / 2 && statuses.some((status) => (status?.lastIndex ?? 0) > 0);
   }
 
-  /** Raft role and log indexes of each simulated node, for an error message. */
   standings(): readonly unknown[] {
     return [...this.nodes.values()].map(({ id, state, replica }) => {
       const status = replica?.coreStatus();
@@ -291,13 +263,11 @@ export class SimCluster {
     }
   }
 
-  /** Replaces the rules by which the simulated network drops or delays messages. */
   setLinks(links: readonly LinkFault[]): void {
     this.#links = links;
     for (const node of this.nodes.values()) node.setPlan({ ...NO_ACTIVE_FAULT_RULES, links });
   }
 
-  /** Whether the simulated network drops all messages from one node to another. */
   isCut(from: NodeId, to: NodeId): boolean {
     return this.#links.some(
       (rule) => cutsLink(rule) && (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to),

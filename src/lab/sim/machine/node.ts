@@ -28,14 +28,12 @@ import { SimDiskDurabilityChecker } from './ledger.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
 import { SimPeers } from './peers.ts';
 
-/** Settings of a simulated node's replica that differ from the defaults. */
 export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> & Partial<SimReplicaResourceLimits>;
 
 export interface SimNodeOptions {
   readonly id: NodeId;
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
-  /** Returns the settings of one process of this simulated node; `life` is the number of the process. */
   readonly settingsOf: (life: number) => SimNodeRaftSettings;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
@@ -45,7 +43,6 @@ export interface SimNodeOptions {
   readonly quotaBytes: number | null;
   readonly replicaSettings: SimReplicaSettings;
   readonly onRecovered: (id: NodeId, recovered: RecoveredNodeState) => void;
-  /** Called after each turn of the simulated node's event loop. */
   readonly onTurn: (node: SimNode) => void;
   readonly onDiskStep: (node: SimNode, step: PendingSimDiskOperation) => void;
   readonly onEvent: (id: NodeId, event: RaftEvent) => void;
@@ -64,13 +61,9 @@ const CLUSTER_ID = '0123456789abcdef0123456789abcdef';
 /** Virtual milliseconds after which a simulated node retries a write that failed because its disk was full. */
 const ROOM_PAUSE_MS = 50;
 
-/**
- * Virtual milliseconds after a sync of the log until a simulated node updates the durable mark, a file that records the last
- * synced batch.
- */
+/** Virtual time from a sync of the log until the node updates the durable mark. */
 const MARK_PAUSE_MS = 20;
 
-/** Duration of one turn of a simulated node's event loop, in virtual milliseconds. */
 export const TURN_MS = 0.05;
 
 const DAMAGED_SNAPSHOT = /^\/data\/quarantine\/.*\.snap$/;
@@ -95,7 +88,6 @@ export class SimNode {
   #state: Exclude<SimNodeState, 'paused'> = 'down';
   /** Callbacks that wait until the paused simulated node continues; null if the node is not paused. */
   #held: (() => void)[] | null = null;
-  /** Number of damaged snapshots that this simulated node has moved to quarantine. */
   #damagedSnapshots = 0;
   #atCrashPoint: () => void = () => {};
 
@@ -124,7 +116,6 @@ export class SimNode {
     return this.#held !== null && this.#state === 'up' ? 'paused' : this.#state;
   }
 
-  /** Whether the simulated node's disk contains acknowledged log entries. */
   get hasEntries(): boolean {
     return this.#ledger.hasEntries;
   }
@@ -145,19 +136,14 @@ export class SimNode {
     return this.#replica;
   }
 
-  /**
-   * Runs a callback in process number `life` of this simulated node: not at all if that process has ended, later if it is paused.
-   */
+  /** Runs a callback in process number `life`: not at all if that process has ended, later if it is paused. */
   enter(life: number, run: () => void): void {
     if (life !== this.#life) return;
     if (this.#held !== null) this.#held.push(() => this.enter(life, run));
     else run();
   }
 
-  /**
-   * Starts a process of the simulated node. `isNewCluster`: an operator confirms that the cluster is new; this holds for all
-   * starts until the disk has been used.
-   */
+  /** `isNewCluster` is an operator's confirmation. It holds for all starts until the disk has been used. */
   start(isNewCluster = false): void {
     if (this.isRunning) return;
     this.#isNewCluster ||= isNewCluster;
@@ -203,9 +189,7 @@ export class SimNode {
     });
   }
 
-  /**
-   * Checks that only flipped bits have damaged snapshots of the simulated node. A start moves a damaged snapshot to quarantine.
-   */
+  /** Only flipped bits may have damaged a snapshot. A start moves such a snapshot to quarantine. */
   #checkSnapshots(): void {
     const damaged = this.disk.paths(DAMAGED_SNAPSHOT);
     const { length } = damaged;
@@ -213,7 +197,6 @@ export class SimNode {
     this.#damagedSnapshots = length;
   }
 
-  /** Kills the simulated node's process in the middle of its work; the machine keeps running. */
   crash(why = 'killed', byItself = false): void {
     if (!this.isRunning) return;
     this.#end(why, byItself);
@@ -226,10 +209,7 @@ export class SimNode {
     this.disk.afterPowerLoss();
   }
 
-  /**
-   * Sets what happens at the armed crash point of the simulated disk: the process is killed, or with `power` the machine loses
-   * power. `onDown` is called afterwards.
-   */
+  /** At the armed crash point the process is killed, or with `power` the machine loses power. Then calls `onDown`. */
   whenCrashPoint(power: boolean, onDown: () => void): void {
     this.#atCrashPoint = () => {
       if (power) this.losePower();
@@ -238,7 +218,6 @@ export class SimNode {
     };
   }
 
-  /** Ends the simulated node's process and replaces its disk by an empty one. */
   replaceDisk(): void {
     if (this.isRunning) this.#end('its disk is lost', false);
     this.disk.renew();
@@ -267,7 +246,6 @@ export class SimNode {
     for (const run of held ?? []) run();
   }
 
-  /** Sends a message on that a link fault delays. */
   release(message: RaftMessage): void {
     this.#transport?.release(message);
   }
@@ -369,10 +347,7 @@ export class SimNode {
     this.crash(`stopped: ${error.kind}`, true);
   }
 
-  /**
-   * Whether a snapshot of the simulated node may fail: an error or a flipped bit was injected into the disk, or the snapshot was
-   * deleted while it was being sent.
-   */
+  /** True after an injected error or a flipped bit, and for a snapshot that was deleted while it was being sent. */
   #mayFail(error: Error): boolean {
     return this.disk.failed || this.disk.rotten || error.message.startsWith('no file');
   }
