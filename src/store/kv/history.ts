@@ -27,26 +27,14 @@ export type KeyVersion<Value = string> =
   | { readonly type: 'delete'; readonly revision: Revision; readonly key: string; readonly origin: KeyChangeOrigin };
 
 export interface RevisionHistoryLimits {
-  /**
-   * Maximum number of key changes in the history; to stay within it, the oldest revisions are dropped. Only the newest revision
-   * alone may have more.
-   */
+  /** Beyond this many changes, the oldest revisions are dropped. Only the newest revision alone may have more. */
   readonly changes: number;
-  /**
-   * Maximum total size of the key changes in the history: UTF-16 units of the keys, the written values and the replaced values.
-   * Beyond it, the oldest revisions are dropped.
-   */
+  /** The same for the UTF-16 units of the keys, the written values and the replaced values. */
   readonly units: number;
-  /**
-   * Number of newest key changes that the history keeps as objects. When there are twice as many, the older ones are packed as
-   * bytes. The default is LIMITS.looseChanges.
-   */
+  /** The newest changes stay objects. At twice this number, the older ones are packed. Default: LIMITS.looseChanges. */
   readonly loose?: number;
 }
-/**
- * Returns the limits of a history with up to `changes` key changes. The size limit grows in proportion, and is never below the
- * default.
- */
+/** The size limit grows in proportion to `changes`, and is never below the default. */
 export function revisionHistoryLimitsForChanges(changes: number): RevisionHistoryLimits {
   const { historyChanges, historyUnits } = LIMITS;
   return { changes, units: Math.round((Math.max(changes, historyChanges) / historyChanges) * historyUnits) };
@@ -59,10 +47,7 @@ export type ReadonlyRevisionHistory = Omit<
   'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'limit' | 'restore' | 'shared'
 >;
 
-/**
- * Maximum number of compacted revisions that one compaction or write removes from the history in memory, so that neither takes
- * long. Later writes remove the rest.
- */
+/** One compaction or write frees this many revisions, so that neither takes long. Later writes free the rest. */
 const FORGOTTEN_AT_ONCE = 1_024;
 
 /** One write packs at most this many times `loose` changes. Later writes pack the rest of a large revision. */
@@ -100,10 +85,7 @@ const isSeveral = (loose: LooseRevision): loose is readonly KeyChange[] => Array
 
 export class RevisionHistory {
   #limits = HISTORY_LIMITS;
-  /**
-   * The older key changes of the history, packed as bytes. `#loose` has the newer ones as objects, with one element for each
-   * revision.
-   */
+  /** The older changes, as bytes. `#loose` has the newer ones as objects, with one element for each revision. */
   readonly #packed = new PackedKeyChanges();
   readonly #loose: LooseRevision[] = [];
   #looseChanges = 0;
@@ -226,10 +208,7 @@ export class RevisionHistory {
     return { created: this.#created.since(at), deleted: this.#deleted.since(at) };
   }
 
-  /**
-   * Returns the object that a recent change in the history already has for this key version, or else `kv`, so that memory has no
-   * second copy.
-   */
+  /** The object that a recent change already has for this version, or else `kv`, to avoid a second copy. */
   shared(kv: StoredKeyValue): StoredKeyValue {
     const loose = this.#looseAt(kv.modRevision);
     return loose === undefined || isSeveral(loose) || loose.type !== 'put' ? kv : loose.kv;
@@ -241,10 +220,7 @@ export class RevisionHistory {
     return revision === null || revision <= this.compactedBelow ? null : revision;
   }
 
-  /**
-   * Adds all key changes of the next revision to the history. Drops the oldest revisions as the limits require, even the new one
-   * if it alone is too large.
-   */
+  /** Adds the next revision. Drops the oldest ones as the limits require, even the new one if it alone is too large. */
   add(changes: readonly KeyChange[]): void {
     const [first] = changes;
     assert(first?.revision === this.#newest + 1, 'every revision has changes', () => [this.#newest, first?.revision]);
@@ -305,10 +281,7 @@ export class RevisionHistory {
     this.#forgetCompacted();
   }
 
-  /**
-   * Returns the version that `key` had at revision `at`, which must not be below `compactedBelow`; null if it did not exist.
-   * `now` is its present version.
-   */
+  /** The version of `key` at `at`, which must not be below `compactedBelow`. `now` is its present version. */
   at(key: string, now: StoredKeyValue | null, at: Revision, keysOnly = false): StoredKeyValue | null {
     return versionBefore(this.#firstChangeAfter(at, key, now, keysOnly), now, keysOnly);
   }
@@ -383,9 +356,7 @@ export class RevisionHistory {
     }
   }
 
-  /**
-   * Returns the key changes of revision `at` if the history keeps them as objects; undefined if they are packed or not in memory.
-   */
+  /** Undefined if the changes of revision `at` are packed, or not in memory. */
   #looseAt(at: number): LooseRevision | undefined {
     const place = at - this.#newest + this.#loose.length - 1;
     // A negative index is not looked up, because V8 would convert it to a string first.

@@ -45,10 +45,7 @@ export class LeaseTable {
   readonly #used = new Set<number>();
   readonly #ended = new Map<number, EndedLease>();
 
-  /**
-   * Creates an empty lease table. It adds the hashes of all leases to `sum`, the hash of the store's state, and keeps it up to
-   * date. The keys of a lease are not hashed here, because the hash of each key includes its lease.
-   */
+  /** Keeps the hashes of all leases in `sum`. Their keys are not hashed here: each key's hash includes its lease. */
   constructor(sum: StateHashSum) {
     this.#sum = sum;
   }

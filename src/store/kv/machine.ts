@@ -65,10 +65,7 @@ export interface KvStateMachineParts {
   readonly sum: StateHashSum;
   readonly revision: Revision;
   readonly leases: LeaseTable;
-  /**
-   * Revisions before this one were compacted by a user; null while no extended command, such as a transaction, was applied
-   * (commands.ts).
-   */
+  /** A user has compacted the revisions before this one; null until an extended command is applied (commands.ts). */
   readonly userCompactedBelow: Revision | null;
   readonly usesEtcd: boolean;
 }
@@ -121,7 +118,6 @@ export class KvStateMachine {
     return this.#revision;
   }
 
-  /** Number of keys in the store. */
   get size(): number {
     return this.#versions.newest.size;
   }
@@ -135,7 +131,6 @@ export class KvStateMachine {
     return this.#sessions.size;
   }
 
-  /** The store's leases that have not ended, by id. */
   get leases(): ReadonlyMap<number, Lease> {
     return this.#leases.all;
   }
@@ -188,10 +183,7 @@ export class KvStateMachine {
     return this.#versions.get(key);
   }
 
-  /**
-   * Returns the key as it was at revision `at`. Throws RpcError COMPACTED below `compactedBelow`, INVALID_PARAMS above
-   * `revision`.
-   */
+  /** Throws RpcError COMPACTED below `compactedBelow`, and INVALID_PARAMS above `revision`. */
   getAt(key: string, at: Revision): StoredKeyValue | null {
     this.#checkKnown(at);
     return this.#history.at(key, this.#versions.get(key), at);
@@ -207,9 +199,7 @@ export class KvStateMachine {
     return readRangeAtRevision(this.#versions, this.#history, query, limits, at);
   }
 
-  /**
-   * Evaluates a read-only transaction (`isReadOnlyTransaction`) on the current state, without a log entry, and returns its reply.
-   */
+  /** Evaluates a read-only transaction on the current state, without a log entry. */
   readTransaction(command: AnyTransaction): KvCommandReply {
     const evaluated = this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated).reply;
@@ -217,10 +207,7 @@ export class KvStateMachine {
     return { type: 'transaction', succeeded, revision: this.#revision, results, ...(nested.length > 0 && { nested }) };
   }
 
-  /**
-   * Measures the keys below `prefix`: their number, bytes and recent writes, grouped by the next part of the key, which ends with
-   * a separator.
-   */
+  /** Counts keys, bytes and recent writes below `prefix`, grouped by the part of the key up to the next separator. */
   prefixUsage(prefix: string, separators: string): PrefixUsageReport {
     return measurePrefixUsage(this.#versions.ranked, this.#history, prefix, separators);
   }
@@ -255,10 +242,7 @@ export class KvStateMachine {
     return new RevisionView(this.#versions, this.#history, range, at);
   }
 
-  /**
-   * The live parts of the store's state, for writing a snapshot. Writes can continue, because the snapshot pins the current
-   * revision.
-   */
+  /** The live parts, for a snapshot. Writes can continue, because the snapshot pins the current revision. */
   parts(): KvStateMachineParts {
     return {
       ...{ versions: this.#versions, sessions: this.#sessions, sum: this.#sum, revision: this.#revision },
@@ -266,10 +250,7 @@ export class KvStateMachine {
     };
   }
 
-  /**
-   * Hash of the store's whole state, sessions included, in [0, 2^53), which replicas compare. It is updated with each change, so
-   * reading it is cheap.
-   */
+  /** Of the whole state, sessions included, in [0, 2^53). It is updated with each change, so reading it is cheap. */
   hash(): number {
     return combineKvHashSumWithRevision(this.#sum, this.#revision);
   }
@@ -358,7 +339,6 @@ export class KvStateMachine {
     return { reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.#revision }, changes: NO_CHANGES };
   }
 
-  /** Creates the result of a refused command, which changes nothing. */
   #refuse(reason: KvCommandRefusalReason): AppliedCommandResult {
     return { reply: { type: 'refused', reason, revision: this.#revision }, changes: NO_CHANGES };
   }
@@ -407,7 +387,6 @@ export class KvStateMachine {
     this.#sum.add(hashTransactionsAppliedMarker(revision));
   }
 
-  /** Revision that the changes of the current command get. */
   get #next(): Revision {
     return asRevision(this.#revision + 1);
   }

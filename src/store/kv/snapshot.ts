@@ -14,7 +14,6 @@ import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts
 import { combineKvHashSumWithRevision, hashEtcdMarker, hashTransactionsAppliedMarker } from './state-parts.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 
-/** Counts and hash in a snapshot's footer, with which the restored state must agree. */
 export interface SnapshotCountsAndHash {
   readonly keys: number;
   readonly sessions: number;
@@ -39,7 +38,6 @@ export interface SnapshotChunkSource extends Disposable {
   next(): Buffer | null;
 }
 
-/** Begins a snapshot of the present state of `machine`, in chunks of about `chunkBytes`. */
 export function createSnapshotChunkSource(machine: KvStateMachine, chunkBytes: number): SnapshotChunkSource {
   return new PinnedCut(machine, chunkBytes);
 }
@@ -130,10 +128,7 @@ class PinnedCut implements SnapshotChunkSource {
     this.#leasesDone += 1;
   }
 
-  /**
-   * Writes the next key to the snapshot. Returns false if the scan paused after skipping many keys that are newer than the
-   * snapshot.
-   */
+  /** Returns false if the scan paused after skipping many keys that are newer than the snapshot. */
   #takeKey(from: string): boolean {
     const packed = this.#walk(from, null);
     if (packed instanceof PausedKeyScan) {
@@ -146,7 +141,6 @@ class PinnedCut implements SnapshotChunkSource {
   }
 }
 
-/** Builds a state machine from the chunks of a snapshot. */
 export class SnapshotRestorer {
   readonly #parts: KvStateMachineParts;
   #revision: Revision | null = null;

@@ -187,10 +187,7 @@ function isDeletion({ view, at }: PackedRecordLocation): boolean {
   return (view.getUint8(at + KIND_AT) & DELETE) !== 0;
 }
 
-/**
- * Returns the lease id in a packed change: that of the written version if `which` is 0, of the previous version if it is 1. The
- * result is 0 for none.
- */
+/** The lease of the written version if `which` is 0, of the previous one if it is 1. The result is 0 for none. */
 function leaseIn(spot: PackedRecordLocation, which: number): number {
   return hasLeases(spot) ? spot.view.getFloat64(leasesAtOf(spot) + 8 * which, true) : 0;
 }
