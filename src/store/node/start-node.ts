@@ -77,10 +77,7 @@ const LAST_CHECK_MS = 1_000;
 
 /** What an operator has confirmed for this start of the node. Default: nothing. */
 export interface NodeStartConfirmations {
-  /**
-   * The operator accepts that log entries are lost: the node starts with the undamaged part of its log, although no other node
-   * has the rest.
-   */
+  /** The node starts with the undamaged part of its log, although no other node has the rest. */
   readonly acceptLoss?: boolean;
   /** The operator confirms that the cluster is new, so an empty data directory does not mean that data was lost. */
   readonly isNewCluster?: boolean;
@@ -371,10 +368,7 @@ class NodeParts implements RunningNode {
     await closeNodeStorage(this.#opened, whileLocked);
   }
 
-  /**
-   * Handles an unexpected error in a request handler. Such an error affects only its own call, but a violated invariant stops the
-   * node.
-   */
+  /** An unexpected error in a handler affects only its own call, but a violated invariant stops the node. */
   readonly #onBug = (error: unknown): void => {
     if (error instanceof InvariantViolation) this.#hooks.onFatal(error);
   };
@@ -471,10 +465,7 @@ class NodeParts implements RunningNode {
     this.#replica.campaign();
   }
 
-  /**
-   * Reports that this node can serve, through `onServing`, once a linearizable read succeeds: the leader has then committed an
-   * entry of its own term.
-   */
+  /** Calls `onServing` once a linearizable read succeeds: the leader has then committed an entry of its own term. */
   #tellServing(): void {
     const { onServing = null } = this.#hooks;
     const { role, term } = this.#replica.coreStatus();
