@@ -38,17 +38,13 @@ export class ReplicaAppliedState {
     return this.#machine;
   }
 
-  /** The index of the last log entry that this replica has applied. */
   get index(): LogIndex {
     return this.#index;
   }
 
   readonly hash = (): number => this.#machine.hash();
 
-  /**
-   * State hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending by index, to
-   * compare members.
-   */
+  /** Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending. */
   checkpoints(): readonly StateHashCheckpoint[] {
     return this.#checkpoints.upTo(this.#index, this.#machine.hash());
   }
@@ -57,10 +53,7 @@ export class ReplicaAppliedState {
     return this.#backlog.length > 0;
   }
 
-  /**
-   * Whether more committed entries may be taken from the log to be applied. They stay in its packed form until nearly all earlier
-   * ones are applied.
-   */
+  /** Committed entries stay packed in the log until nearly all earlier ones are applied. */
   get takesCommitted(): boolean {
     return this.#backlog.length < this.#entriesPerTurn && this.#backlog.units < LIMITS.logStepBytes;
   }
@@ -69,10 +62,7 @@ export class ReplicaAppliedState {
     this.#backlog.push(entries);
   }
 
-  /**
-   * Applies the oldest committed entries to the state machine, up to the limit per turn. `onApplied` receives a null reply for
-   * entries that Raft itself appended.
-   */
+  /** Applies entries up to the limit per turn. `onApplied` gets a null reply for those that Raft itself appended. */
   applySome(onApplied: (entry: LogEntry, reply: KvCommandReply | null) => void): void {
     const apply = (entry: LogEntry): void => {
       assert(entry.index === this.#index + 1, 'entries are applied one by one, in order', () => ({

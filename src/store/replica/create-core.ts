@@ -4,10 +4,7 @@ import type { ReplicaOptions } from './options.ts';
 import { originOf } from './origin.ts';
 import { trimLogToSnapshot } from './snapshotter.ts';
 
-/**
- * Creates the replica's Raft core from the state recovered from disk. The core's log keeps only some entries from before the
- * newest snapshot.
- */
+/** The core's log keeps only some entries from before the newest snapshot. */
 export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
   const { clock, electionMs, features, heartbeatMs, id, incarnation, knownFeatures, leaseMs, random, recovered, version } =
     options;

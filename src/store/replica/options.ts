@@ -28,17 +28,11 @@ export interface ReplicaOptions {
   /** When this replica takes snapshots. Defaults are in base/limits.ts. */
   readonly snapshotPolicy?: Partial<SnapshotPolicy>;
   readonly historyLimits?: RevisionHistoryLimits;
-  /**
-   * Limits for the client sessions of a new store; states loaded from `snapshots` must have the same. Defaults are in
-   * base/limits.ts.
-   */
+  /** For a new store; states loaded from `snapshots` must have the same limits. Defaults are in base/limits.ts. */
   readonly sessionLimits?: ClientSessionLimits;
   /** Maximum numbers of client calls that wait for the replica's next turn. Defaults are in base/limits.ts. */
   readonly queueLimits?: ReplicaQueueLimits;
-  /**
-   * Whether to refuse writes that would enlarge a store of `dataBytes` bytes. Refused writes are not logged. Default:
-   * none are refused.
-   */
+  /** Whether to refuse writes that would enlarge a store of `dataBytes`. They are not logged. Default: never. */
   readonly refusesGrowth?: (dataBytes: number) => boolean;
   readonly transport: RaftTransport;
   readonly tracer?: MessageObserver | undefined;
@@ -47,10 +41,7 @@ export interface ReplicaOptions {
   /** Duration of the leader's read lease in milliseconds; absent: leaders have none (store/raft/roles/lease.ts). */
   readonly leaseMs?: number;
   readonly limits?: Partial<RaftCoreLimits>;
-  /**
-   * A random number that identifies this process in its hello messages to the other members (store/raft/hello.ts). Without it, none are
-   * sent.
-   */
+  /** A random number that identifies this process in its hellos (store/raft/hello.ts). Without it, none are sent. */
   readonly incarnation?: number;
   /** Release of this program, which is reported to the other members and in the node's status. */
   readonly version?: string;
@@ -74,10 +65,7 @@ export interface ReplicaOptions {
   readonly onMembers?: (members: ReadonlyMap<NodeId, string>, isCommitted: boolean) => void;
   /** Called when the store has a new revision, at most once in each turn of the replica's loop. */
   readonly onChange?: () => void;
-  /**
-   * A difference between this member's state and that of the others, which was found before this start. A member that stopped for
-   * it stays stopped.
-   */
+  /** A divergence that was found before this start. A member that stopped for it stays stopped. */
   readonly divergence?: StateDivergence | null;
   /** Called when this member's state differs from that of others, and with null when it no longer does. A member that stopped for it must stay stopped after a restart. */
   readonly onDivergence?: (divergence: StateDivergence | null) => void;
@@ -85,7 +73,6 @@ export interface ReplicaOptions {
   readonly halted?: Halt | undefined;
   /** Called when the replica halts. Without it, no disk goes back in time, and a conflict with the leader is a bug. */
   readonly onHalt?: (halt: Halt) => void;
-  /** Called with each Raft event of this replica, such as an election, for the log and the console. */
   readonly onEvent: (event: RaftEvent) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
   readonly onTrouble?: (error: Error) => void;
@@ -96,10 +83,7 @@ export interface ReplicaOptions {
 }
 
 export interface ProposalAdmissionTraits {
-  /**
-   * Whether the proposed command can enlarge the store. A full disk refuses such commands; others are accepted as long as the log
-   * has any room. Default: true.
-   */
+  /** A full disk refuses commands that can enlarge the store, and takes others while the log has room. Default: true. */
   readonly growsStore?: boolean;
   /** Whether release 0.1.0 does not support the command (`needsTransactionFeature`). Default: false. */
   readonly needsTransactionFeature?: boolean;

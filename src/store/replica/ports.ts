@@ -41,7 +41,6 @@ export interface SentSnapshot extends SnapshotContentId {
   readonly historyBytes?: number;
 }
 
-/** State that a node reads from its disk at startup. */
 export interface RecoveredNodeState {
   readonly hardState: HardState;
   /** The newest snapshot on the disk and its state; null if the store starts empty. */
@@ -52,10 +51,7 @@ export interface RecoveredNodeState {
   readonly entries: LogEntrySequence;
   /** A lower bound of the commit index at the time when the node stopped or crashed. */
   readonly commitHint: LogIndex;
-  /**
-   * Bytes of an unfinished last batch that were cut off from the log (kept aside, never acknowledged); 0 if the log ended
-   * cleanly.
-   */
+  /** Bytes of an unfinished, never acknowledged last batch that were cut off and kept aside; 0 after a clean end. */
   readonly tornBytes: number;
   readonly damage: LogDamageReport | null;
 }
@@ -72,10 +68,7 @@ export interface RaftLogStore {
    * while the disk works are grouped into the next sync. An error is final: the process must stop (fsync is never retried).
    */
   append(batch: RaftPersistBatch, done: LogAppendCallback): void;
-  /**
-   * True if the node's disk has no room for its log to grow. The remaining room is for deletes and for the first entries of new
-   * leaders.
-   */
+  /** The log cannot grow. The remaining room is for deletes and for the first entries of new leaders. */
   readonly isFull: boolean;
   /** True if a large write has found no room, and the log has made sure that it still has room for small ones. */
   readonly takesDeletes?: boolean;
@@ -86,10 +79,8 @@ export interface RaftLogStore {
   close(done: ErrorFirstCallback): void;
 }
 
-/** A part of a snapshot, as a leader sends it to a follower. */
 export interface SnapshotPiece {
   readonly snapshot: SentSnapshot;
-  /** Byte offset of this piece in the snapshot. */
   readonly offset: number;
   readonly data: Buffer;
 }
@@ -97,10 +88,7 @@ export interface SnapshotPiece {
 export interface SnapshotReceiveResult {
   /** Byte offset at which the next piece of the snapshot must begin; 0 after the last piece, and if the snapshot is damaged. */
   readonly next: number;
-  /**
-   * The received snapshot and its state, once the last piece is stored, the file is durable and its checksums are valid; null
-   * before.
-   */
+  /** Null until the last piece is stored, the file is durable and its checksums are valid. */
   readonly loaded: { readonly snapshot: SnapshotWithHistory; readonly machine: KvStateMachine } | null;
 }
 
@@ -120,10 +108,7 @@ export interface SnapshotStore {
   offer(snapshot: SnapshotContentId, wantsHistory: boolean): SentSnapshot;
   /** Reads up to `count` bytes of what `offer` returned; fewer at its end. */
   read(snapshot: SentSnapshot, offset: number, count: number, done: ErrorFirstResultCallback<Buffer>): void;
-  /**
-   * Stores the next piece of a snapshot that a leader sends. A piece with another offset changes nothing, and the result contains
-   * the expected offset.
-   */
+  /** A piece with an unexpected offset changes nothing, and the result has the expected offset. */
   receive(piece: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void;
   /** Removes all but the newest snapshots from the disk. Calls back with the index up to which the log is no longer needed. */
   retire(done: ErrorFirstResultCallback<LogIndex>): void;

@@ -67,10 +67,7 @@ export class KvReplica {
   #stopped = false;
   #halted: Halt | null = null;
 
-  /**
-   * The recovered log and state (`recovered`) are not kept in the options: the log will be compacted, and the state may be
-   * replaced.
-   */
+  /** `recovered` is not kept in the options: the log will be compacted, and the state may be replaced. */
   constructor({ recovered, ...given }: ReplicaOptions) {
     const options = { ...given, transport: tracedTransport(given.transport, given.tracer) };
     this.#options = options;
@@ -122,10 +119,7 @@ export class KvReplica {
     this.#turns.schedule();
   }
 
-  /**
-   * One turn of the replica's loop: passes the messages and calls that arrived since the last turn to the Raft core, and carries
-   * out its output.
-   */
+  /** Passes the messages and calls that arrived since the last turn to the Raft core, and executes its output. */
   #turn(): void {
     const now = this.#options.clock.now();
     const inbox = this.#inbox;
@@ -229,7 +223,6 @@ export class KvReplica {
     } else this.#accept({ type: 'message', message });
   }
 
-  /** Called when the connection to `peer` has opened, so that Raft messages can be sent to it. */
   peerOpened(peer: NodeId): void {
     this.#accept({ type: 'peer-opened', peer });
   }
@@ -324,10 +317,7 @@ export class KvReplica {
     return this.#state.index;
   }
 
-  /**
-   * State hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending by index, to
-   * compare members.
-   */
+  /** Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending. */
   checkpoints(): readonly StateHashCheckpoint[] {
     return this.#state.checkpoints();
   }
@@ -359,9 +349,7 @@ export class KvReplica {
     return Array.from({ length: to - from + 1 }, (_, at) => this.#core.termAt(logIndexAfter(from, at)) ?? asTerm(0));
   }
 
-  /**
-   * Fails all waiting client calls and ends the replica's loop. Batches that are being written to the disk are still completed.
-   */
+  /** Fails all waiting calls and ends the loop. Batches that are being written are still completed. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -402,10 +390,7 @@ export class KvReplica {
     this.#failPendingCalls(error);
   }
 
-  /**
-   * Fails all waiting client calls. Writes that were not proposed yet fail with a definite error, the others with
-   * UNKNOWN_OUTCOME.
-   */
+  /** Writes that were not proposed yet fail with a definite error, the others with UNKNOWN_OUTCOME. */
   #failPendingCalls(error: ErrorKind): void {
     this.#calls.failPendingCalls(error);
     this.members.failPendingCalls(error);
@@ -453,10 +438,7 @@ export class KvReplica {
     this.#waiting.skippedTo(snapshot.last.index);
   }
 
-  /**
-   * Called when this node may have lost its leadership. The entries that it proposed may still be committed, so the clients'
-   * calls wait for one more election timeout.
-   */
+  /** Proposed entries may still be committed, so their calls wait for one more election timeout. */
   #leadershipMayBeLost(): void {
     this.members.leadershipLost();
     if (this.#waiting.proposals === 0) return;

@@ -16,10 +16,7 @@ export interface SnapshotPolicy {
   readonly entries: number;
   readonly logBytes: number;
   readonly share: number;
-  /**
-   * Share of the usual log growth after which a member takes its first snapshot. It differs between members, so that they do not
-   * all write at once.
-   */
+  /** Share of the usual growth before the first snapshot. It differs between members, so they do not all write at once. */
   readonly first: number;
   readonly tailEntries: number;
   readonly tailBytes: number;
@@ -39,26 +36,17 @@ const POLICY: SnapshotPolicy = {
 /** Factor by which a busy member (see `isBusy`) lets its log grow further than usual before it takes a snapshot. */
 const BUSY_FACTOR = 2;
 
-/**
- * Creates a policy that takes a snapshot every `entries` entries, whatever the size of the last one: for demonstrations and
- * tests.
- */
+/** A snapshot every `entries` entries, whatever the size of the last one: for demonstrations and tests. */
 export function frequentSnapshotPolicy(entries: number): Partial<SnapshotPolicy> {
   return { entries, share: 0, tailEntries: entries >> 2 };
 }
 
-/**
- * Creates a policy by which members take their first snapshots at different times. `place`: index of this member, from 0 to
- * `members` - 1.
- */
+/** Members take their first snapshots at different times. `place` is this member's index, from 0. */
 export function staggeredSnapshotPolicy(place: number, members: number): Partial<SnapshotPolicy> {
   return { first: (members - place) / members };
 }
 
-/**
- * Returns the recovered log with only the configured number of entries before the snapshot. The disk may have more, in
- * segments that are still needed.
- */
+/** Keeps only the configured number of entries before the snapshot. Segments that are still needed may have more. */
 export function trimLogToSnapshot(
   recovered: RecoveredNodeState,
   policy: Partial<SnapshotPolicy> = {},
@@ -77,7 +65,6 @@ export interface SnapshotManagerOptions {
   readonly store: SnapshotStore;
   readonly logStore: Pick<RaftLogStore, 'compact'>;
   readonly policy: Partial<SnapshotPolicy>;
-  /** The part of the Raft log that taking snapshots needs. */
   readonly log: {
     readonly commitIndex: LogIndex;
     readonly durableIndex: LogIndex;
@@ -183,10 +170,7 @@ export class SnapshotManager {
     });
   }
 
-  /**
-   * Stores a received piece of a snapshot and acknowledges its bytes. The Raft core itself reports an installed snapshot to the
-   * leader.
-   */
+  /** Stores a piece and acknowledges its bytes. The Raft core itself reports an installed snapshot to the leader. */
   receivePiece({ from: to, term, snapshot, offset, data }: InstallSnapshot): void {
     const { accept, id: from, onTrouble, send, store } = this.#parts;
     store.receive({ snapshot, offset, data: Buffer.from(data, 'base64') }, (error, received) => {
@@ -239,10 +223,7 @@ export class SnapshotManager {
     this.#retire();
   }
 
-  /**
-   * Returns the last log index whose entry may be dropped after a snapshot up to `index`. The entries after it are kept for
-   * followers that lag a little.
-   */
+  /** The last index to drop after a snapshot up to `index`. Later entries are kept for followers that lag a little. */
   #beforeTail(index: LogIndex): LogIndex {
     const { tailBytes, tailEntries } = this.#policy;
     let at = index;
