@@ -20,10 +20,7 @@ export function isRaftMethodName(method: string): method is RaftMethodName {
   return Object.hasOwn(RAFT_METHOD_SPECS, method);
 }
 
-/**
- * A Raft log entry as a short array, as peers send it. Its index is left out, since it follows from the entry's position in the
- * message.
- */
+/** A short array, as peers send it. The index is left out, since it follows from the position in the message. */
 export type EncodedLogEntry = RpcMethodParams<'raft.appendEntries'>['entries'][number];
 
 type Params = Readonly<Record<string, unknown>>;
@@ -112,7 +109,6 @@ export function encodeLogEntry(entry: LogEntry): EncodedLogEntry {
 
 export type RaftMessageDecodeResult =
   | { readonly ok: true; readonly message: RaftMessage }
-  /** The Raft message is invalid. `problem` describes the error, for the log. */
   | { readonly ok: false; readonly problem: string };
 
 /**
