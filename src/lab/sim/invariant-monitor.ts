@@ -13,7 +13,7 @@ import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
 import type { ReplicaOptions } from '../../store/replica/options.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
-import { SimReferenceStoreModel } from './clients/model.ts';
+import { StoreModel } from './clients/model.ts';
 import { FeatureMonitor } from './feature-monitor.ts';
 import { SimLeaseLifetimeChecker } from './lease-monitor.ts';
 import type { SimNode } from './machine/node.ts';
@@ -23,7 +23,7 @@ import { MembershipMonitor } from './membership-monitor.ts';
 const REFERENCE = 'one machine that applies the log once';
 
 export class SimInvariantMonitor {
-  readonly model: SimReferenceStoreModel;
+  readonly model: StoreModel;
   readonly leases: SimLeaseLifetimeChecker;
   readonly #checker = new ClusterInvariantChecker();
   readonly features = new FeatureMonitor();
@@ -45,7 +45,7 @@ export class SimInvariantMonitor {
   constructor(now: () => number, valuesRepeat = false, limits: Pick<ReplicaOptions, 'historyLimits' | 'sessionLimits'> = {}) {
     const { historyLimits, sessionLimits = LIMITS } = limits;
     this.leases = new SimLeaseLifetimeChecker(now);
-    this.model = new SimReferenceStoreModel(valuesRepeat, sessionLimits);
+    this.model = new StoreModel(valuesRepeat, sessionLimits);
     this.#reference = new KvStateMachine(createEmptyStateMachineParts(sessionLimits));
     this.#reference.limitHistory(historyLimits);
     const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;

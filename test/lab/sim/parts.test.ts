@@ -4,7 +4,7 @@ import { asLogIndex, asMillis, asNodeId, asRevision, asTerm, asWallClockTime } f
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import { SIM_ALL_KEYS_QUERY } from '../../../src/lab/sim/clients/history.ts';
-import { SimReferenceStoreModel } from '../../../src/lab/sim/clients/model.ts';
+import { StoreModel } from '../../../src/lab/sim/clients/model.ts';
 import { valueEquals } from '../../../src/lab/sim/clients/store-use.ts';
 import { describeSimFault } from '../../../src/lab/sim/faults/faults.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
@@ -257,7 +257,7 @@ describe('the model of the store', () => {
     'answers as the real one does, with $sessions sessions',
     (limits) => {
       const random = createSeededRandom(11);
-      const model = new SimReferenceStoreModel(false, limits);
+      const model = new StoreModel(false, limits);
       const machine = new KvStateMachine(createEmptyStateMachineParts(limits));
       const replies = new Set<string | undefined>();
       for (let index = 1; index <= 3_000; index += 1) {

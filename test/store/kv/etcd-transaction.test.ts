@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { SimReferenceStoreModel } from '../../../src/lab/sim/clients/model.ts';
+import { StoreModel } from '../../../src/lab/sim/clients/model.ts';
 import { decodeMessage, encodeMessage } from '../../../src/store/etcd-proto/binary.ts';
 import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../../src/store/kv/command-text.ts';
@@ -61,7 +61,7 @@ const put = (key: string): EtcdStep => ({ type: 'put', key, value: '', lease: nu
 it("gives the replies of the simulator's model, also after a snapshot", () => {
   for (let seed = 1; seed <= searchSize(30); seed += 1) {
     const draw = new AsciiRequests(createSeededRandom(seed));
-    const model = new SimReferenceStoreModel(true);
+    const model = new StoreModel(true);
     let machine = new KvStateMachine();
     for (let index = 1; index < 200; index += 1) {
       const command = index === 1 ? ({ type: 'open-session' } as const) : (drawCommand(draw, index) ?? transaction({}));

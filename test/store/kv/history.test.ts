@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asTerm, asWallClockTime, type Revision } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
-import { SimReferenceStoreModel } from '../../../src/lab/sim/clients/model.ts';
+import { StoreModel } from '../../../src/lab/sim/clients/model.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../../src/store/kv/commands.ts';
 import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
@@ -49,7 +49,7 @@ const EVERYTHING: RangeQuery = {
 /** One log, applied by the store and by the model; the store may be built anew from a snapshot on the way. */
 class Pair {
   machine = new KvStateMachine();
-  readonly model = new SimReferenceStoreModel(true);
+  readonly model = new StoreModel(true);
   #index = 0;
 
   constructor(limited: RevisionHistoryLimits) {
@@ -90,7 +90,7 @@ function logs() {
 }
 
 function naiveRange(
-  model: SimReferenceStoreModel,
+  model: StoreModel,
   { start, end, prefix, reverse, keysOnly, countOnly, limit }: RangeQuery,
   at: Revision,
 ): RangeResult {

@@ -32,7 +32,7 @@ interface Version {
 
 const EXPIRED: KvCommandReply = { type: 'session-expired' };
 
-export class SimReferenceStoreModel {
+export class StoreModel {
   readonly #keys = new Map<string, Version[]>();
   readonly #newest = new Map<string, KeyValue>();
   readonly #changes: number[] = [0];
