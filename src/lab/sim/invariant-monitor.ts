@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply, StoredKeyValue, StoredRange } from '../../store/kv/commands.ts';
-import { createEmptyStateMachineParts, KvStateMachine } from '../../store/kv/machine.ts';
+import { createEmptyParts, KvStateMachine } from '../../store/kv/machine.ts';
 import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
 import type { ClusterInvariantId } from '../../store/raft/invariants/invariant-list.ts';
 import { ClusterInvariantChecker } from '../../store/raft/invariants/invariants.ts';
@@ -46,7 +46,7 @@ export class SimInvariantMonitor {
     const { historyLimits, sessionLimits = LIMITS } = limits;
     this.leases = new SimLeaseLifetimeChecker(now);
     this.model = new StoreModel(valuesRepeat, sessionLimits);
-    this.#reference = new KvStateMachine(createEmptyStateMachineParts(sessionLimits));
+    this.#reference = new KvStateMachine(createEmptyParts(sessionLimits));
     this.#reference.limitHistory(historyLimits);
     const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;
     this.#mayForget =

@@ -35,7 +35,7 @@ export interface RevisionHistoryLimits {
   readonly loose?: number;
 }
 /** The size limit grows in proportion to `changes`, and is never below the default. */
-export function revisionHistoryLimitsForChanges(changes: number): RevisionHistoryLimits {
+export function historyLimitsFor(changes: number): RevisionHistoryLimits {
   const { historyChanges, historyUnits } = LIMITS;
   return { changes, units: Math.round((Math.max(changes, historyChanges) / historyChanges) * historyUnits) };
 }

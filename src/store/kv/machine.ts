@@ -37,14 +37,14 @@ import { RevisionView } from './revision-view.ts';
 import { type ClientSessionLimits, ClientSessionTable } from './sessions.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
-  combineKvHashSumWithRevision,
   hashClientSession,
   hashEtcdMarker,
   hashKeyValue,
   hashLease,
   hashLeaseAlias,
   hashSessionReply,
-  hashTransactionsAppliedMarker,
+  hashTransactionMarker,
+  hashWithRevision,
 } from './state-parts.ts';
 import { type EvaluatedTransaction, evaluateTransaction } from './transaction.ts';
 import { VersionedKeyStore } from './versions.ts';
@@ -70,7 +70,7 @@ export interface KvStateMachineParts {
   readonly usesEtcd: boolean;
 }
 
-export function createEmptyStateMachineParts(limits: ClientSessionLimits = LIMITS): KvStateMachineParts {
+export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvStateMachineParts {
   const sum = new StateHashSum();
   const versions = new VersionedKeyStore(LIMITS.pinnedVersions, sum);
   const sessions = new ClientSessionTable(limits, sum);
@@ -100,7 +100,7 @@ export class KvStateMachine {
   #history: RevisionHistory;
 
   /** Creates the key-value state machine: empty, or with the state that was restored from a snapshot (snapshot.ts). */
-  constructor(restored: KvStateMachineParts = createEmptyStateMachineParts()) {
+  constructor(restored: KvStateMachineParts = createEmptyParts()) {
     this.#versions = restored.versions;
     this.#sessions = restored.sessions;
     this.#sum = restored.sum;
@@ -252,7 +252,7 @@ export class KvStateMachine {
 
   /** Of the whole state, sessions included, in [0, 2^53). It is updated with each change, so reading it is cheap. */
   hash(): number {
-    return combineKvHashSumWithRevision(this.#sum, this.#revision);
+    return hashWithRevision(this.#sum, this.#revision);
   }
 
   /** The hash of the store's state, recomputed from all data, to verify `hash`. For tests and restored stores. */
@@ -269,8 +269,8 @@ export class KvStateMachine {
       if (alias !== undefined) sum.add(hashLeaseAlias(id, alias));
     }
     if (this.#usesEtcd) sum.add(hashEtcdMarker());
-    if (this.#userCompactedBelow !== null) sum.add(hashTransactionsAppliedMarker(this.#userCompactedBelow));
-    return combineKvHashSumWithRevision(sum, this.#revision);
+    if (this.#userCompactedBelow !== null) sum.add(hashTransactionMarker(this.#userCompactedBelow));
+    return hashWithRevision(sum, this.#revision);
   }
 
   #checkKnown(at: Revision): void {
@@ -382,9 +382,9 @@ export class KvStateMachine {
   }
 
   #setCompactedBelow(revision: Revision): void {
-    if (this.#userCompactedBelow !== null) this.#sum.remove(hashTransactionsAppliedMarker(this.#userCompactedBelow));
+    if (this.#userCompactedBelow !== null) this.#sum.remove(hashTransactionMarker(this.#userCompactedBelow));
     this.#userCompactedBelow = revision;
-    this.#sum.add(hashTransactionsAppliedMarker(revision));
+    this.#sum.add(hashTransactionMarker(revision));
   }
 
   get #next(): Revision {

@@ -4,14 +4,14 @@ import { compareKeys } from './key-order.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
-  combineKvHashSumWithRevision,
   hashClientSession,
   hashEtcdMarker,
   hashKeyWithPackedValue,
   hashLease,
   hashLeaseAlias,
   hashSessionReply,
-  hashTransactionsAppliedMarker,
+  hashTransactionMarker,
+  hashWithRevision,
 } from './state-parts.ts';
 
 export interface SnapshotContentSummary {
@@ -66,7 +66,7 @@ export class SnapshotContentSummarizer {
         this.#sum.add(part);
         this.#keySum.add(part);
       },
-      transactions: (userCompactedBelow) => this.#sum.add(hashTransactionsAppliedMarker(userCompactedBelow)),
+      transactions: (userCompactedBelow) => this.#sum.add(hashTransactionMarker(userCompactedBelow)),
       etcd: () => this.#sum.add(hashEtcdMarker()),
       alias: (id, alias) => this.#sum.add(hashLeaseAlias(id, alias)),
       lease: (id, ttlMs) => {
@@ -84,7 +84,7 @@ export class SnapshotContentSummarizer {
       keys: this.#keys,
       sessions: this.#sessions,
       leases: this.#leases,
-      stateHash: combineKvHashSumWithRevision(this.#sum, this.#revision),
+      stateHash: hashWithRevision(this.#sum, this.#revision),
       keysHash: formatKeysHash(this.#keySum),
     };
   }

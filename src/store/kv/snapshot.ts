@@ -8,10 +8,10 @@ import { LIMITS } from '../../base/limits.ts';
 import { HistoryEncoder } from './history-records.ts';
 import { smallestKeyAfter } from './key-order.ts';
 import type { Lease } from './leases.ts';
-import { createEmptyStateMachineParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
+import { createEmptyParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
 import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './sessions.ts';
 import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
-import { combineKvHashSumWithRevision, hashEtcdMarker, hashTransactionsAppliedMarker } from './state-parts.ts';
+import { hashEtcdMarker, hashTransactionMarker, hashWithRevision } from './state-parts.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 
 export interface SnapshotCountsAndHash {
@@ -77,7 +77,7 @@ class PinnedCut implements SnapshotChunkSource {
     this.#leases = [...leases.all.values()];
     this.#userCompactedBelow = userCompactedBelow;
     this.#usesEtcd = parts.usesEtcd;
-    this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: combineKvHashSumWithRevision(sum, at) };
+    this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: hashWithRevision(sum, at) };
     this.history = machine.history.compactedBelow < at ? new HistoryEncoder(machine, chunkBytes) : null;
     this.#writer.state(at);
   }
@@ -151,7 +151,7 @@ export class SnapshotRestorer {
 
   /** Begins with an empty state. `limits` are those of the client sessions; the default is in base/limits.ts. */
   constructor(limits?: ClientSessionLimits) {
-    this.#parts = createEmptyStateMachineParts(limits);
+    this.#parts = createEmptyParts(limits);
   }
 
   /** Adds the next chunk of the snapshot to the state. Throws for an invalid chunk, and for chunks in the wrong order. */
@@ -182,7 +182,7 @@ export class SnapshotRestorer {
         this.#checkState();
         if (this.#userCompactedBelow !== null) throw new RangeError('the use of transactions is told once');
         this.#userCompactedBelow = asRevision(below);
-        sum.add(hashTransactionsAppliedMarker(below));
+        sum.add(hashTransactionMarker(below));
       },
       lease: (id, ttlMs) => {
         if (this.#userCompactedBelow === null) throw new RangeError('leases come after the use of transactions');

@@ -112,7 +112,7 @@ export function hashLease(id: number, ttlMs: number): StateHasher {
 }
 
 /** Hashes the fact that an extended command was applied (commands.ts), together with the compacted revision. */
-export function hashTransactionsAppliedMarker(compactedBelow: number): StateHasher {
+export function hashTransactionMarker(compactedBelow: number): StateHasher {
   begin(KIND.transactions);
   hash.number(compactedBelow);
   return hash;
@@ -190,7 +190,7 @@ function addResult(result: TransactionOperationResult): void {
 }
 
 /** The hash of the whole state. It includes the revision, which also changes with each deletion. */
-export function combineKvHashSumWithRevision(parts: StateHashSum, revision: number): number {
+export function hashWithRevision(parts: StateHashSum, revision: number): number {
   begin(KIND.revision);
   hash.number(revision);
   hash.number(parts.value());

@@ -10,7 +10,7 @@ import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import { readProgramVersion } from '../../base/text/program-version.ts';
 import { pause } from '../../base/wait.ts';
 import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
-import { revisionHistoryLimitsForChanges } from '../kv/history.ts';
+import { historyLimitsFor } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { LeaderForwarder } from '../net/api/forwarder.ts';
 import { ReadPacer } from '../net/api/read-pacer.ts';
@@ -501,7 +501,7 @@ class NodeParts implements RunningNode {
         config.snapshotEntries === undefined
           ? staggeredSnapshotPolicy(voters.indexOf(this.id), voters.length)
           : frequentSnapshotPolicy(config.snapshotEntries),
-      ...(historyChanges === undefined ? {} : { historyLimits: revisionHistoryLimitsForChanges(historyChanges) }),
+      ...(historyChanges === undefined ? {} : { historyLimits: historyLimitsFor(historyChanges) }),
       refusesGrowth: (dataBytes) => this.#growth.refuses(dataBytes),
       transport: this.#createTransport(),
       tracer: this.#trace.tracer,

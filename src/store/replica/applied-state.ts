@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
-import { createEmptyStateMachineParts, KvStateMachine } from '../kv/machine.ts';
+import { createEmptyParts, KvStateMachine } from '../kv/machine.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { UnappliedEntryQueue } from './backlog.ts';
 import { ReplicaCatchUpProgress } from './catch-up.ts';
@@ -28,7 +28,7 @@ export class ReplicaAppliedState {
     // The recovered log and state (`recovered`) are not kept in the options: they would stay in memory.
     this.#options = { clock, ...(historyLimits === undefined ? {} : { historyLimits }) };
     this.#entriesPerTurn = applySlice;
-    this.#machine = this.#withHistory(snapshot?.machine ?? new KvStateMachine(createEmptyStateMachineParts(sessionLimits)));
+    this.#machine = this.#withHistory(snapshot?.machine ?? new KvStateMachine(createEmptyParts(sessionLimits)));
     this.#index = snapshot?.snapshot.last.index ?? asLogIndex(0);
     this.progress = new ReplicaCatchUpProgress(commitHint, this.#index);
   }

@@ -11,7 +11,7 @@ import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
 import { SnapshotChunkEncoder } from '../../kv/snapshot-records.ts';
 import { formatKeysHash, SnapshotContentSummarizer, type SnapshotContentSummary } from '../../kv/snapshot-summary.ts';
 import { StateHashSum } from '../../kv/state-hash.ts';
-import { combineKvHashSumWithRevision, hashKeyValue, hashLease, hashTransactionsAppliedMarker } from '../../kv/state-parts.ts';
+import { hashKeyValue, hashLease, hashTransactionMarker, hashWithRevision } from '../../kv/state-parts.ts';
 import {
   type EncodedSnapshotFrame,
   encodeSnapshotFooter,
@@ -71,14 +71,14 @@ export class BackupEncoder {
     const keysHash = formatKeysHash(this.#sum);
     if (this.#hasOtherKeys) this.#addLeases(leaseTtlsMs);
     const rest = this.#chunk.size === 0 ? Buffer.alloc(0) : this.#frame();
-    const counts = { keys: this.#keys, sessions: 0, hash: combineKvHashSumWithRevision(this.#sum, this.#revision) };
+    const counts = { keys: this.#keys, sessions: 0, hash: hashWithRevision(this.#sum, this.#revision) };
     const footer = { last: NO_PLACE, time: this.#time, configuration: NO_MEMBERS, counts, hash: this.#hash.digest('hex') };
     return { bytes: Buffer.concat([rest, encodeSnapshotFooter(footer, this.#chain).bytes]), keysHash };
   }
 
   #addLeases(ttlsMs: ReadonlyMap<number, number>): void {
     this.#chunk.transactions(0);
-    this.#sum.add(hashTransactionsAppliedMarker(0));
+    this.#sum.add(hashTransactionMarker(0));
     for (const id of [...this.#leases].sort((a, b) => a - b)) {
       const ttlMs = ttlsMs.get(id) ?? LIMITS.leaseTtlLeastMs;
       this.#chunk.lease(id, ttlMs);

@@ -5,7 +5,7 @@ import { createWriteProtection } from '../../../../src/ops/cluster/write-gate.ts
 import { compareDataWithLeader } from '../../../../src/ops/commands/cluster/own-data.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
-import { revisionHistoryLimitsForChanges } from '../../../../src/store/kv/history.ts';
+import { historyLimitsFor } from '../../../../src/store/kv/history.ts';
 import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
 import type { StateDivergence } from '../../../../src/store/replica/divergence.ts';
 import { withMethods } from '../../../support/fake-kv.ts';
@@ -15,7 +15,7 @@ import { clusterStatusOf, contextOf, fakeCluster } from '../fake-cluster.ts';
 /** Writes `key=value`, or deletes `key`, one after the other. */
 function store(writes: readonly string[], remembered = 1_000): KvStateMachine {
   const machine = new KvStateMachine();
-  machine.limitHistory(revisionHistoryLimitsForChanges(remembered));
+  machine.limitHistory(historyLimitsFor(remembered));
   writes.forEach((write, i) => {
     const [key = '', value] = write.split('=');
     const command = value === undefined ? { type: 'delete', key, request: null } : { type: 'put', key, value, request: null };
