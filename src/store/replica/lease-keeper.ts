@@ -39,7 +39,7 @@ const STALL_MS = 1_000;
 const MAX_OLD_TIMES = 1_000;
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
-export class LeaseExpiryScheduler {
+export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
   /** The term in which this node leads, and so tracks the expiry of leases; null if it does not lead. */
   #term: Term | null = null;

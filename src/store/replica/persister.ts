@@ -26,7 +26,7 @@ interface WrittenBatch {
   isVoid: boolean;
 }
 
-export class RaftReadyPersister {
+export class Persister {
   readonly #options: PersisterOptions;
   readonly #batches: WrittenBatch[] = [];
   #stopped = false;

@@ -25,10 +25,10 @@ import { createReplicaRaftCore } from './create-core.ts';
 import { HISTORY_FEATURE, REPLICA_FEATURES } from './features.ts';
 import { FullDiskHandler } from './full-disk.ts';
 import type { Halt } from './halt.ts';
-import { LeaseExpiryScheduler } from './lease-keeper.ts';
+import { LeaseKeeper } from './lease-keeper.ts';
 import { ReplicaMembershipChanger } from './membership.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
-import { RaftReadyPersister } from './persister.ts';
+import { Persister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
 import { SnapshotManager } from './snapshotter.ts';
 import { StateHashExchange } from './state-exchange.ts';
@@ -50,7 +50,7 @@ export class KvReplica {
   readonly #core: RaftCore;
   readonly #state: ReplicaAppliedState;
   readonly #turns: TurnScheduler;
-  readonly #persister: RaftReadyPersister;
+  readonly #persister: Persister;
   readonly #snapshotter: SnapshotManager;
   readonly fullDisk: FullDiskHandler;
   readonly #calls: ProposalAndReadQueue;
@@ -59,7 +59,7 @@ export class KvReplica {
   readonly members: ReplicaMembershipChanger;
   /** Compares this member's state with that of the other members, to detect a damaged one. */
   readonly states: StateHashExchange;
-  readonly leases: LeaseExpiryScheduler;
+  readonly leases: LeaseKeeper;
   readonly #status = (): RaftStatus => this.coreStatus();
   #inbox: RaftCoreInput[] = [];
   #followsLeader = false;
@@ -101,7 +101,7 @@ export class KvReplica {
     });
     this.states.begin(recovered.snapshot?.snapshot.time ?? null);
     this.fullDisk = new FullDiskHandler({ clock, electionMs: options.electionMs, logStore, status: this.#status, accept });
-    this.#persister = new RaftReadyPersister({
+    this.#persister = new Persister({
       logStore,
       transport,
       fullDisk: this.fullDisk,
@@ -109,7 +109,7 @@ export class KvReplica {
       onPersisted: (seq) => accept({ type: 'persisted', seq }),
       onFatal: (error) => this.#fatal(error),
     });
-    this.leases = new LeaseExpiryScheduler({
+    this.leases = new LeaseKeeper({
       now: () => clock.now(),
       leases: () => this.machine.leases,
       confirmLeadership: (deadline, done) => this.read(deadline, done),

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asMillis, asTerm } from '../../../src/base/brand.ts';
-import { LeaseExpiryScheduler, type LeaseKeepAliveOutcome } from '../../../src/store/replica/lease-keeper.ts';
+import { type LeaseKeepAliveOutcome, LeaseKeeper } from '../../../src/store/replica/lease-keeper.ts';
 import type { LinearizableReadOutcome } from '../../../src/store/replica/waiting.ts';
 
 /** After a revocation that was not applied. */
@@ -19,7 +19,7 @@ class Leader {
   /** Whether a majority answers at once; otherwise confirmations wait. */
   isHeard = true;
   readonly confirmations: ((outcome: LinearizableReadOutcome) => void)[] = [];
-  readonly keeper = new LeaseExpiryScheduler({
+  readonly keeper = new LeaseKeeper({
     now: () => asMillis(this.now),
     leases: () => this.leases,
     confirmLeadership: (_, done) => {
