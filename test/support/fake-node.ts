@@ -31,7 +31,7 @@ export interface FakeNodeOptions {
   readonly handlers?: ReadonlyMap<string, RpcHandler>;
   /** Whom the node counts as voters, and what it is told by others. */
   readonly memberList?: () => VoterList;
-  readonly onMembersTold?: (peer: NodeId, list: VoterList | null) => void;
+  readonly onPeerMembers?: (peer: NodeId, list: VoterList | null) => void;
 }
 
 /** A real server on 127.0.0.1 with the real network edge, in front of a fake store. */
@@ -88,7 +88,7 @@ export class FakeNode {
       tls: null,
       log,
       ...(options.memberList === undefined ? {} : { memberList: options.memberList }),
-      ...(options.onMembersTold === undefined ? {} : { onMembersTold: options.onMembersTold }),
+      ...(options.onPeerMembers === undefined ? {} : { onPeerMembers: options.onPeerMembers }),
       onConnection,
       connections: options.connections,
       handshakeMs: options.handshakeMs,

@@ -145,7 +145,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
     return this.#revision;
   }
 
-  unfitness(): RpcError | null {
+  servingError(): RpcError | null {
     return this.unfit;
   }
 

@@ -60,7 +60,7 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   readonly onAccept?: () => void;
   readonly log: NetworkLogger;
   /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
-  readonly onMembersTold?: (peer: NodeId, list: VoterList | null) => void;
+  readonly onPeerMembers?: (peer: NodeId, list: VoterList | null) => void;
   /** Judges the disk of an authenticated member. Returns null to admit it. */
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
@@ -257,7 +257,7 @@ export class NodeWebSocketServer {
       refuseHttp(socket, 403, refusal.hint, refusal.headers);
       return;
     }
-    if (verdict.told !== undefined) this.#options.onMembersTold?.(verdict.told.peer, verdict.told.list);
+    if (verdict.told !== undefined) this.#options.onPeerMembers?.(verdict.told.peer, verdict.told.list);
     if (!verdict.ok) {
       this.#noteRefusal(request, verdict);
       refuseHttp(socket, verdict.status, verdict.hint, this.#refusalHeaders(verdict));

@@ -222,7 +222,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     if (this.#sessionNames.size > LIMITS.sessions) this.#sessionNames.delete(this.#sessionNames.keys().next().value ?? 0);
   }
 
-  unfitness(): RpcError | null {
+  servingError(): RpcError | null {
     const { id, replica } = this.#options;
     const { divergence } = replica.states;
     if (divergence?.stopped === true) return new RpcError('NO_QUORUM', { detail: describeStateDivergence(id, divergence) });
@@ -340,7 +340,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   #whyNoLeader(disk: string, isLeaderless: boolean): string | null {
     const { waitsFor } = this.#options.replica.coreStatus();
-    const unfit = this.unfitness()?.message;
+    const unfit = this.servingError()?.message;
     if (unfit !== undefined) return unfit;
     if (waitsFor !== undefined) return `${waitsFor}.`;
     return disk === '' || !isLeaderless ? null : `${RPC_ERRORS.NOT_LEADER.message} ${disk}`;

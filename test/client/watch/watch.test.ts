@@ -35,7 +35,7 @@ class Node {
       return () => this.#listeners.delete(listener);
     },
     leader: () => (this.hasLeader ? { id: asNodeId('n1'), url: '' } : null),
-    unfitness: () => null,
+    servingError: () => null,
   });
 
   constructor(id: string, log: readonly string[]) {
@@ -90,7 +90,7 @@ class Node {
     };
     const socket = {
       bufferedBytes: 0,
-      toldFeatures: true,
+      hasAnnouncedFeatures: true,
       sharesNotices: true,
       notify: (method: string, params: object) => {
         const { events, ended } = params as WatchNotice;

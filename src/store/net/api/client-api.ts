@@ -110,8 +110,8 @@ function readMethods(
     answer: (store: ReadableStore) => RpcMethodResult<M>,
   ) => {
     if (params.consistency === 'stale') {
-      const unfitness = 'diverged' in params && params.diverged === true ? null : service.unfitness();
-      if (unfitness !== null) throw unfitness;
+      const servingError = 'diverged' in params && params.diverged === true ? null : service.servingError();
+      if (servingError !== null) throw servingError;
       return pace(connection, () => answer(service.store()));
     }
     return router.run(method, params, 'read', async (deadlineMs) => {

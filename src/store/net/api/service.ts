@@ -80,7 +80,7 @@ export interface NodeKvService {
   /** Records the name of the token that opened a session, so that the usage report can name the writers. */
   nameSession(session: number, name: string): void;
   /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
-  unfitness(): RpcError | null;
+  servingError(): RpcError | null;
   status(): MemberStatus;
   logRows(from: LogIndex, limit: number): readonly LogRow[];
   /** `send` may be called with past events before this returns. Returns a function that unsubscribes. */

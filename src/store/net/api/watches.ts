@@ -16,7 +16,7 @@ import type { NodeKvService } from './service.ts';
 import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
 type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'>;
-type Watcher = Connection & Pick<RpcSocket, 'notify' | 'toldFeatures'> & { readonly sharesNotices?: boolean };
+type Watcher = Connection & Pick<RpcSocket, 'notify' | 'hasAnnouncedFeatures'> & { readonly sharesNotices?: boolean };
 type Notice = RpcMethodParams<'kv.event'>;
 
 /** A watch of another protocol. It gets whole revisions and no progress, and continues without a leader. */
@@ -62,7 +62,7 @@ const MAX_HOLD_MS = 10_000;
 const MAX_CHANGES_FED_AT_ONCE = 1_024;
 
 export class KeyWatchRegistry {
-  readonly #service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'unfitness'>;
+  readonly #service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'servingError'>;
   readonly #limit: ClientLimit;
   readonly #watches = new Map<Connection, Map<number, Watch>>();
   readonly #index = new RangeIndex<Watch>();
@@ -82,7 +82,7 @@ export class KeyWatchRegistry {
   #leaderSeenAt = 0;
 
   constructor(
-    service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'unfitness'>,
+    service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'servingError'>,
     limit: ClientLimit = new ClientLimit('watches', { limit: LIMITS.minWatches, source: 'memory' }),
   ) {
     this.#service = service;
@@ -134,8 +134,8 @@ export class KeyWatchRegistry {
   }
 
   #checkStart(next: number, { compactedBelow }: ReadonlyRevisionHistory): void {
-    const unfitness = this.#service.unfitness();
-    if (unfitness !== null) throw unfitness;
+    const servingError = this.#service.servingError();
+    if (servingError !== null) throw servingError;
     if (next <= compactedBelow) throw compacted(next, compactedBelow);
   }
 
@@ -261,7 +261,7 @@ export class KeyWatchRegistry {
     const upTo = this.#indexed;
     const idle = [...mine.values()].filter(({ cursor, notifiedUpTo }) => notifiedUpTo < upTo && cursor.next(upTo) > upTo);
     const [first, ...others] = idle;
-    if (first === undefined || others.length === 0 || this.#service.unfitness() !== null) return;
+    if (first === undefined || others.length === 0 || this.#service.servingError() !== null) return;
     const { receiver } = first;
     if ('notify' in receiver && receiver.sharesNotices && receiver.bufferedBytes <= LIMITS.fullConnectionBytes)
       this.#notify(first, [], upTo, others);
@@ -276,8 +276,8 @@ export class KeyWatchRegistry {
   }
 
   #feedAll(): void {
-    const unfitness = this.#service.unfitness();
-    if (unfitness !== null) this.#endAll(unfitness.message);
+    const servingError = this.#service.servingError();
+    if (servingError !== null) this.#endAll(servingError.message);
     if (this.count === 0) return;
     const history = this.#service.changes();
     this.#lookUp(history);
@@ -390,8 +390,8 @@ export class KeyWatchRegistry {
 }
 
 /** A client of release 0.1.0 always sends `watch` and `fromRevision`, and reports no features in the handshake. */
-function isOlderClient({ toldFeatures }: Watcher, { watch, fromRevision }: RpcMethodParams<'kv.watch'>): boolean {
-  return !toldFeatures && watch !== undefined && fromRevision !== undefined;
+function isOlderClient({ hasAnnouncedFeatures }: Watcher, { watch, fromRevision }: RpcMethodParams<'kv.watch'>): boolean {
+  return !hasAnnouncedFeatures && watch !== undefined && fromRevision !== undefined;
 }
 
 /** The first revision with several events, of which an older client would lose all but one; null if there is none. */

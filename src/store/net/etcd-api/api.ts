@@ -127,7 +127,7 @@ export class EtcdApi {
 
   /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
   async #becomesReady(timeoutMs: number): Promise<boolean> {
-    return (await poll(() => this.#hasCaughtUp && this.#service.unfitness() === null, { timeoutMs })) !== null;
+    return (await poll(() => this.#hasCaughtUp && this.#service.servingError() === null, { timeoutMs })) !== null;
   }
 
   get watches(): number {
@@ -235,7 +235,7 @@ export class EtcdApi {
   }
 
   async #reading(isSerializable: boolean, { connection, deadlineMs }: Call): Promise<Reading> {
-    if (this.#service.unfitness() !== null) throw etcdError('corrupt');
+    if (this.#service.servingError() !== null) throw etcdError('corrupt');
     await this.#begin();
     if (!isSerializable) await this.#catchUp(deadlineMs);
     return new Reading(
@@ -314,7 +314,7 @@ export class EtcdApi {
     if (!(await this.#becomesReady(LEADERLESS_MS)))
       throw ownError(
         'unavailable',
-        this.#service.unfitness()?.message ?? 'this node is starting, and has not caught up with a leader',
+        this.#service.servingError()?.message ?? 'this node is starting, and has not caught up with a leader',
       );
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
     if (this.#openStreams >= this.#parts.maxStreams) {

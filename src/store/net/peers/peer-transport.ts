@@ -50,7 +50,7 @@ export interface PeerTransportOptions {
   /** Returns this node's voter list, which the peers compare with theirs. Without it, no list is sent. */
   readonly memberList?: () => VoterList;
   /** Called when a peer has refused this node's connection, with the peer's voter list. */
-  readonly onMembersTold?: (peer: NodeId, list: VoterList) => void;
+  readonly onPeerMembers?: (peer: NodeId, list: VoterList) => void;
   /** Returns the URLs that this node announces, that of its node.json first. */
   readonly ownUrls?: () => readonly string[];
   /** Called when a new connection proves that a node, perhaps this one, is at the URL that its own node.json names. */
@@ -263,7 +263,7 @@ export class PeerTransport implements RaftTransport {
   }
 
   #createLink(peer: PeerAddress): OutboundPeerLink {
-    const { self, clusterId, leases = false, memberList, onMembersTold, random, log } = this.#options;
+    const { self, clusterId, leases = false, memberList, onPeerMembers, random, log } = this.#options;
     const options = this.#options;
     return new OutboundPeerLink({
       self,
@@ -282,7 +282,7 @@ export class PeerTransport implements RaftTransport {
       random: random.fork(peer.id),
       ownUrls: () => options.ownUrls?.() ?? [],
       pingMs: this.#options.pingMs ?? PING_MS,
-      ...defined({ memberList, onPeerMembers: onMembersTold }),
+      ...defined({ memberList, onPeerMembers: onPeerMembers }),
       isCut: () => options.isCut?.(peer.id) === true,
       onRoundTrip: (ms) => options.onRoundTrip?.(peer.id, ms),
       onDialFailed: () => options.onDialFailed?.(peer.id),

@@ -80,7 +80,7 @@ export class RpcSocket {
   }
 
   /** Whether the other end reported features in the handshake. Clients of release 0.1.0 and other programs do not. */
-  get toldFeatures(): boolean {
+  get hasAnnouncedFeatures(): boolean {
     return connectionFeatures(this.#socket).isAnnounced;
   }
 

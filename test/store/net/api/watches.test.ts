@@ -41,7 +41,7 @@ class World {
     return this.leads;
   }
 
-  unfitness(): RpcError | null {
+  servingError(): RpcError | null {
     return this.unfit;
   }
 
@@ -63,7 +63,7 @@ class Connection {
   readonly notices: Notice[] = [];
   bufferedBytes = 0;
   takes = true;
-  toldFeatures = true;
+  hasAnnouncedFeatures = true;
   sharesNotices = false;
   #onClose: (() => void)[] = [];
 
@@ -294,7 +294,7 @@ describe('a watch', () => {
     world.apply(transaction(['x', 'y']));
     const watches = new KeyWatchRegistry(world);
     const connection = new Connection();
-    connection.toldFeatures = false;
+    connection.hasAnnouncedFeatures = false;
     watches.open(connection, { watch: 1, prefix: 'a', fromRevision: 1 });
     watches.open(connection, { watch: 2, end: 'c', fromRevision: 1 });
     watches.open(connection, { prefix: '', fromRevision: 1 });

@@ -22,7 +22,7 @@ async function meet(id: NodeId, own: VoterList | null, others: VoterList | null)
     log: (_level, _message, detail) => logged.push(detail),
     onPeer: () => {},
     ...(others === null ? {} : { memberList: () => others }),
-    onMembersTold: (peer, voters) => told.push([peer, voters]),
+    onPeerMembers: (peer, voters) => told.push([peer, voters]),
   });
   stops.push(() => node.stop());
   const heard: [NodeId, VoterList][] = [];
@@ -40,7 +40,7 @@ async function meet(id: NodeId, own: VoterList | null, others: VoterList | null)
         if (message === 'peer not reached') resolve('refused');
       },
       ...(own === null ? {} : { memberList: () => own }),
-      onMembersTold: (peer, voters) => heard.push([peer, voters]),
+      onPeerMembers: (peer, voters) => heard.push([peer, voters]),
       onMessage: () => {},
       onPeerOpen: () => resolve('open'),
     });
