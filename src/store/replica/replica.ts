@@ -241,7 +241,7 @@ export class KvReplica {
   }
 
   /** Called with the voter list that `peer` has sent in its handshake, before its first message. */
-  membersTold(peer: NodeId, list: VoterList | null): void {
+  onPeerMembers(peer: NodeId, list: VoterList | null): void {
     if (list !== null && this.#core.isOutgrownBy(peer, list)) this.states.forkedFrom(peer);
     this.#accept({ type: 'members-told', peer, list });
   }

@@ -45,9 +45,9 @@ export class SimPeers {
     if (link.admittedBy === this) return true;
     const { claim, from } = link;
     const isAdmitted = judgePeer(this.#replica.peerView, claim) === null;
-    this.#replica.membersTold(claim.peer, claim.list);
+    this.#replica.onPeerMembers(claim.peer, claim.list);
     if (!isAdmitted) {
-      from.#replica.membersTold(this.#id, this.#replica.memberList);
+      from.#replica.onPeerMembers(this.#id, this.#replica.memberList);
       return false;
     }
     link.admittedBy = this;
