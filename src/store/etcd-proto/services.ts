@@ -19,7 +19,9 @@ export interface GrpcMethod<M extends MethodName> extends MethodDefinition<Reque
 export function grpcMethod<M extends MethodName>(name: M): GrpcMethod<M> {
   const { path, request, response, requestStream, responseStream } = METHODS[name];
   return {
-    ...{ path, requestStream, responseStream },
+    path,
+    requestStream,
+    responseStream,
     requestSerialize: (message) => encodeMessage(request, message as never),
     requestDeserialize: (bytes) => decodeMessage(request, bytes) as RequestOf<M>,
     responseSerialize: (message) => encodeMessage(response, message as never),

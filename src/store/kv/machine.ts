@@ -245,8 +245,13 @@ export class KvStateMachine {
   /** The live parts, for a snapshot. Writes can continue, because the snapshot pins the current revision. */
   parts(): KvStateMachineParts {
     return {
-      ...{ versions: this.#versions, sessions: this.#sessions, sum: this.#sum, revision: this.#revision },
-      ...{ leases: this.#leases, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd },
+      versions: this.#versions,
+      sessions: this.#sessions,
+      sum: this.#sum,
+      revision: this.#revision,
+      leases: this.#leases,
+      userCompactedBelow: this.#userCompactedBelow,
+      usesEtcd: this.#usesEtcd,
     };
   }
 

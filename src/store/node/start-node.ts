@@ -323,7 +323,12 @@ class NodeParts implements RunningNode {
     const { EtcdPort } = await import('../net/etcd-api/port.ts');
     const etcd = new EtcdPort({
       ...this.#api,
-      ...{ host: config.listen.host, port, tls, needsLogin: !noLogin, authenticator, ...shared },
+      host: config.listen.host,
+      port,
+      tls,
+      needsLogin: !noLogin,
+      authenticator,
+      ...shared,
       url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
       connections: this.#limits.connections,
       maxStreams: this.#limits.connections.limit.limit + this.#limits.watches.limit,
