@@ -11,7 +11,7 @@ export interface Lease {
   readonly id: number;
   /** Time to live of the lease in milliseconds. Each keep-alive starts it again. */
   readonly ttlMs: number;
-  /** The keys that are deleted when the lease ends, in no particular order. */
+  /** The keys that are deleted when the lease expires or is revoked, in no particular order. */
   readonly keys: ReadonlySet<string>;
   readonly alias?: string;
 }

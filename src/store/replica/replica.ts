@@ -365,7 +365,7 @@ export class KvReplica {
     return this.#core.disk;
   }
 
-  /** Leaves the cluster for good: the replica sends and stores nothing more. It applies what is committed, for a backup. */
+  /** Leaves the cluster permanently: the replica sends and stores nothing more. It applies what is committed, for a backup. */
   halt(halt: Halt): void {
     if (this.#halted !== null) return;
     this.#withdraw(halt);
