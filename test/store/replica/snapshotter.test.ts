@@ -68,7 +68,7 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
 }
 
 describe('members that take their snapshots in turn', () => {
-  it('take the first one after different parts of the growth, and then each after all of it', () => {
+  it('take the first at different shares of the growth, and later ones after the full growth', () => {
     const all = [0, 1, 2].map((place) => takenAt({ entries: 30, ...staggeredSnapshotPolicy(place, 3) }, 95));
     expect(all).toEqual([
       [30, 60, 90],
@@ -77,7 +77,7 @@ describe('members that take their snapshots in turn', () => {
     ]);
   });
 
-  it('do so by bytes as well', () => {
+  it('are staggered by bytes too', () => {
     const all = [0, 1].map((place) =>
       takenAt({ entries: 1_000, logBytes: 200, share: 0, ...staggeredSnapshotPolicy(place, 2) }, 65),
     );
@@ -88,7 +88,7 @@ describe('members that take their snapshots in turn', () => {
   });
 });
 
-describe('a member with more urgent things to do', () => {
+describe('a busy member', () => {
   it('takes its snapshots half as often, and one that is due as soon as it is free', () => {
     const all = [0, 100, 50].map((busyTo) => takenAt({ entries: 20, share: 0 }, 100, busyTo));
     expect(all).toEqual([
@@ -186,7 +186,7 @@ describe('snapshots and the log', () => {
     expect(manager.restored(snapshot)).toBeNull();
   });
 
-  it('takes one on request, and then lets go of the revision that it has read', () => {
+  it('takes one on request, and then releases the pinned revision', () => {
     const { consider, finish, manager, pending } = manual();
     const { versions } = machine.parts();
     const { pins } = versions;

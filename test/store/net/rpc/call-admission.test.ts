@@ -94,7 +94,7 @@ class Connection {
 // The bug: only calls of one connection were bounded, not those of all. Under ten times its load a cluster did 8 % of its peak and lost
 // its leader.
 describe('the admission of calls', () => {
-  it('takes on no more than its bound, leaves the rest unread, and goes on in order as calls are answered', () => {
+  it('admits calls up to its limit, leaves the rest unread, and continues in order', () => {
     const world = new World({ turnFrames: 1_000, maxWaitMs: 1e9 });
     const one = new Connection(world);
     one.send(0, 50);
@@ -120,7 +120,7 @@ describe('the admission of calls', () => {
     expect(one.served).toHaveLength(208);
   });
 
-  it('begins only so many frames in a turn, however many connections have some', () => {
+  it('limits the frames per turn over all connections', () => {
     const world = new World({ calls: [1_000, 1_000] });
     const all = Array.from({ length: 8 }, () => new Connection(world));
     for (const each of all) each.send(0, 5);
@@ -134,7 +134,7 @@ describe('the admission of calls', () => {
     expect(all.every(({ paused }) => !paused)).toBe(true);
   });
 
-  it('begins fewer in a turn when they turn out to be heavy, and more again when they are light', () => {
+  it('starts fewer frames per turn when they are expensive, and more when they are cheap', () => {
     const world = new World({ calls: [10_000, 10_000], turnFrames: 64, maxWaitMs: 1e9 });
     const one = new Connection(world);
     let frameMs = 5;
@@ -185,7 +185,7 @@ describe('the admission of calls', () => {
     expect(one.served).toEqual(['0', '1', '2']);
   });
 
-  it('lets more in flight when it answers more, within its bounds', () => {
+  it('raises the limit of calls in flight with the throughput, within its bounds', () => {
     const world = new World({ turnFrames: 1_000, maxWaitMs: 1e9 });
     const one = new Connection(world);
     one.send(0, 5_000);
@@ -203,7 +203,7 @@ describe('the admission of calls', () => {
   });
 });
 
-it('counts the calls of a batch, of which the first only was known when it was admitted', () => {
+it('counts all calls of a batch that was admitted by its first', () => {
   const world = new World({ calls: [1_000, 1_000], turnFrames: 10 });
   const one = new Connection(world);
   one.onServe = () => one.queue.began(7);
@@ -214,7 +214,7 @@ it('counts the calls of a batch, of which the first only was known when it was a
 });
 
 describe('refusals', () => {
-  it('come to what has waited too long, and to nothing else', () => {
+  it('hit only calls that have waited too long', () => {
     const world = new World({ refusalShare: 1 });
     const one = new Connection(world);
     one.send(0, 25);
@@ -243,7 +243,7 @@ describe('refusals', () => {
     expect((refused * 0.5) / (world.now - from.now)).toBeLessThan(0.25);
   });
 
-  it('come at once to what lay unread for as long, and not any more once the connection was read for a while', () => {
+  it('hit at once what lay unread for too long, until the connection has been read for a while', () => {
     const world = new World({ refusalShare: 1 });
     const one = new Connection(world);
     one.send(0, 25);
@@ -265,7 +265,7 @@ describe('refusals', () => {
     expect([one.refused.length, one.paused]).toEqual([15, true]);
   });
 
-  it('do not make the turns seem heavy in which they are written', () => {
+  it('do not count toward the duration of a turn', () => {
     const world = new World({ calls: [1_000, 1_000], turnFrames: 64, refusalShare: 1 });
     const [busy, stuck] = [new Connection(world), new Connection(world)];
     stuck.hasRoom = false;
@@ -284,7 +284,7 @@ describe('refusals', () => {
     expect(busy.served.length).toBe(5 + 64);
   });
 
-  it('go round, so that each of those who wait hears something', () => {
+  it('rotate among the waiting connections', () => {
     const world = new World({ turnFrames: 4, refusalShare: 1 });
     const all = Array.from({ length: 4 }, () => new Connection(world));
     for (const each of all) {
@@ -300,8 +300,8 @@ describe('refusals', () => {
   });
 });
 
-describe('a connection that is gone', () => {
-  it('leaves nothing behind: what waited is dropped, what was begun still counts until it is answered', () => {
+describe('a closed connection', () => {
+  it('drops its waiting frames, and counts started calls until they are answered', () => {
     const world = new World({ turnFrames: 1_000 });
     const [gone, next] = [new Connection(world), new Connection(world)];
     gone.send(0, 100);
