@@ -31,16 +31,16 @@ export interface WriteCall {
 export class ExactlyOnceWriter {
   readonly #caller: RetryingCallExecutor;
   /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
-  readonly #troubles: () => readonly string[];
+  readonly #failures: () => readonly string[];
   readonly #session: ClientWriteSession;
   readonly #order = new WriteOrder();
   readonly #fence = new WriteFence();
   readonly #window = new WriteWindow();
   readonly #unknown = new UnknownOutcomeWriteHolder();
 
-  constructor(caller: RetryingCallExecutor, troubles: () => readonly string[]) {
+  constructor(caller: RetryingCallExecutor, failures: () => readonly string[]) {
     this.#caller = caller;
-    this.#troubles = troubles;
+    this.#failures = failures;
     this.#session = new ClientWriteSession(
       () => this.#openSession(),
       () => this.#unknown.release(),
@@ -140,7 +140,7 @@ export class ExactlyOnceWriter {
   #neverSent(deadline: ClientCallDeadline, cause = ''): RpcError {
     if (deadline.cancelled)
       return toAbortError(new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }));
-    const why = ['Time ran out before the write was sent.', cause, this.#troubles().join('; ')].filter(Boolean).join(' ');
+    const why = ['Time ran out before the write was sent.', cause, this.#failures().join('; ')].filter(Boolean).join(' ');
     return new RpcError('NO_QUORUM', { detail: why });
   }
 
