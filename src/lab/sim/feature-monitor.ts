@@ -30,7 +30,7 @@ export class FeatureMonitor {
     assert(!isOlder, 'a history is sent only to nodes that understand it', () => message.to);
   }
 
-  turned(id: NodeId): void {
+  afterTurn(id: NodeId): void {
     if (this.#unread.length === 0) return;
     const heard = this.#heard.get(id) ?? new Set();
     for (const { features, from } of this.#unread.filter(({ to }) => to === id)) {

@@ -92,16 +92,20 @@ export class SimInvariantMonitor {
     const keepsVote =
       vote === null || hardState.term > vote.term || (hardState.term === vote.term && hardState.votedFor === vote.candidate);
     assert(keepsVote, 'a vote is on the disk before it is told', () => ({ id, vote, hardState }));
-    const told = this.#acknowledgements.get(id) ?? null;
+    const acknowledged = this.#acknowledgements.get(id) ?? null;
     // A restarted node may lack acknowledged entries if its term is newer: that term's leader may have replaced those that were
     // not committed.
-    const keepsEntries = told === null || hardState.term > told.term || lastIndex >= told.matched;
-    assert(keepsEntries && hardState.term >= (told?.term ?? 0), 'entries are on the disk before they are acknowledged', () => ({
-      id,
-      told,
-      hardState,
-      recovered: lastIndex,
-    }));
+    const keepsEntries = acknowledged === null || hardState.term > acknowledged.term || lastIndex >= acknowledged.matched;
+    assert(
+      keepsEntries && hardState.term >= (acknowledged?.term ?? 0),
+      'entries are on the disk before they are acknowledged',
+      () => ({
+        id,
+        told: acknowledged,
+        hardState,
+        recovered: lastIndex,
+      }),
+    );
   }
 
   /** Handles the loss of a simulated node's disk: the node need no longer remember its votes and acknowledgements. */
@@ -128,7 +132,7 @@ export class SimInvariantMonitor {
     this.leases.observe(node, replica, status.term);
     const entries = (from: LogIndex, limit: number) => replica.entries(from, limit);
     this.#checker.observe({ status, entries });
-    this.features.turned(id);
+    this.features.afterTurn(id);
     this.membership.observe(status, replica);
     for (let next = asLogIndex(this.model.index + 1); next <= status.commitIndex; next = logIndexAfter(next)) {
       const [entry] = replica.entries(next, 1);

@@ -193,8 +193,11 @@ class Simulation {
     // announced it yet.
     if (this.#setting.options.lastCrash) this.#crashLeader();
     const quietAt = this.#cluster.queue.now;
-    this.#until('healed nodes become equal', () => this.#cluster.areEqual());
-    this.#until('a healed cluster completes its change of members', () => this.#cluster.isSettled && this.#cluster.areEqual());
+    this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
+    this.#until(
+      'a healed cluster completes its change of members',
+      () => this.#cluster.isSettled && this.#cluster.hasConverged(),
+    );
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
     this.#waitForLeases();
     this.#refillAtDistance();
@@ -208,7 +211,7 @@ class Simulation {
     if (distances === null || lostDisks === 'none' || node === undefined || cluster.voters.length < 3) return;
     cluster.replaceDisk(node);
     this.#injector.restartLater(node, SUPERVISOR_MS);
-    this.#until('a healed cluster fills a new disk', () => cluster.areEqual());
+    this.#until('a healed cluster fills a new disk', () => cluster.hasConverged());
   }
 
   /** No client keeps the leases alive. The leader may give each its full TTL once more before it expires. */
@@ -227,19 +230,19 @@ class Simulation {
       limitMs,
       leases: [...leases],
     }));
-    this.#until('healed nodes become equal', () => this.#cluster.areEqual());
+    this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
   }
 
   /** Whether so many disks are lost that acknowledged data may be gone. If so, checks that nothing is committed. */
   #checkHalt(): boolean {
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
-    if (!this.#cluster.mayHaveForgotten()) return false;
+    if (!this.#cluster.mayHaveLostEntries()) return false;
     this.#halted = true;
     this.#trace.note('sim', 'halted: the only copies may be lost');
     const { commitIndex } = this.#cluster.referee;
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
-    const isQuiet = this.#cluster.mayHaveForgotten() && this.#cluster.referee.commitIndex === commitIndex;
-    assert(isQuiet, 'a cluster that may have forgotten commits nothing', () => this.#cluster.standings());
+    const isQuiet = this.#cluster.mayHaveLostEntries() && this.#cluster.referee.commitIndex === commitIndex;
+    assert(isQuiet, 'a cluster that may have forgotten commits nothing', () => this.#cluster.nodeSummaries());
     this.#workload.stop();
     this.#until('what was begun comes to an end', () => this.#workload.isIdle);
     return true;
@@ -260,13 +263,13 @@ class Simulation {
     this.#until('a cluster with one ailing part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
-    this.#until('a cluster with one ailing part is led', () => this.#cluster.isLed());
+    this.#until('a cluster with one ailing part is led', () => this.#cluster.hasLeader());
     const { elections } = this.#cluster;
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     assert(this.#cluster.elections === elections, 'a leader that a majority hears is not deposed', () => ({
       ailment,
       elections: this.#cluster.elections - elections,
-      nodes: this.#cluster.standings(),
+      nodes: this.#cluster.nodeSummaries(),
     }));
     this.#trace.note('sim', 'cured');
     heal();
@@ -281,7 +284,7 @@ class Simulation {
 
   #until(what: string, done: () => boolean): void {
     const limitMs = TIMEOUT_MS * this.#slowdown;
-    assert(this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.standings() }));
+    assert(this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.nodeSummaries() }));
   }
 
   #checkEnd(): void {

@@ -67,7 +67,7 @@ class Story {
     this.#replaceTail();
     for (let key = 0; key < 2; key += 1) this.#put(`c${key}`);
     expect(
-      cluster.until(() => cluster.areEqual(), 10_000),
+      cluster.until(() => cluster.hasConverged(), 10_000),
       'all nodes become equal',
     ).toBe(true);
     for (const node of cluster.nodes.values()) {
@@ -92,7 +92,7 @@ class Story {
     this.lostTail = durableIndex - commitIndex;
     cluster.setLinks([]);
     expect(
-      cluster.until(() => cluster.areEqual(), 10_000),
+      cluster.until(() => cluster.hasConverged(), 10_000),
       'the tail is replaced',
     ).toBe(true);
   }

@@ -31,7 +31,7 @@ class World {
   get leader(): SimNode {
     const { cluster } = this;
     expect(
-      cluster.until(() => cluster.isLed(), 10_000),
+      cluster.until(() => cluster.hasLeader(), 10_000),
       'somebody leads',
     ).toBe(true);
     const leader = cluster.leader();
@@ -113,7 +113,7 @@ describe('a cluster whose disks are all full', () => {
       for (const node of world.cluster.nodes.values()) if (!node.isRunning) node.start();
       world.cluster.until(() => world.write('put', 'after') === 'ok', 10_000);
       expect(world.write('put', 'after', 60_000)).toBe('ok');
-      expect(world.cluster.until(() => world.cluster.areEqual(), 20_000)).toBe(true);
+      expect(world.cluster.until(() => world.cluster.hasConverged(), 20_000)).toBe(true);
     },
   );
 

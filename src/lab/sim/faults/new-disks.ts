@@ -27,25 +27,33 @@ export function randomDiskLosses(
 ): readonly ScheduledSimFault[] {
   if (lost === 'none') return [];
   const atMs = (): number => random.integer(fromMs, endMs);
-  const away = (nodes: readonly NodeId[]): readonly number[] => nodes.map(() => random.integer(5, 1_500));
+  const drawDowntimes = (nodes: readonly NodeId[]): readonly number[] => nodes.map(() => random.integer(5, 1_500));
   if (lost === 'majority') {
     const nodes = all.slice(0, majority(all.length));
     return [
-      { kind: 'new-disk', isMajority: true, nodes, awayMs: away(nodes), atMs: random.integer((fromMs + endMs) >> 1, endMs) },
+      {
+        kind: 'new-disk',
+        isMajority: true,
+        nodes,
+        awayMs: drawDowntimes(nodes),
+        atMs: random.integer((fromMs + endMs) >> 1, endMs),
+      },
     ];
   }
   const faults: ScheduledSimFault[] = [];
   for (let left = random.integer(1, MAX_LOSSES + 1); left > 0; left -= 1) {
     // In a simulated cluster of two nodes `damageable` is empty. Then only the first of them may lose its disk.
-    const able = damageable.length > 0 ? damageable : all.slice(0, 1);
-    const nodes = random.next() < 0.5 ? able : able.slice(random.integer(0, able.length)).slice(0, 1);
-    const fault: ScheduledSimFault = { kind: 'new-disk', nodes, awayMs: away(nodes), atMs: atMs() };
+    const eligible = damageable.length > 0 ? damageable : all.slice(0, 1);
+    const nodes = random.next() < 0.5 ? eligible : eligible.slice(random.integer(0, eligible.length)).slice(0, 1);
+    const fault: ScheduledSimFault = { kind: 'new-disk', nodes, awayMs: drawDowntimes(nodes), atMs: atMs() };
     faults.push(fault);
-    const [other] = all.filter((id) => !able.includes(id));
+    const [other] = all.filter((id) => !eligible.includes(id));
     if (other === undefined || random.next() < 0.5) continue;
-    const near = { node: other, atMs: Math.max(0, fault.atMs - random.integer(0, 300)) };
+    const shortlyBefore = { node: other, atMs: Math.max(0, fault.atMs - random.integer(0, 300)) };
     const forMs = random.integer(100, 2_000);
-    faults.push(random.next() < 0.5 ? { kind: 'pause', ...near, forMs } : { kind: 'crash', ...near, downMs: forMs });
+    faults.push(
+      random.next() < 0.5 ? { kind: 'pause', ...shortlyBefore, forMs } : { kind: 'crash', ...shortlyBefore, downMs: forMs },
+    );
   }
   return faults;
 }

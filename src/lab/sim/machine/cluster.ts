@@ -52,7 +52,7 @@ export class SimCluster {
   readonly referee: SimInvariantMonitor;
   readonly #nodes: Map<NodeId, SimNode>;
   readonly network: SimNetwork;
-  readonly #parts: SimClusterOptions;
+  readonly #options: SimClusterOptions;
   readonly #settings: SimNodeRaftSettingsSource;
   #links: readonly LinkFault[] = [];
   #membersMayChange = false;
@@ -63,7 +63,7 @@ export class SimCluster {
   #snapshots = { taken: 0, installed: 0 };
 
   constructor(parts: SimClusterOptions) {
-    this.#parts = parts;
+    this.#options = parts;
     this.#highestNumber = parts.nodes;
     this.referee = new SimInvariantMonitor(() => this.queue.now, parts.valuesRepeat, parts.replicaSettings);
     this.network = this.#createNetwork();
@@ -93,7 +93,7 @@ export class SimCluster {
 
   get committedMembers(): readonly NodeId[] {
     const { committed } = this.referee.membership;
-    return committed === null ? createSimNodeIds(this.#parts.nodes) : listMemberIds(committed.configuration);
+    return committed === null ? createSimNodeIds(this.#options.nodes) : listMemberIds(committed.configuration);
   }
 
   addNode(id: NodeId): SimNode {
@@ -175,7 +175,7 @@ export class SimCluster {
 
   /** Replaces a simulated machine by one with an empty disk. Messages still in transit from the old one are lost. */
   replaceDisk(node: SimNode): void {
-    this.#parts.note(node.id, 'its disk is lost');
+    this.#options.note(node.id, 'its disk is lost');
     node.replaceDisk();
     this.referee.diskLost(node.id);
     for (const id of this.nodes.keys()) if (id !== node.id) this.network.reset(node.id, id);
@@ -207,7 +207,7 @@ export class SimCluster {
   }
 
   /** Whether the simulated cluster has a leader that a majority of the members knows. */
-  isLed(): boolean {
+  hasLeader(): boolean {
     const leader = this.leader();
     const { members } = this;
     const followers = members.filter(({ replica }) => replica?.coreStatus().leader === leader?.id);
@@ -215,7 +215,7 @@ export class SimCluster {
   }
 
   /** Whether the simulated cluster has a leader and every member has applied the same log, without a repair in progress. */
-  areEqual(): boolean {
+  hasConverged(): boolean {
     const nodes = this.members;
     const [first] = nodes;
     const lastIndex = first?.replica?.coreStatus().lastIndex;
@@ -237,13 +237,13 @@ export class SimCluster {
   }
 
   /** Whether acknowledged entries may be lost: a majority has new disks, but another node has entries. */
-  mayHaveForgotten(): boolean {
+  mayHaveLostEntries(): boolean {
     const statuses = this.committedMembers.map((id) => this.nodes.get(id)?.replica?.coreStatus());
     const waiting = statuses.filter((status) => status?.waitsFor !== undefined);
     return waiting.length > statuses.length / 2 && statuses.some((status) => (status?.lastIndex ?? 0) > 0);
   }
 
-  standings(): readonly unknown[] {
+  nodeSummaries(): readonly unknown[] {
     return [...this.nodes.values()].map(({ id, state, replica }) => {
       const status = replica?.coreStatus();
       const { role, term, leader, lastIndex, commitIndex, configuration } = status ?? {};
@@ -254,7 +254,7 @@ export class SimCluster {
 
   /** Corrects a wrong member list and updates an older release, with a restart, as an operator would. */
   correctNodes(): void {
-    const { older, wrongList } = this.#parts.differences ?? {};
+    const { older, wrongList } = this.#options.differences ?? {};
     this.#settings.correct();
     for (const node of this.nodes.values()) {
       if (node.id !== wrongList?.node && node.id !== older?.node) continue;
@@ -275,7 +275,7 @@ export class SimCluster {
   }
 
   #createNetwork(): SimNetwork {
-    const { distances = null, random, latencyMs, onRecord } = this.#parts;
+    const { distances = null, random, latencyMs, onRecord } = this.#options;
     const network = new SimNetwork({
       queue: this.queue,
       random: random.fork('network'),
@@ -298,7 +298,7 @@ export class SimCluster {
       if (node === undefined) lose();
       node?.enter(node.life, () => {
         if (link === null || node.peers?.admits(link) !== true) return lose();
-        this.#parts.note(to, message);
+        this.#options.note(to, message);
         this.referee.features.delivered(message);
         node.replica?.receive(message);
       });
@@ -306,7 +306,7 @@ export class SimCluster {
   }
 
   #createNode(id: NodeId): SimNode {
-    const { random, syncMs, segmentBytes, snapshotPolicy = {}, replicaSettings, note, onEvent, onRole } = this.#parts;
+    const { random, syncMs, segmentBytes, snapshotPolicy = {}, replicaSettings, note, onEvent, onRole } = this.#options;
     const { transport } = this.network;
     const watched: RaftTransport = {
       send: (message) => {
@@ -325,7 +325,7 @@ export class SimCluster {
       network: watched,
       flights: this.network.flights,
       replicaSettings: replicaSettings ?? {},
-      quotaBytes: this.#parts.quotaBytes ?? null,
+      quotaBytes: this.#options.quotaBytes ?? null,
       onRecovered: (_, recovered) => {
         this.referee.restarted(id, recovered);
         if (recovered.damage === null) return;
@@ -333,7 +333,7 @@ export class SimCluster {
         note(id, `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`);
       },
       onTurn: (node) => this.#onTurn(node),
-      onDiskStep: (node, step) => this.#parts.onDiskStep?.(node, step),
+      onDiskStep: (node, step) => this.#options.onDiskStep?.(node, step),
       onEvent: (_, event) => {
         onEvent?.(id, event);
         if (event.type === 'repair' && event.state === 'done') {
@@ -372,16 +372,16 @@ export class SimCluster {
     const status = node.replica?.coreStatus();
     if (status === undefined) return;
     this.referee.observe(node, status);
-    this.#parts.onTurn?.(node, status);
+    this.#options.onTurn?.(node, status);
   }
 
   #onDown(node: SimNode, why: string, byItself: boolean): void {
     const { id } = node;
-    this.#parts.note(id, `down: ${why}`);
+    this.#options.note(id, `down: ${why}`);
     this.network.flights?.ended(id, why);
     this.#ends += 1;
     this.referee.ended(id);
-    this.#parts.onDown?.(node, byItself);
+    this.#options.onDown?.(node, byItself);
     if (why === 'power lost') return;
     for (const other of this.nodes.values()) {
       if (other === node || this.isCut(id, other.id)) continue;

@@ -72,7 +72,7 @@ export class SimNode {
   readonly id: NodeId;
   readonly clock: SimClock;
   readonly disk: SimDisk;
-  readonly #parts: SimNodeOptions;
+  readonly #options: SimNodeOptions;
   #ledger: SimDiskDurabilityChecker;
   #isNewCluster = false;
   #life = 0;
@@ -94,7 +94,7 @@ export class SimNode {
   constructor(parts: SimNodeOptions) {
     const { id, queue, random, syncMs } = parts;
     this.id = id;
-    this.#parts = parts;
+    this.#options = parts;
     this.clock = new SimClock(queue, 1_000 + Math.floor(random.next() * 1e6));
     this.#ledger = new SimDiskDurabilityChecker(id);
     this.setQuota(parts.quotaBytes);
@@ -150,7 +150,7 @@ export class SimNode {
     this.#life += 1;
     this.#state = 'opening';
     const life = this.#life;
-    const { id, segmentBytes, replicaSettings, settingsOf } = this.#parts;
+    const { id, segmentBytes, replicaSettings, settingsOf } = this.#options;
     const settings = settingsOf(life);
     const { sessionLimits, tailEntries } = replicaSettings;
     const disk = this.disk.port;
@@ -159,7 +159,7 @@ export class SimNode {
     const pauseOf =
       (ms: number) =>
       (again: () => void): void => {
-        this.#parts.queue.after(ms, () => this.enter(life, again));
+        this.#options.queue.after(ms, () => this.enter(life, again));
       };
     const [pause, markPause] = [pauseOf(ROOM_PAUSE_MS), pauseOf(MARK_PAUSE_MS)];
     const options: RaftLogStoreOptions = {
@@ -182,7 +182,7 @@ export class SimNode {
       }
       this.#ledger.checkRecovered(opened.recovered, this.disk.rotten);
       this.#checkSnapshots();
-      this.#parts.onRecovered(id, opened.recovered);
+      this.#options.onRecovered(id, opened.recovered);
       this.disk.failed = false;
       this.disk.rotten = false;
       this.#serve(life, opened, settings);
@@ -257,7 +257,7 @@ export class SimNode {
 
   #serve(life: number, { store, snapshots, recovered }: OpenedRaftLogStore, settings: SimNodeRaftSettings): void {
     const { electionMs, heartbeatMs } = settings;
-    const { id, random, network, flights, replicaSettings, snapshotPolicy, onEvent, onTrouble } = this.#parts;
+    const { id, random, network, flights, replicaSettings, snapshotPolicy, onEvent, onTrouble } = this.#options;
     const { leaseMs, ...rest } = replicaSettings;
     const clock = this.#clockOf(life);
     const lifeRandom = random.fork(`life ${life}`);
@@ -293,11 +293,11 @@ export class SimNode {
       onHistoryLost: (error) => {
         const isInjected = 'code' in error && (error.code === 'EIO' || error.code === 'ENOSPC');
         assert(isInjected, 'only a disk error loses the history of a snapshot', () => [id, error.message]);
-        this.#parts.onHistoryLost(error);
+        this.#options.onHistoryLost(error);
       },
       onFatal: (error) => this.#fatal(error),
     });
-    this.#peers = new SimPeers(id, this.#replica, () => this.#parts.queue.now);
+    this.#peers = new SimPeers(id, this.#replica, () => this.#options.queue.now);
   }
 
   #memberOptions({
@@ -324,7 +324,7 @@ export class SimNode {
   }
 
   #clockOf(life: number): ReplicaClock {
-    const { queue, random, onTurn } = this.#parts;
+    const { queue, random, onTurn } = this.#options;
     const after = (delay: Millis, run: () => void): CancelFunction => this.clock.after(delay, () => this.enter(life, run));
     return {
       now: () => this.clock.now(),
@@ -369,7 +369,7 @@ export class SimNode {
     this.#transport = null;
     this.#peers = null;
     this.#held = null;
-    this.#parts.onDown(this, why, byItself);
+    this.#options.onDown(this, why, byItself);
   }
 }
 
