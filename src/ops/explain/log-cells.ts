@@ -242,11 +242,11 @@ export function findNodesWithLogEntry(
 
 /** `rows` are sorted by index, and may have gaps. */
 function findLogRow(rows: readonly LogRow[] | undefined, index: number): LogRow | null {
-  const found = rows?.[placeAtOrBefore(rows, index)];
+  const found = rows?.[rowAtOrBefore(rows, index)];
   return found?.index === index ? found : null;
 }
 
-function placeAtOrBefore(rows: readonly LogRow[], index: number): number {
+function rowAtOrBefore(rows: readonly LogRow[], index: number): number {
   return bisect(0, rows.length, (at) => (rows[at]?.index ?? 0) <= index) - 1;
 }
 
