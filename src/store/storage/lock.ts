@@ -52,7 +52,7 @@ const MAX_TRIES = 5;
 
 /** Rejects with DirectoryLockHeldError if a process holds it, or with a system error if `dir` is inaccessible. */
 export async function acquireDirectoryLock(dir: string, purpose: string): Promise<DirectoryLock> {
-  if (LOCK_KIND === 'sockets') return lockTwice(abstractName(hashOf(dir, purpose)), dir, purpose);
+  if (LOCK_KIND === 'sockets') return lockBothSockets(abstractName(hashOf(dir, purpose)), dir, purpose);
   if (LOCK_KIND === 'file') return lockFile(dir, purpose);
   throw new StorageError({ kind: 'io', file: dir, offset: null, detail: `no safe lock is known for ${PLATFORM}` });
 }
@@ -72,11 +72,11 @@ function hashOf(dir: string, purpose: string): string {
 
 const abstractName = (hash: string): string => `\0raftkv-tui/${hash}`;
 
-async function lockTwice(name: string, dir: string, purpose: string): Promise<DirectoryLock> {
+async function lockBothSockets(name: string, dir: string, purpose: string): Promise<DirectoryLock> {
   const folder = await acquireSocketLock(dir, purpose);
   if (folder !== null && 'description' in folder) throw heldBy(folder, dir, purpose);
   try {
-    const named = await lockName(name, dir, purpose);
+    const named = await lockAbstractName(name, dir, purpose);
     // Releases both sockets of the directory lock. The one in the directory is last: the next process takes it first, and must
     // then find the abstract name free.
     const release = lazyValue(async () => {
@@ -90,7 +90,7 @@ async function lockTwice(name: string, dir: string, purpose: string): Promise<Di
   }
 }
 
-async function lockName(name: string, dir: string, purpose: string): Promise<DirectoryLock> {
+async function lockAbstractName(name: string, dir: string, purpose: string): Promise<DirectoryLock> {
   for (let tries = 1; ; tries += 1) {
     const server = await listenOnSocketPath(name, lockHolderPidResponse());
     if (server !== null) return { release: lazyValue(() => closeServer(server)), coversContainers: true };
@@ -113,7 +113,7 @@ function openLocked(dir: string, purpose: string, flags: number): number {
     return openSync(path, flags | constants.O_NOFOLLOW | FILE_LOCK_FLAGS, 0o600);
   } catch (error) {
     if (!['EAGAIN', 'EWOULDBLOCK'].includes(systemErrorCodeOf(error) ?? '')) throw error;
-    throw new DirectoryLockHeldError(dir, purpose, holderIn(path));
+    throw new DirectoryLockHeldError(dir, purpose, readHolderPid(path));
   }
 }
 
@@ -133,7 +133,7 @@ function lockFile(dir: string, purpose: string): DirectoryLock {
  * while the process that the file names is alive.
  */
 function assertFileUnlocked(dir: string, purpose: string): void {
-  const pid = holderIn(lockFilePath(dir, purpose));
+  const pid = readHolderPid(lockFilePath(dir, purpose));
   if (pid !== null && isAlive(pid)) closeSync(openLocked(dir, purpose, constants.O_RDONLY));
 }
 
@@ -145,7 +145,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-function holderIn(path: string): number | null {
+function readHolderPid(path: string): number | null {
   try {
     const text = readFileSync(path, 'latin1');
     return /^\d{1,10}\n$/.test(text) ? Number(text) : null;
