@@ -25,7 +25,7 @@ export interface EndedLease {
 
 export type ReadonlyLeaseTable = Pick<LeaseTable, 'all' | 'ended' | 'find' | 'publicIdOf'>;
 
-interface HeldLease extends Lease {
+interface MutableLease extends Lease {
   ttlMs: number;
   readonly keys: Set<string>;
   alias?: string;
@@ -38,11 +38,11 @@ const SPARE_ALIASES = 2n ** 62n;
 const UNKNOWN_TTL = -1;
 
 export class LeaseTable {
-  readonly #leases = new Map<number, HeldLease>();
+  readonly #leases = new Map<number, MutableLease>();
   readonly #sum: StateHashSum;
   readonly #byAlias = new Map<string, number>();
   /** Leases with an alias that had keys. When one ends, its alias stays for as long as the history has those keys. */
-  readonly #used = new Set<number>();
+  readonly #aliasedWithKeys = new Set<number>();
   readonly #ended = new Map<number, EndedLease>();
 
   /** Keeps the hashes of all leases in `sum`. Their keys are not hashed here: each key's hash includes its lease. */
@@ -72,10 +72,10 @@ export class LeaseTable {
   }
 
   setAlias(id: number, alias: string): void {
-    const lease = this.#hold(id);
+    const lease = this.#getOrCreate(id);
     lease.alias = alias;
     this.#byAlias.set(alias, id);
-    if (lease.keys.size > 0) this.#used.add(id);
+    if (lease.keys.size > 0) this.#aliasedWithKeys.add(id);
     this.#sum.add(hashLeaseAlias(id, alias));
   }
 
@@ -98,7 +98,7 @@ export class LeaseTable {
   /** Keeps the aliases that a restored history may refer to: those of `ended`, and of any lease that ends later. */
   restoreEnded(ended: readonly EndedLease[]): void {
     for (const lease of ended) this.#ended.set(lease.id, lease);
-    for (const id of this.#byAlias.values()) this.#used.add(id);
+    for (const id of this.#byAlias.values()) this.#aliasedWithKeys.add(id);
   }
 
   /** Drops the aliases of leases that ended up to this revision. */
@@ -119,13 +119,13 @@ export class LeaseTable {
     if (alias === undefined) return;
     this.#sum.remove(hashLeaseAlias(id, alias));
     this.#byAlias.delete(alias);
-    if (this.#used.delete(id)) this.#ended.set(id, { id, alias, revision });
+    if (this.#aliasedWithKeys.delete(id)) this.#ended.set(id, { id, alias, revision });
   }
 
   attach(id: number, key: string): void {
-    const lease = this.#hold(id);
+    const lease = this.#getOrCreate(id);
     lease.keys.add(key);
-    if (lease.alias !== undefined) this.#used.add(id);
+    if (lease.alias !== undefined) this.#aliasedWithKeys.add(id);
   }
 
   detach(id: number, key: string): void {
@@ -134,7 +134,7 @@ export class LeaseTable {
 
   /** Adds a lease from a snapshot, before or after its keys are attached. */
   restore(id: number, ttlMs: number): void {
-    const lease = this.#hold(id);
+    const lease = this.#getOrCreate(id);
     lease.ttlMs = ttlMs;
     // The lease is deleted and added again, so that the map has the order of the restored leases, not that of their keys.
     this.#leases.delete(id);
@@ -148,10 +148,10 @@ export class LeaseTable {
     return null;
   }
 
-  #hold(id: number): HeldLease {
+  #getOrCreate(id: number): MutableLease {
     const known = this.#leases.get(id);
     if (known !== undefined) return known;
-    const lease: HeldLease = { id, ttlMs: UNKNOWN_TTL, keys: new Set() };
+    const lease: MutableLease = { id, ttlMs: UNKNOWN_TTL, keys: new Set() };
     this.#leases.set(id, lease);
     return lease;
   }
