@@ -52,9 +52,9 @@ export interface PeerReportedMembers {
 }
 
 export type HandshakeAuthResult =
-  | { readonly ok: true; readonly identity: AuthenticatedCaller; readonly told?: PeerReportedMembers }
+  | { readonly ok: true; readonly identity: AuthenticatedCaller; readonly reported?: PeerReportedMembers }
   /** `hint` explains the refusal, but never tells an unauthenticated caller which value would be accepted. */
-  | { readonly ok: false; readonly status: number; readonly hint: string; readonly told?: PeerReportedMembers };
+  | { readonly ok: false; readonly status: number; readonly hint: string; readonly reported?: PeerReportedMembers };
 
 export interface HandshakeAuthConfig {
   readonly self: NodeId;
@@ -172,14 +172,14 @@ export class HandshakeAuthenticator {
     if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'not the name of a peer');
     if (peerCertificates && !hasCertificateFor(name, socket as TLSSocket)) return refuse(403, 'no certificate of that member');
     const peer = asNodeId(name);
-    const told = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
+    const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
     const scheme = peerCertificates ? 'wss://' : 'ws://';
     const urls = String(headers[PEER_HANDSHAKE_HEADERS.urls] ?? '')
       .split(' ', 2)
       .filter((url) => url.startsWith(scheme) && URL.canParse(url));
     const own = { self, members, list: memberList?.() ?? null, decidesAlone: decidesAlone?.() ?? false };
-    const refusal = judgePeer(own, { ...told, hasAddress: urls.length > 0 });
-    if (refusal !== null) return { ...refuse(403, refusal), told };
+    const refusal = judgePeer(own, { ...reported, hasAddress: urls.length > 0 });
+    if (refusal !== null) return { ...refuse(403, refusal), reported };
     const route = {
       urls,
       dialled: `${scheme}${headers.host}/`,
@@ -187,7 +187,7 @@ export class HandshakeAuthenticator {
       claim: decodeDiskClaim(headers[DISK_HEADERS.claim]),
       mayRefill: headers[DISK_HEADERS.mayRefill] === '1',
     };
-    return { ok: true, identity: { role: 'peer', node: peer, route }, told };
+    return { ok: true, identity: { role: 'peer', node: peer, route }, reported };
   }
 }
 

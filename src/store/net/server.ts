@@ -257,7 +257,7 @@ export class NodeWebSocketServer {
       refuseHttp(socket, 403, refusal.hint, refusal.headers);
       return;
     }
-    if (verdict.told !== undefined) this.#options.onPeerMembers?.(verdict.told.peer, verdict.told.list);
+    if (verdict.reported !== undefined) this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
     if (!verdict.ok) {
       this.#noteRefusal(request, verdict);
       refuseHttp(socket, verdict.status, verdict.hint, this.#refusalHeaders(verdict));
@@ -290,10 +290,10 @@ export class NodeWebSocketServer {
   }
 
   /** Creates the HTTP headers for a refused handshake. A refused peer gets this node's voter list. */
-  #refusalHeaders({ status, told }: HandshakeAuthResult & { ok: false }): Readonly<Record<string, string>> {
+  #refusalHeaders({ status, reported }: HandshakeAuthResult & { ok: false }): Readonly<Record<string, string>> {
     if (status === 401) return { 'WWW-Authenticate': 'Bearer' };
     const { memberList } = this.#options;
-    return told === undefined || memberList === undefined
+    return reported === undefined || memberList === undefined
       ? {}
       : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) };
   }

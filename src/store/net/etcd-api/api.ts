@@ -78,7 +78,7 @@ export function unimplemented(method: string): EtcdError {
 }
 
 export class EtcdApi {
-  readonly #parts: EtcdApiParts;
+  readonly #options: EtcdApiParts;
   readonly #service: NodeKvService;
   readonly #cluster: EtcdCluster;
   readonly #router: LeaderCallRouter;
@@ -93,7 +93,7 @@ export class EtcdApi {
   readonly calls: Record<string, number> = {};
 
   constructor(parts: EtcdApiParts) {
-    this.#parts = parts;
+    this.#options = parts;
     this.#service = parts.service;
     this.#cluster = new EtcdCluster(parts);
     // A request is encoded only if it is forwarded.
@@ -147,8 +147,8 @@ export class EtcdApi {
     const known = toEtcdError(error);
     if (known !== null) return known;
     const incident = randomUUID();
-    this.#parts.log('error', 'a handler failed', { incident, detail: error instanceof Error ? error.stack : String(error) });
-    this.#parts.onBug(error);
+    this.#options.log('error', 'a handler failed', { incident, detail: error instanceof Error ? error.stack : String(error) });
+    this.#options.onBug(error);
     return ownError('internal', `the node met an internal error; its log has incident ${incident}`);
   }
 
@@ -156,7 +156,7 @@ export class EtcdApi {
     if (call.needsLeader && !this.#hasCaughtUp) await this.#becomesReady(call.deadlineMs);
     this.#count(method, call);
     const answered = this.#answer(method, request as never, call);
-    this.#parts.measure(`etcd.${method}`, answered);
+    this.#options.measure(`etcd.${method}`, answered);
     const response = await answered;
     return { ...response, header: this.header(response.header?.revision) } as Init<ResponseOf<M>>;
   }
@@ -165,7 +165,7 @@ export class EtcdApi {
   async encode<Part>(response: object, connection: EtcdConnection, encode: (part: object) => Part): Promise<readonly Part[]> {
     const { kvs = [] } = response as Init<RangeResponse>;
     if (kvs.length <= 1) return [encode(response)];
-    const pace: PaceStep = (step) => this.#parts.pace(connection, step);
+    const pace: PaceStep = (step) => this.#options.pace(connection, step);
     const slices = await mapSlices(
       kvs,
       ({ value }) => value?.length ?? 0,
@@ -177,7 +177,7 @@ export class EtcdApi {
 
   header(revision: ResponseHeader['revision'] = this.#service.changes().newest): ResponseHeader {
     const { cluster_id, member_id } = this.#cluster.ids;
-    return { cluster_id, member_id, revision, raft_term: this.#parts.term() };
+    return { cluster_id, member_id, revision, raft_term: this.#options.term() };
   }
 
   #count(method: MethodName, { needsLeader }: Call): void {
@@ -240,7 +240,7 @@ export class EtcdApi {
     if (!isSerializable) await this.#catchUp(deadlineMs);
     return new Reading(
       () => this.#service.store(),
-      (step) => this.#parts.pace(connection, step),
+      (step) => this.#options.pace(connection, step),
     );
   }
 
@@ -317,9 +317,9 @@ export class EtcdApi {
         this.#service.servingError()?.message ?? 'this node is starting, and has not caught up with a leader',
       );
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
-    if (this.#openStreams >= this.#parts.maxStreams) {
-      const detail = `the node has reached its limit of ${this.#parts.maxStreams} streams (the sum of maxWatches and maxConnections)`;
-      this.#parts.log('warn', `${detail}: more are refused`);
+    if (this.#openStreams >= this.#options.maxStreams) {
+      const detail = `the node has reached its limit of ${this.#options.maxStreams} streams (the sum of maxWatches and maxConnections)`;
+      this.#options.log('warn', `${detail}: more are refused`);
       throw ownError('exhausted', detail);
     }
     this.#openStreams += 1;
@@ -354,7 +354,7 @@ export class EtcdApi {
 
   /** As in etcd, the watches continue after the client has sent its last request. */
   async #watch(stream: Stream<'Watch'>, call: Call, { cleanups, reject }: StreamLife): Promise<void> {
-    const watches = new WatchStream(this.#service, this.#parts.watches, {
+    const watches = new WatchStream(this.#service, this.#options.watches, {
       get bufferedBytes() {
         return stream.bufferedBytes;
       },
