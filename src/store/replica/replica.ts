@@ -146,7 +146,7 @@ export class KvReplica {
     });
     if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
     if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
-    if (this.#halted === null) this.states.turned(this.#state.progress.isFarBehind);
+    if (this.#halted === null) this.states.afterTurn(this.#state.progress.isFarBehind);
     this.#waiting.answerReads(this.appliedIndex);
     if (this.machine.revision !== revision) this.#options.onChange?.();
     this.#prepareNextTurn();

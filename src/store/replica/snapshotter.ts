@@ -83,7 +83,7 @@ export interface SnapshotManagerOptions {
 }
 
 export class SnapshotManager {
-  readonly #parts: SnapshotManagerOptions;
+  readonly #options: SnapshotManagerOptions;
   readonly #policy: SnapshotPolicy;
   /** Number of log bytes applied since the newest snapshot. `#triedAt` is the log index of the last attempt to take one. */
   #bytesSince = 0;
@@ -96,7 +96,7 @@ export class SnapshotManager {
   #stopped = false;
 
   constructor(parts: SnapshotManagerOptions) {
-    this.#parts = parts;
+    this.#options = parts;
     this.#policy = { ...POLICY, ...parts.policy };
     this.#triedAt = parts.store.newest?.last.index ?? asLogIndex(0);
     this.#checkHistory(parts.store.newest);
@@ -117,7 +117,7 @@ export class SnapshotManager {
 
   /** Takes a snapshot of this member's state if one is due. It contains only entries that are durable on this member's disk. */
   consider(machine: KvStateMachine, appliedIndex: LogIndex): void {
-    const { isBusy, log, onTrouble, store } = this.#parts;
+    const { isBusy, log, onTrouble, store } = this.#options;
     this.#forget(log.commitIndex);
     if (this.#taking !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
     if (isBusy() && !this.#isDue(appliedIndex, BUSY_FACTOR)) return;
@@ -143,7 +143,7 @@ export class SnapshotManager {
     // The queue of snapshot pieces to send gets longer than this only while the disk hangs. The piece is then dropped, and the
     // Raft core repeats its request.
     if (this.#toSend.length >= LIMITS.inflightPieces * LIMITS.maxNodes) return;
-    const snapshot = this.#parts.store.offer(piece.snapshot, this.#parts.sendsHistory());
+    const snapshot = this.#options.store.offer(piece.snapshot, this.#options.sendsHistory());
     // The core counts the history even if it is left out. For a piece of it, the last byte is sent again: the follower's reply
     // then tells the core where to continue.
     const offset = Math.min(piece.offset, snapshot.sizeBytes - 1);
@@ -156,7 +156,7 @@ export class SnapshotManager {
     const piece = this.#toSend[0];
     if (piece === undefined) return;
     const { to, term, snapshot, offset, count } = piece;
-    const { accept, id: from, onTrouble, send, store } = this.#parts;
+    const { accept, id: from, onTrouble, send, store } = this.#options;
     store.read(snapshot, offset, count, (error, bytes) => {
       if (this.#stopped) return;
       if (error === null && bytes.length === count) {
@@ -172,7 +172,7 @@ export class SnapshotManager {
 
   /** Stores a piece and acknowledges its bytes. The Raft core itself reports an installed snapshot to the leader. */
   receivePiece({ from: to, term, snapshot, offset, data }: InstallSnapshot): void {
-    const { accept, id: from, onTrouble, send, store } = this.#parts;
+    const { accept, id: from, onTrouble, send, store } = this.#options;
     store.receive({ snapshot, offset, data: Buffer.from(data, 'base64') }, (error, received) => {
       if (this.#stopped) return;
       if (error !== null) return onTrouble(error);
@@ -209,17 +209,17 @@ export class SnapshotManager {
     if (this.#isRequested) return grown > 0;
     const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
     const isLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
-    return isLong && this.#bytesSince >= factor * share * (this.#parts.store.newest?.sizeBytes ?? 0);
+    return isLong && this.#bytesSince >= factor * share * (this.#options.store.newest?.sizeBytes ?? 0);
   }
 
   #checkHistory(snapshot: SnapshotWithHistory | null): void {
-    if (snapshot?.historyError !== undefined) this.#parts.onHistoryLost(snapshot.historyError);
+    if (snapshot?.historyError !== undefined) this.#options.onHistoryLost(snapshot.historyError);
   }
 
   #taken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
     this.#checkHistory(snapshot);
     this.#bytesSince -= bytesBefore;
-    this.#parts.accept({ type: 'snapshot-taken', snapshot, upTo: this.#beforeTail(snapshot.last.index) });
+    this.#options.accept({ type: 'snapshot-taken', snapshot, upTo: this.#beforeTail(snapshot.last.index) });
     this.#retire();
   }
 
@@ -228,7 +228,7 @@ export class SnapshotManager {
     const { tailBytes, tailEntries } = this.#policy;
     let at = index;
     for (let units = 0; index - at < tailEntries; at = logIndexBefore(at)) {
-      const more = this.#parts.log.unitsAt(at);
+      const more = this.#options.log.unitsAt(at);
       if (more === null) break;
       units += more;
       if (units > tailBytes) break;
@@ -237,7 +237,7 @@ export class SnapshotManager {
   }
 
   #retire(): void {
-    const { logStore, onTrouble, store } = this.#parts;
+    const { logStore, onTrouble, store } = this.#options;
     store.retire((error, upTo) => {
       if (error !== null) return onTrouble(error);
       logStore.compact(upTo, (failed) => {

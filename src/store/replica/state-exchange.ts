@@ -84,7 +84,7 @@ export class StateHashExchange {
   }
 
   /** Reports a new state hash to the others. A member that is far behind reports none. */
-  turned(isBehind: boolean): void {
+  afterTurn(isBehind: boolean): void {
     if (!this.#hasApplied || this.isStopped) return;
     this.#hasApplied = false;
     const due = this.#comparison.takeDue();
