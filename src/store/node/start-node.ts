@@ -310,7 +310,7 @@ class NodeParts implements RunningNode {
     void this.#metrics.load().then((metrics) => this.#opened.observeSyncs((ms) => metrics.observeSync(ms)));
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
     // opening it.
-    this.#tellServing();
+    this.#reportServing();
   }
 
   async #openEtcdPort(
@@ -471,7 +471,7 @@ class NodeParts implements RunningNode {
   }
 
   /** Calls `onServing` once a linearizable read succeeds: the leader has then committed an entry of its own term. */
-  #tellServing(): void {
+  #reportServing(): void {
     const { onServing = null } = this.#hooks;
     const { role, term } = this.#replica.coreStatus();
     if (onServing === null || this.#server === null || role !== 'leader') return;
@@ -519,7 +519,7 @@ class NodeParts implements RunningNode {
       knownFeatures: readFeatures(this.#loaded.dataDir),
       onFeatures: (known) => this.#opened.features.set(encodeFeatures(known)),
       onMembers: (members, isCommitted) => this.#membership.follow(members, isCommitted, this.#server),
-      onDivergence: (divergence) => this.#tellDivergence(divergence),
+      onDivergence: (divergence) => this.#reportDivergence(divergence),
       onChange: () => this.#publisher.changed(),
       onEvent: (event) => {
         this.#publisher.raft(event);
@@ -530,7 +530,7 @@ class NodeParts implements RunningNode {
         if (event.type === 'snapshot') this.#log('info', 'snapshot', { ...event, type: undefined });
         if (event.type !== 'role') return;
         this.#log('info', 'role', { ...event, type: undefined });
-        if (event.role === 'leader') this.#tellServing();
+        if (event.role === 'leader') this.#reportServing();
       },
       onTrouble: (error) => this.#snapshotFailed(error),
       onHistoryLost: (error) => this.#historyLost(error),
@@ -569,7 +569,7 @@ class NodeParts implements RunningNode {
     this.#log('warn', 'a snapshot failed and will be repeated', { error: message });
   }
 
-  #tellDivergence(divergence: StateDivergence | null): void {
+  #reportDivergence(divergence: StateDivergence | null): void {
     if (divergence === null) {
       this.#log('info', 'the data agrees with the other nodes again');
       return;
