@@ -16,9 +16,9 @@ import { type PackedChange, PackedKeyChanges } from './memory/packed-changes.ts'
 
 export type { KeyChange, KeyChangeOrigin } from './change.ts';
 
+import { KeyLog } from './key-log.ts';
 import { rankIn, sortKeys } from './key-order.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
-import { KeyLog } from './past/key-log.ts';
 import { isInRange, type KeyRangeBounds } from './range.ts';
 
 /** A version of a key, or its deletion. `origin` is null if the history has dropped the change that wrote this version. */

@@ -30,7 +30,7 @@ import {
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
 import { type EndedLease, type Lease, LeaseTable, type ReadonlyLeaseTable } from './leases.ts';
 import { type StoredValue, unitsOf } from './memory/value-bytes.ts';
-import { readRangeAtRevision } from './past/past-range.ts';
+import { readRangeAtRevision } from './past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
 import { RevisionView } from './revision-view.ts';

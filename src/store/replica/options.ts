@@ -1,13 +1,11 @@
 /** The options of a replica: its identity, the state recovered from its disk, and its ports. */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { RandomSource } from '../../base/random.ts';
 import type { RevisionHistoryLimits } from '../kv/history.ts';
 import type { ClientSessionLimits } from '../kv/sessions.ts';
-import type { RaftCoreLimits } from '../raft/core.ts';
 import type { KnownFeatures } from '../raft/members/features.ts';
 import type { RaftEvent } from '../raft/messages.ts';
-import type { MembershipConfiguration } from '../raft/stored-state.ts';
+import type { RaftCoreOptions } from '../raft/options.ts';
 import type { StateDivergence } from './divergence.ts';
 import type { Halt } from './halt.ts';
 import type { RaftLogStore, RaftTransport, RecoveredNodeState, ReplicaClock, SnapshotStore } from './ports.ts';
@@ -17,12 +15,12 @@ import type { MessageObserver } from './trace.ts';
 /** Maximum numbers of client writes and reads that wait for the replica's next turn. Further calls fail with OVERLOADED. */
 export type ReplicaQueueLimits = { readonly [Name in 'proposalQueue' | 'readQueue']: number };
 
-export interface ReplicaOptions {
-  readonly id: NodeId;
-  readonly configuration: MembershipConfiguration;
+/** The core's options, without those that the replica derives from `recovered` and `clock`. */
+type CoreOptions = Omit<RaftCoreOptions, 'hardState' | 'entries' | 'offset' | 'snapshot' | 'origin' | 'commitHint' | 'now'>;
+
+export interface ReplicaOptions extends CoreOptions {
   readonly recovered: RecoveredNodeState;
   readonly clock: ReplicaClock;
-  readonly random: RandomSource;
   readonly logStore: RaftLogStore;
   readonly snapshots: SnapshotStore;
   /** When this replica takes snapshots. Defaults are in base/limits.ts. */
@@ -36,26 +34,8 @@ export interface ReplicaOptions {
   readonly refusesGrowth?: (dataBytes: number) => boolean;
   readonly transport: RaftTransport;
   readonly tracer?: MessageObserver | undefined;
-  readonly heartbeatMs: number;
-  readonly electionMs: number;
-  /** Duration of the leader's read lease in milliseconds; absent: leaders have none (store/raft/roles/lease.ts). */
-  readonly leaseMs?: number;
-  readonly limits?: Partial<RaftCoreLimits>;
-  /** A random number that identifies this process in its hellos (store/raft/hello.ts). Without it, none are sent. */
-  readonly incarnation?: number;
-  /** Release of this program, which is reported to the other members and in the node's status. */
-  readonly version?: string;
-  /** Features that this member reports. Default: all of this release. */
-  readonly features?: readonly string[];
-  /** What the other members reported to earlier processes of this one. */
-  readonly knownFeatures?: KnownFeatures;
   /** Called with the value of `knownFeatures` for the next start, whenever it changes. */
   readonly onFeatures?: (known: KnownFeatures) => void;
-  /**
-   * Whether an operator has declared the cluster new, so that this member may vote with an empty disk before it has asked the
-   * others (store/raft/empty-disk.ts).
-   */
-  readonly isNewCluster?: boolean;
   /** Maximum number of committed entries that the replica applies in one turn of its loop. Default: 512. */
   readonly applySlice?: number;
   /**

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { PackedKeyChanges } from '../../../../src/store/kv/memory/packed-changes.ts';
-import { VersionedKeyStore } from '../../../../src/store/kv/versions.ts';
-import { ALL_KEYS, AppliedStore } from '../../../support/applied-store.ts';
+import { PackedKeyChanges } from '../../../src/store/kv/memory/packed-changes.ts';
+import { VersionedKeyStore } from '../../../src/store/kv/versions.ts';
+import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 
 const keyOf = (number: number): string => String(number).padStart(5, '0');
 const keysOf = (from: number, count: number): string[] => Array.from({ length: count }, (_, i) => keyOf(from + i));

@@ -2,13 +2,13 @@
  * Reads a range of keys at an older revision. Its keys are among those that exist and those that were deleted since. Its count
  * follows from the ranks of its bounds, so a page does not visit the changes of other keys.
  */
-import type { Revision } from '../../../base/brand.ts';
-import { bisect } from '../../../base/numbers.ts';
-import type { RangeQuery, StoredKeyValue, StoredRange } from '../commands.ts';
-import type { ReadonlyRevisionHistory } from '../history.ts';
-import { compareKeys, rankIn, smallestKeyAfter } from '../key-order.ts';
-import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from '../range.ts';
-import type { VersionedKeyStore } from '../versions.ts';
+import type { Revision } from '../../base/brand.ts';
+import { bisect } from '../../base/numbers.ts';
+import type { RangeQuery, StoredKeyValue, StoredRange } from './commands.ts';
+import type { ReadonlyRevisionHistory } from './history.ts';
+import { compareKeys, rankIn, smallestKeyAfter } from './key-order.ts';
+import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from './range.ts';
+import type { VersionedKeyStore } from './versions.ts';
 
 /** After this many keys in a row that did not exist at the revision, the scan searches for the end of the gap. */
 const MAX_MISSES = 64;
