@@ -128,7 +128,7 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
   async deletes(cluster) {
     const count = LIMITS.changesPerRevision;
     const base64 = randomBytes(2_048).toString('base64');
-    const { lease } = await cluster.call('lease.grant', { ttlMs: LIMITS.leaseTtlMostMs });
+    const { lease } = await cluster.call('lease.grant', { ttlMs: LIMITS.maxLeaseTtlMs });
     await fill(cluster, count, (at) => ({ key: longKey(at), base64, lease }));
     await measure(cluster, 'usage of keys of 1 KiB with 4,096 separators', () =>
       cluster.call('kv.usage', { separators: '€'.repeat(4_096) }),

@@ -61,8 +61,8 @@ export const LIMITS = {
   /** The default of `historyChanges` with etcd's API on: its clients compact by themselves, Kubernetes every five minutes. */
   etcdHistoryChanges: 400_000,
   leases: 100_000,
-  leaseTtlLeastMs: 1_000,
-  leaseTtlMostMs: 365 * 24 * 60 * 60 * 1_000,
+  minLeaseTtlMs: 1_000,
+  maxLeaseTtlMs: 365 * 24 * 60 * 60 * 1_000,
   /** Old key versions kept for running reads of earlier revisions. Beyond this, the oldest such read is cancelled. */
   pinnedVersions: 200_000,
   /** Backups and exports for which a node keeps a revision at once. Each may hold one old version of every key. */

@@ -61,7 +61,7 @@ function options(fields: Readonly<Record<string, Check>> = {}, advice: readonly 
 }
 
 const TTL = all(milliseconds('ttlMs'), (value) =>
-  Number(value) < LIMITS.leaseTtlLeastMs ? `ttlMs is in milliseconds, and at least ${LIMITS.leaseTtlLeastMs}` : null,
+  Number(value) < LIMITS.minLeaseTtlMs ? `ttlMs is in milliseconds, and at least ${LIMITS.minLeaseTtlMs}` : null,
 );
 const KEY = text('The key');
 const NODE = optional(text('The node'));

@@ -104,7 +104,7 @@ describe('leases that are kept alive', () => {
 
   it('sleeps until the renewal of the longest lease', async () => {
     const { renewer, store } = keepMany(0);
-    await renewer.grant(LIMITS.leaseTtlMostMs, {});
+    await renewer.grant(LIMITS.maxLeaseTtlMs, {});
     for (let timers = 0; timers < 5; timers += 1) await vi.advanceTimersToNextTimerAsync();
     expect(store.calls).toEqual([[1]]);
   });

@@ -58,7 +58,7 @@ it.each(SEEDS)(
       progress = { revision, ended };
     });
     await watcher.request('kv.watch', { prefix: '', prevKv: true });
-    const { lease } = await cluster.call('lease.grant', { ttlMs: LIMITS.leaseTtlMostMs });
+    const { lease } = await cluster.call('lease.grant', { ttlMs: LIMITS.maxLeaseTtlMs });
     const newSession = 7_777;
     const edges = new EdgeValues(random, {
       lease: () => lease,

@@ -14,7 +14,7 @@ export interface LeaseHolderOptions {
   readonly prefix: string;
 }
 
-const TTL_MS = LIMITS.leaseTtlLeastMs;
+const TTL_MS = LIMITS.minLeaseTtlMs;
 const ROUND_MS = 150;
 const CALL_MS = 400;
 /** The highest rate that a clock fault sets. Leases may expire earlier by this factor. */

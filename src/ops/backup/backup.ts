@@ -206,7 +206,7 @@ async function readLeaseTtls(
         }));
     for (const { id, ttlMs } of page.leases) {
       const saved = savedIds.get(id);
-      if (saved !== undefined) ttlsMs.set(saved, Math.min(ttlMs, LIMITS.leaseTtlMostMs));
+      if (saved !== undefined) ttlsMs.set(saved, Math.min(ttlMs, LIMITS.maxLeaseTtlMs));
       after = id;
     }
     more = page.more && page.leases.length > 0;

@@ -28,8 +28,8 @@ export const LEASE_METHOD_SPECS = {
       writeParamsSchema({
         ttlMs: z
           .int()
-          .min(LIMITS.leaseTtlLeastMs)
-          .max(LIMITS.leaseTtlMostMs)
+          .min(LIMITS.minLeaseTtlMs)
+          .max(LIMITS.maxLeaseTtlMs)
           .describe('Time to live: the lease expires this long after the last keep-alive.'),
       }),
     result: () => z.object({ lease: leaseId, ttlMs: millisecondsSchema }),

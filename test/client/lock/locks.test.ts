@@ -155,7 +155,7 @@ describe('a lock among other keys and faults', () => {
   it.each([2 ** 31, Number.POSITIVE_INFINITY])('waits through a failed read, with a deadline of %d ms', async (deadlineMs) => {
     const kv = (await startStore()).connect();
     vi.spyOn(kv, 'range').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
-    expect((await kv.lock('report', { deadlineMs, ttlMs: LIMITS.leaseTtlMostMs })).signal.aborted).toBe(false);
+    expect((await kv.lock('report', { deadlineMs, ttlMs: LIMITS.maxLeaseTtlMs })).signal.aborted).toBe(false);
   });
 });
 

@@ -34,7 +34,7 @@ function received(command: KvCommand): KvCommand {
     }
     case 'grant-lease':
       // Leases may be shorter than a node allows. They stand for clusters whose election timeout is longer than their leases.
-      parse('lease.grant', { ttlMs: Math.max(command.ttlMs, LIMITS.leaseTtlLeastMs), ...command.request });
+      parse('lease.grant', { ttlMs: Math.max(command.ttlMs, LIMITS.minLeaseTtlMs), ...command.request });
       return command;
     default: {
       const { type, request, ...fields } = command;

@@ -20,10 +20,10 @@ export function requireTransactionalStore({ driver, wall }: Pick<CommandContext,
 export function parseTimeToLive(text: string): number {
   const inHours = text.replace(/^(\d+)d$/, (_, days: string) => `${24 * Number(days)}h`);
   const ttlMs = parseDuration(/^\d+$/.test(text) ? `${text}s` : inHours, Number.POSITIVE_INFINITY);
-  if (ttlMs > LIMITS.leaseTtlMostMs)
-    throw new UsageError(`"${text}" is too long`, { next: `the longest duration is ${formatDuration(LIMITS.leaseTtlMostMs)}` });
-  if (ttlMs >= LIMITS.leaseTtlLeastMs) return ttlMs;
-  const least = formatDuration(LIMITS.leaseTtlLeastMs);
+  if (ttlMs > LIMITS.maxLeaseTtlMs)
+    throw new UsageError(`"${text}" is too long`, { next: `the longest duration is ${formatDuration(LIMITS.maxLeaseTtlMs)}` });
+  if (ttlMs >= LIMITS.minLeaseTtlMs) return ttlMs;
+  const least = formatDuration(LIMITS.minLeaseTtlMs);
   throw new UsageError(`a time to live cannot be "${text}"`, { next: `the shortest is ${least}` });
 }
 

@@ -39,8 +39,8 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     return { header: headerOf(service) };
   },
   LeaseGrant: ({ ID, TTL }) => {
-    const ttlMs = Math.max(LIMITS.leaseTtlLeastMs, Number(TTL) * 1_000);
-    if (ttlMs > LIMITS.leaseTtlMostMs) throw etcdError('ttlTooLarge');
+    const ttlMs = Math.max(LIMITS.minLeaseTtlMs, Number(TTL) * 1_000);
+    if (ttlMs > LIMITS.maxLeaseTtlMs) throw etcdError('ttlTooLarge');
     return async (service, deadlineMs) => {
       const command = { type: 'grant-lease', ttlMs, ...(ID !== 0 && { alias: String(ID) }), request: null } as const;
       const reply = await propose(service, command, deadlineMs);

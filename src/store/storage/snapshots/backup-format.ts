@@ -80,7 +80,7 @@ export class BackupEncoder {
     this.#chunk.transactions(0);
     this.#sum.add(hashTransactionMarker(0));
     for (const id of [...this.#leases].sort((a, b) => a - b)) {
-      const ttlMs = ttlsMs.get(id) ?? LIMITS.leaseTtlLeastMs;
+      const ttlMs = ttlsMs.get(id) ?? LIMITS.minLeaseTtlMs;
       this.#chunk.lease(id, ttlMs);
       this.#sum.add(hashLease(id, ttlMs));
     }

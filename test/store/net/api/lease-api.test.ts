@@ -77,8 +77,8 @@ describe('the methods of leases', () => {
   });
 
   it.each([
-    ['lease.grant', { ttlMs: LIMITS.leaseTtlLeastMs - 1 }],
-    ['lease.grant', { ttlMs: LIMITS.leaseTtlMostMs + 1 }],
+    ['lease.grant', { ttlMs: LIMITS.minLeaseTtlMs - 1 }],
+    ['lease.grant', { ttlMs: LIMITS.maxLeaseTtlMs + 1 }],
     ['lease.grant', {}],
     ['lease.keepAlive', { leases: [] }],
     ['lease.keepAlive', { leases: Array(LIMITS.leasesPerCall + 1).fill(1) }],
