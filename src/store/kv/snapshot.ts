@@ -142,7 +142,7 @@ class PinnedCut implements SnapshotChunkSource {
 }
 
 export class SnapshotRestorer {
-  readonly #options: KvStateMachineParts;
+  readonly #parts: KvStateMachineParts;
   #revision: Revision | null = null;
   #session: number | null = null;
   #userCompactedBelow: Revision | null = null;
@@ -151,12 +151,12 @@ export class SnapshotRestorer {
 
   /** Begins with an empty state. `limits` are those of the client sessions; the default is in base/limits.ts. */
   constructor(limits?: ClientSessionLimits) {
-    this.#options = createEmptyParts(limits);
+    this.#parts = createEmptyParts(limits);
   }
 
   /** Adds the next chunk of the snapshot to the state. Throws for an invalid chunk, and for chunks in the wrong order. */
   add(bytes: Buffer): void {
-    const { leases, sessions, sum, versions } = this.#options;
+    const { leases, sessions, sum, versions } = this.#parts;
     decodeSnapshotChunk(bytes, {
       state: (at) => {
         if (this.#revision !== null) throw new RangeError('the state comes first, and once');
@@ -199,12 +199,12 @@ export class SnapshotRestorer {
   /** Returns the restored state machine. Throws if its state does not match the summary in the snapshot's footer. */
   finish({ keys, sessions, hash }: SnapshotCountsAndHash): KvStateMachine {
     if (this.#revision === null) throw new RangeError('the snapshot has no state');
-    this.#options.versions.restored();
-    const lost = this.#options.leases.findUnrestored();
+    this.#parts.versions.restored();
+    const lost = this.#parts.leases.findUnrestored();
     if (lost !== null) throw new RangeError(`a key ends with lease ${lost}, which is missing`);
     if (this.#hasOtherKeys && this.#userCompactedBelow === null) throw new RangeError('the use of transactions is missing');
     const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd };
-    const machine = new KvStateMachine({ ...this.#options, ...state });
+    const machine = new KvStateMachine({ ...this.#parts, ...state });
     if (machine.size !== keys || machine.sessionCount !== sessions) {
       throw new RangeError(`${keys} keys and ${sessions} sessions were announced, others came`);
     }

@@ -30,7 +30,7 @@ const CHECK_FILES_MS = 500;
 /** Only a node that crashes together with a peer forgets what that peer has acknowledged in this time. */
 const SAVE_PEERS_MS = 10_000;
 
-export interface DiskGuardParts {
+export interface DiskGuardOptions {
   readonly loaded: LoadedNodeConfig;
   readonly opened: NodeStorageHandles;
   readonly log: NodeLogger;
@@ -45,7 +45,7 @@ const hasLostFiles = (halt: Halt | null): boolean => halt?.cause === 'files-remo
 
 export class DiskGuard implements DiskGate {
   readonly peers: PeerDisks;
-  readonly #options: DiskGuardParts;
+  readonly #options: DiskGuardOptions;
   readonly #place: DataPlace;
   readonly #url: string;
   readonly #process = createId();
@@ -54,7 +54,7 @@ export class DiskGuard implements DiskGate {
   #savedPeers: string;
   #refills = false;
 
-  constructor(options: DiskGuardParts) {
+  constructor(options: DiskGuardOptions) {
     const { config, configuredMembers = config.members, dataDir } = options.loaded;
     this.#options = options;
     this.#place = { dataDir, clusterId: config.clusterId };

@@ -121,7 +121,7 @@ function processorTime() {
   return { userMs: user / 1_000, systemMs: system / 1_000 };
 }
 
-interface ServiceParts extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
+interface ServiceOptions extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
   readonly clock: Pick<ReplicaClock, 'now'>;
   readonly logStore: Pick<RaftLogStore, 'isFull'>;
   readonly growth: Pick<StorageGrowthGuard, 'shortage'>;
@@ -130,12 +130,12 @@ interface ServiceParts extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'r
 
 /** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
 export class ReplicaService implements NodeKvService, NodeAdminService {
-  readonly #options: ServiceParts;
+  readonly #options: ServiceOptions;
   readonly #publisher: NodeEventPublisher;
   readonly #faults: NodeFaultController;
   readonly #sessionNames = new Map<number, string>();
 
-  constructor(options: ServiceParts, publisher: NodeEventPublisher, faults: NodeFaultController) {
+  constructor(options: ServiceOptions, publisher: NodeEventPublisher, faults: NodeFaultController) {
     this.#options = options;
     this.#publisher = publisher;
     this.#faults = faults;

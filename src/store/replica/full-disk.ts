@@ -15,7 +15,7 @@ const NO_PEERS: readonly NodeId[] = [];
 export const DISK_ROOMS = ['free', 'full', 'deletes-only'] as const;
 export type DiskRoom = (typeof DISK_ROOMS)[number];
 
-interface FullDiskParts {
+interface FullDiskOptions {
   readonly clock: Pick<ReplicaClock, 'after'>;
   readonly electionMs: number;
   readonly logStore: Pick<RaftLogStore, 'isFull' | 'takesDeletes'>;
@@ -24,7 +24,7 @@ interface FullDiskParts {
 }
 
 export class FullDiskHandler {
-  readonly #options: FullDiskParts;
+  readonly #options: FullDiskOptions;
   /** True while this member's newest log entries do not fit on its disk. Later entries would have to wait for them. */
   #lacksRoom = false;
   /** Nodes to which this leader has transferred the leadership since its disk became full, so that each is tried once. */
@@ -35,7 +35,7 @@ export class FullDiskHandler {
   #cancelRetry: CancelFunction | null = null;
   #cancelPoll: CancelFunction | null = null;
 
-  constructor(options: FullDiskParts) {
+  constructor(options: FullDiskOptions) {
     this.#options = options;
   }
 

@@ -95,11 +95,11 @@ export class SnapshotManager {
   #isRequested = false;
   #stopped = false;
 
-  constructor(parts: SnapshotManagerOptions) {
-    this.#options = parts;
-    this.#policy = { ...POLICY, ...parts.policy };
-    this.#triedAt = parts.store.newest?.last.index ?? asLogIndex(0);
-    this.#checkHistory(parts.store.newest);
+  constructor(options: SnapshotManagerOptions) {
+    this.#options = options;
+    this.#policy = { ...POLICY, ...options.policy };
+    this.#triedAt = options.store.newest?.last.index ?? asLogIndex(0);
+    this.#checkHistory(options.store.newest);
   }
 
   stop(): void {

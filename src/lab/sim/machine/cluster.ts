@@ -62,14 +62,14 @@ export class SimCluster {
   #repairs = { begun: 0, done: 0 };
   #snapshots = { taken: 0, installed: 0 };
 
-  constructor(parts: SimClusterOptions) {
-    this.#options = parts;
-    this.#highestNumber = parts.nodes;
-    this.referee = new SimInvariantMonitor(() => this.queue.now, parts.valuesRepeat, parts.replicaSettings);
+  constructor(options: SimClusterOptions) {
+    this.#options = options;
+    this.#highestNumber = options.nodes;
+    this.referee = new SimInvariantMonitor(() => this.queue.now, options.valuesRepeat, options.replicaSettings);
     this.network = this.#createNetwork();
-    const ids = createSimNodeIds(parts.nodes);
-    const differences = parts.differences ?? ({ timeouts: 'none', wrongList: null } as const);
-    this.#settings = new SimNodeRaftSettingsSource(ids, differences, parts.random.fork('settings'));
+    const ids = createSimNodeIds(options.nodes);
+    const differences = options.differences ?? ({ timeouts: 'none', wrongList: null } as const);
+    this.#settings = new SimNodeRaftSettingsSource(ids, differences, options.random.fork('settings'));
     this.#nodes = new Map(ids.map((id) => [id, this.#createNode(id)]));
   }
 

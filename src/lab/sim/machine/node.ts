@@ -91,19 +91,19 @@ export class SimNode {
   #damagedSnapshots = 0;
   #atCrashPoint: () => void = () => {};
 
-  constructor(parts: SimNodeOptions) {
-    const { id, queue, random, syncMs } = parts;
+  constructor(options: SimNodeOptions) {
+    const { id, queue, random, syncMs } = options;
     this.id = id;
-    this.#options = parts;
+    this.#options = options;
     this.clock = new SimClock(queue, 1_000 + Math.floor(random.next() * 1e6));
     this.#ledger = new SimDiskDurabilityChecker(id);
-    this.setQuota(parts.quotaBytes);
+    this.setQuota(options.quotaBytes);
     this.disk = new SimDisk({
       queue,
       random: random.fork('disk'),
       syncMs,
       enter: (run) => this.enter(this.#life, run),
-      onStep: (step) => parts.onDiskStep(this, step),
+      onStep: (step) => options.onDiskStep(this, step),
       onCrashPoint: () => this.#atCrashPoint(),
     });
   }

@@ -11,7 +11,7 @@ import type { PaceRead } from '../api/read-pacer.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { KeyWatchRegistry } from '../api/watches.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
-import { type ClusterParts, EtcdCluster } from './cluster.ts';
+import { EtcdCluster, type EtcdClusterOptions } from './cluster.ts';
 import type { Caller, EtcdConnection } from './connection.ts';
 import { EtcdError, etcdError, ownError, toEtcdError } from './errors.ts';
 import { type LeaderMethod, prepareLeaderCall } from './leader-calls.ts';
@@ -20,7 +20,7 @@ import { allRequests, rangeOf, transactionOf } from './requests.ts';
 import { mapSlices, type PaceStep } from './slices.ts';
 import { WatchStream } from './watch-stream.ts';
 
-export interface EtcdApiParts extends ClusterParts {
+export interface EtcdApiOptions extends EtcdClusterOptions {
   readonly service: NodeKvService;
   readonly watches: Pick<KeyWatchRegistry, 'follow'>;
   /** The most streams of watches and renewals. A stream costs memory also without a watch. */
@@ -78,7 +78,7 @@ export function unimplemented(method: string): EtcdError {
 }
 
 export class EtcdApi {
-  readonly #options: EtcdApiParts;
+  readonly #options: EtcdApiOptions;
   readonly #service: NodeKvService;
   readonly #cluster: EtcdCluster;
   readonly #router: LeaderCallRouter;
@@ -92,17 +92,17 @@ export class EtcdApi {
   /** Calls and messages of streams since the start, by method. */
   readonly calls: Record<string, number> = {};
 
-  constructor(parts: EtcdApiParts) {
-    this.#options = parts;
-    this.#service = parts.service;
-    this.#cluster = new EtcdCluster(parts);
+  constructor(options: EtcdApiOptions) {
+    this.#options = options;
+    this.#service = options.service;
+    this.#cluster = new EtcdCluster(options);
     // A request is encoded only if it is forwarded.
-    this.#router = new LeaderCallRouter(parts.self, parts.service, {
+    this.#router = new LeaderCallRouter(options.self, options.service, {
       call: (leader, name, params, deadlineMs) => {
-        if (name !== 'etcd.call') return parts.forwarder.call(leader, name, params, deadlineMs);
+        if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs);
         const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
         const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
-        return parts.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs);
+        return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs);
       },
     });
   }

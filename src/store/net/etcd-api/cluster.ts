@@ -19,7 +19,7 @@ const ASK_MS = 500;
 const LEARN_EVERY_MS = 500;
 const POLL_MS = 10;
 
-export interface ClusterParts {
+export interface EtcdClusterOptions {
   readonly self: NodeId;
   readonly clusterId: string;
   readonly service: Pick<NodeKvService, 'members' | 'leader' | 'status'>;
@@ -30,12 +30,12 @@ export interface ClusterParts {
 type Report = Pick<MemberStatus, 'etcdApi' | 'fullDisk' | 'shortage' | 'divergence'>;
 
 export class EtcdCluster {
-  readonly #options: ClusterParts;
+  readonly #options: EtcdClusterOptions;
   /** What each member told last, so that one that is down keeps its URL. */
   readonly #reports = new Map<NodeId, Report>();
   readonly ids: Pick<etcd.ResponseHeader, 'cluster_id' | 'member_id'>;
 
-  constructor(options: ClusterParts) {
+  constructor(options: EtcdClusterOptions) {
     this.#options = options;
     this.ids = { cluster_id: this.#idOf(''), member_id: this.#idOf(options.self) };
   }

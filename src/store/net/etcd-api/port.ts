@@ -10,14 +10,14 @@ import type { HttpPageHandler } from '../http-pages.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
 import { backlogFor, type TlsCredentials } from '../server.ts';
 import { isLoopbackHost } from '../ws-limits.ts';
-import { EtcdApi, type EtcdApiParts } from './api.ts';
+import { EtcdApi, type EtcdApiOptions } from './api.ts';
 import { alarmsOf } from './cluster.ts';
 import { EtcdConnection } from './connection.ts';
 import { type GatewayParts, serveGateway } from './gateway.ts';
 import { GrpcServer } from './grpc.ts';
 import { RefusedClients } from './refused-clients.ts';
 
-export interface EtcdPortOptions extends EtcdApiParts {
+export interface EtcdPortOptions extends EtcdApiOptions {
   readonly connections: ConnectionTable;
   readonly host: string;
   readonly port: number;
