@@ -58,7 +58,7 @@ async function forEach(all: readonly Member[], atOnce: number, run: (member: Mem
 
 /** The client library, which finds the next leader and moves its watches by itself. */
 function ownMember({ id, token, url }: Leader): Member {
-  const client = new ClusterClient({ endpoints: [{ id, url }], token: token ?? '', defaultDeadlineMs: DEADLINE_MS });
+  const client = new ClusterClient({ endpoints: [url], token: token ?? '', defaultDeadlineMs: DEADLINE_MS });
   /** For each watch: resolves when it has started on a second node. */
   const moves: Promise<void>[] = [];
   const watch = (key: string): Promise<void> => {

@@ -88,6 +88,8 @@ async function measure(name: string, store: Contender, processes: readonly Child
   };
   let firstTerm = Promise.resolve(term);
   let connectSeconds = 0;
+  // Waits until the processes have started.
+  await run({ type: 'get' });
   for (const level of values.levels.split(',').map(Number)) {
     connectSeconds += await run({ type: 'connect', to: await store.leader(), count: Math.ceil((level - clients) / PROCESSES) });
     clients = level;

@@ -107,7 +107,7 @@ export class RetryingCallExecutor {
     // The state for retries is created on first use: nearly every call succeeds at the first attempt without it.
     let known: Attempts | null = null;
     const attempts = (): Attempts => {
-      known ??= new Attempts(this.#finder, call, this.#turns);
+      known ??= new Attempts(this.#finder, call, this.#turns, this.#pool.stretch(LONGEST_PAUSE_MS));
       return known;
     };
     while (call.deadline.remainingMs > 0 && !this.#pool.closed) {
@@ -154,7 +154,7 @@ export class RetryingCallExecutor {
     const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };
     const request = connection.request(call.method, params, remainingMs);
     try {
-      for (let waitMs = FIRST_SURVEY_MS; ; waitMs = SURVEY_EVERY_MS) {
+      for (let waitMs = FIRST_SURVEY_MS; ; waitMs = Math.min(2 * waitMs, this.#pool.stretch(SURVEY_EVERY_MS))) {
         const answer = await deadline.within(request, waitMs);
         if (answer !== TIMED_OUT) return { type: 'answer', value: answer };
         if (deadline.remainingMs === 0) return { type: 'silent' };
@@ -193,9 +193,11 @@ class Attempts {
   readonly #refusedBy = new Set<NodeEndpoint>();
   #maybeApplied = false;
   #last: RpcError | null = null;
+  readonly #longestPauseMs: number;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin) {
+  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, longestPauseMs: number) {
+    this.#longestPauseMs = longestPauseMs;
     this.#turns = turns;
     this.#finder = finder;
     this.#call = call;
@@ -335,6 +337,6 @@ class Attempts {
     this.#tried.clear();
     // The pause before a retry has random jitter, so that clients refused together do not retry together.
     await this.#call.deadline.sleep(Math.max(atLeastMs, this.#pauseMs) * (0.5 + Math.random() / 2));
-    this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
+    this.#pauseMs = Math.min(2 * this.#pauseMs, this.#longestPauseMs);
   }
 }

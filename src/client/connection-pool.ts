@@ -22,6 +22,9 @@ export interface NodeConnectionPoolOptions {
   readonly onClose: (endpoint: NodeEndpoint) => void;
 }
 
+/** Half a millisecond for each connection of the node. */
+const CROWD_SHARE = 1 / 6;
+
 export class NodeConnectionPool {
   readonly #options: NodeConnectionPoolOptions;
   readonly #open = new Map<NodeEndpoint, NodeConnection>();
@@ -30,6 +33,8 @@ export class NodeConnectionPool {
   readonly #replaced = new WeakSet<NodeConnection>();
   readonly #pin: ClusterPin;
   #closed = false;
+  /** The least time between background calls. A node with many connections asks for more. */
+  pollMs = 0;
 
   constructor(options: NodeConnectionPoolOptions) {
     this.#options = options;
@@ -59,6 +64,14 @@ export class NodeConnectionPool {
     return attempt;
   }
 
+  /**
+   * Stretches a timeout, or the longest pause between retries, for a crowded node. Thousands of clients that gave up and retried
+   * at the usual pace would keep it too busy to answer any of them.
+   */
+  stretch(ms: number): number {
+    return Math.max(ms, Math.round(this.pollMs * CROWD_SHARE));
+  }
+
   /** Hands an open connection over to the caller, which must close it. */
   take(endpoint: NodeEndpoint): NodeConnection | null {
     const connection = this.current(endpoint);
@@ -85,7 +98,7 @@ export class NodeConnectionPool {
       url: endpoint.url,
       token,
       ca,
-      timeoutMs: dialTimeoutMs,
+      timeoutMs: this.stretch(dialTimeoutMs),
       onNotification: (method, params) => {
         if (isInUse()) onNotification(endpoint, method, params);
       },

@@ -43,7 +43,6 @@ export class LeaderFinder {
   #learnedAt = performance.now();
   #idleTimer: NodeJS.Timeout | undefined;
   #troubles: readonly string[] = [];
-  #pollMs = 0;
 
   constructor(pool: NodeConnectionPool, endpoints: readonly NodeEndpoint[]) {
     this.#pool = pool;
@@ -57,13 +56,8 @@ export class LeaderFinder {
     return this.#endpoints;
   }
 
-  /** The least time between background calls. A node with many connections asks for more. */
-  get pollMs(): number {
-    return this.#pollMs;
-  }
-
   get #learnEveryMs(): number {
-    return Math.max(LEARN_EVERY_MS, this.#pollMs);
+    return Math.max(LEARN_EVERY_MS, this.#pool.pollMs);
   }
 
   /** Replaces the members that the client knows. Connections with unchanged URLs stay open. */
@@ -110,7 +104,7 @@ export class LeaderFinder {
     for (
       let pauseMs = FIRST_PAUSE_MS;
       deadline.remainingMs > 0 && !this.#pool.closed;
-      pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+      pauseMs = Math.min(2 * pauseMs, this.#pool.stretch(LONGEST_PAUSE_MS))
     ) {
       if (this.#target !== null) return this.#target;
       const survey = await deadline.within(this.#ask());
@@ -195,7 +189,7 @@ export class LeaderFinder {
     try {
       const { self, members, pollMs } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
       from.id = self;
-      this.#pollMs = Math.min(pollMs, LIMITS.maxPollMs);
+      this.#pool.pollMs = Math.min(pollMs, LIMITS.maxPollMs);
       this.#dropFormer(members);
       for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
       for (const member of members) this.#learnMember(member, from);

@@ -99,7 +99,7 @@ function followerOf(answers: readonly Answer[]): LeaderSurveyResult['follower'] 
 async function askOne(pool: NodeConnectionPool, endpoint: NodeEndpoint): Promise<Answer> {
   try {
     const connection = await pool.connect(endpoint);
-    const standing = Standing.parse(await connection.request('node.status', {}, ANSWER_PATIENCE_MS));
+    const standing = Standing.parse(await connection.request('node.status', {}, pool.stretch(ANSWER_PATIENCE_MS)));
     endpoint.id = standing.id;
     return { endpoint, standing, trouble: standing.waitsFor ?? null, refusal: null };
   } catch (error) {

@@ -49,6 +49,45 @@ describe('LeaderFinder', () => {
   });
 });
 
+describe('a node with 10,000 connections', () => {
+  /** Counts the requests of a client that searches for a leader for a minute, after the node has reported `pollMs`. */
+  async function countRequests(pollMs: number): Promise<Readonly<Record<string, number>>> {
+    const counts: Record<string, number> = {};
+    const request = async (method: string) => {
+      counts[method] = (counts[method] ?? 0) + 1;
+      return { self: 'n1', members: members.slice(0, 1), pollMs, id: 'n1', role: 'follower', term: 1 };
+    };
+    const pool: NodeConnectionPool = new NodeConnectionPool({
+      dial: async () => ({ open: true, close: () => {}, request }),
+      token: 'token',
+      ca: null,
+      dialTimeoutMs: 1_000,
+      onNotification: () => {},
+      onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
+      onClose: () => {},
+    });
+    const endpoint = { url: urlOf('n1'), id: null };
+    const finder: LeaderFinder = new LeaderFinder(pool, [endpoint]);
+    finder.lost(endpoint);
+    const search = finder.locate(new ClientCallDeadline(60_000));
+    await vi.advanceTimersByTimeAsync(60_000);
+    pool.close();
+    finder.close();
+    await vi.advanceTimersByTimeAsync(10_000);
+    await search;
+    return counts;
+  }
+
+  it('is polled and searched far less often by each client', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const [quiet, crowded] = [await countRequests(0), await countRequests(30_000)];
+    expect([quiet['cluster.members'], crowded['cluster.members']]).toEqual([13, 3]);
+    expect(quiet['node.status']).toBeGreaterThan(700);
+    expect(crowded['node.status']).toBeLessThan(40);
+  });
+});
+
 describe('members that have changed', () => {
   it('are learned while the old ones still answer, so that a client survives them all', async () => {
     let present = ['n1', 'n2', 'n3'];

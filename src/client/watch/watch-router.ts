@@ -82,7 +82,8 @@ export class WatchRouter {
   async #request(lane: Lane, id: number, params: WatchParams): Promise<void> {
     const connection = await this.#pool.connect(lane.endpoint);
     if (!lane.listeners.has(id)) return this.#closeIfSpare(lane);
-    const { revision } = parseRpcResult('kv.watch', await connection.request('kv.watch', { ...params, watch: id }, ACCEPT_MS));
+    const answer = await connection.request('kv.watch', { ...params, watch: id }, this.#pool.stretch(ACCEPT_MS));
+    const { revision } = parseRpcResult('kv.watch', answer);
     lane.listeners.get(id)?.onAccept(revision);
   }
 

@@ -2,7 +2,7 @@
 import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
 import { refuseIfGone } from '../cluster-pin.ts';
-import type { NodeEndpoint } from '../connection-pool.ts';
+import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 import { onAbort } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, WatchEvent, WatchOptions } from '../kv-types.ts';
@@ -14,6 +14,7 @@ export interface WatchHost {
   readonly kv: Pick<KvClient, 'get'>;
   readonly router: WatchRouter;
   readonly endpoints: () => readonly NodeEndpoint[];
+  readonly stretch: NodeConnectionPool['stretch'];
   /** A revision that includes every acknowledged write, and none that this client makes later. */
   readonly startRevision: (options: CallOptions) => Promise<number>;
 }
@@ -110,7 +111,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
       this.#checkTime(error);
       if (!signal.aborted) this.#options.onTrouble?.(error, this.#buffer.next - 1);
       turn += 1;
-      const pauseMs = Math.min(FIRST_PAUSE_MS + (performance.now() - this.#servedAt) / 2, LONGEST_PAUSE_MS);
+      const pauseMs = Math.min(FIRST_PAUSE_MS + (performance.now() - this.#servedAt) / 2, this.#host.stretch(LONGEST_PAUSE_MS));
       await pause(pauseMs * (0.5 + Math.random() / 2), signal);
     }
   }

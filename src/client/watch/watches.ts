@@ -31,7 +31,13 @@ export class Watches {
     this.#kv = kv;
     this.#pool = pool;
     this.#finder = finder;
-    this.#host = { kv, router: this.router, endpoints: () => finder.endpoints, startRevision: (options) => this.#start(options) };
+    this.#host = {
+      kv,
+      router: this.router,
+      endpoints: () => finder.endpoints,
+      stretch: (ms) => pool.stretch(ms),
+      startRevision: (options) => this.#start(options),
+    };
   }
 
   /** Pending while a watch reads its first revision. A write waits for it, or the watch could begin after that write. */
@@ -70,7 +76,7 @@ export class Watches {
   /** Leaves each node that was behind the cluster at one check and has not advanced by the next. */
   async #checkNodes(signal: AbortSignal): Promise<void> {
     let behind = new Map<NodeEndpoint, number>();
-    const wait = (): Promise<unknown> => pause(Math.max(CHECK_MS, this.#finder.pollMs), signal);
+    const wait = (): Promise<unknown> => pause(Math.max(CHECK_MS, this.#pool.pollMs), signal);
     for (await wait(); !signal.aborted; await wait()) {
       const committed = await this.#committedRevision({ deadlineMs: CHECK_MS, signal }).catch(() => 0);
       this.#finder.refreshMembers();
