@@ -51,6 +51,7 @@ class Node {
   }
 
   forget(): void {
+    this.machine.limitHistory({ changes: 0, units: 0 });
     this.machine.limitHistory({ changes: 1_000_000, units: 1e9 });
   }
 
