@@ -68,7 +68,7 @@ export function createPredictionAnnouncer(say: (text: string) => void, wall: () 
       for (const { fault, forecast } of predictions.list) {
         if (before.some((prediction) => prediction.fault.id === fault.id)) continue;
         periods.set(fault.id, { from: fault.since - CLOCK_TOLERANCE_MS, to: null });
-        say(`Expected of ${fault.command}: ${formatFaultForecast(forecast)}.`);
+        say(`Expected of ${fault.label}: ${formatFaultForecast(forecast)}.`);
       }
       observe();
     },

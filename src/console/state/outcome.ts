@@ -176,6 +176,6 @@ function longestGap(grown: readonly number[], since: number): number {
 
 /** Says whether a fault had the predicted effects. The result comes first, since a narrow list shows only the beginning. */
 export function formatOutcome({ fault }: Prediction, { verdict, predicted, observed, wrong }: PredictionOutcome): string {
-  if (verdict === 'kept') return `as predicted: ${observed} (${fault.command})`;
-  return `not as predicted: ${wrong.join(', ')} (${fault.command}); observed: ${observed}; expected: ${predicted}`;
+  if (verdict === 'kept') return `as predicted: ${observed} (${fault.label})`;
+  return `not as predicted: ${wrong.join(', ')} (${fault.label}); observed: ${observed}; expected: ${predicted}`;
 }

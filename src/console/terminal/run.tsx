@@ -311,7 +311,7 @@ class Session {
       `  stop: raftkv-tui stop${flag}`,
     ];
     const ends = own.length > 0 && (detach || !owned) && !state.replay && state.debug === null;
-    const ended = `The faults of this console end with it: ${own.map(({ command }) => escapeForTerminal(command)).join('; ')}.`;
+    const ended = `The faults of this console end with it: ${own.map(({ label }) => escapeForTerminal(label)).join('; ')}.`;
     if (detach) this.#driver.detach();
     this.#end({ exitCode: 0, reason: [...(ends ? [ended] : []), ...(detach && owned ? running : [])].join('\n') });
   }

@@ -233,7 +233,7 @@ function troubleOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const fault = status.faults.findLast(
     ({ kind, nodes }) => nodes.includes(node.id) && kind !== 'partition' && kind !== 'isolate',
   );
-  if (fault !== undefined) return warn(fault.command, `${faultWord(fault)} fault`, faultWord(fault));
+  if (fault !== undefined) return warn(fault.label, `${faultWord(fault)} fault`, faultWord(fault));
   if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;
   if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
   return lag > Math.max(CLOSE_ENTRIES, scene.slack ?? 0) ? behind : null;

@@ -135,7 +135,7 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
   let line = active.map(({ length }, x) => (starts[x] ? glyphs.commit : length > 0 ? shapesOf(glyphs).lasting : ' ')).join('');
   for (const [x, fault] of [...starts.entries()].reverse()) {
     if (fault === undefined) continue;
-    const command = sanitizeUntrustedText(fault.command, 40);
+    const command = sanitizeUntrustedText(fault.label, 40);
     const names = [...(isSingleWidthText(command) ? [command] : []), faultWord(fault)];
     const isFree = (from: number, to: number): boolean => from >= 0 && to <= line.length && /^[ ╌-]*$/.test(line.slice(from, to));
     const [from, name] =

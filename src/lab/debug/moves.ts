@@ -1,6 +1,8 @@
 /** The moves of a debugging session, and their text as a scenario. */
+
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterAction } from '../../ops/cluster/driver.ts';
+import { cutCommandOf } from '../../ops/cluster/faults/active-fault.ts';
 import { formatFaultCommand } from '../../store/fault/cluster-faults.ts';
 
 export const STEP = 'step';
@@ -67,7 +69,9 @@ export function formatAction(action: ClusterAction): string {
       return formatFaultCommand(action) + flag('force', action.force);
     default: {
       const forMs = action.forMs === null ? '' : ` --for ${action.forMs}ms`;
-      return formatFaultCommand(action) + flag('instead', action.type === 'link' && action.instead) + forMs;
+      return (
+        (cutCommandOf(action) ?? formatFaultCommand(action)) + flag('instead', action.type === 'link' && action.instead) + forMs
+      );
     }
   }
 }

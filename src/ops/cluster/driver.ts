@@ -128,7 +128,7 @@ export interface ClusterAudit {
 export interface StoredFault {
   readonly id: number;
   readonly kind: ClusterFaultKind;
-  /** The command that injects the fault, as a user would type it: `isolate n2`, `cut n1 n5`. */
+  /** The command that injects the fault, as a user would type it: `isolate n2`, `link n1 n5 --drop 1`. */
   readonly command: string;
   readonly nodes: readonly NodeId[];
   /** When the fault was injected, in wall-clock milliseconds since 1970. */
@@ -143,6 +143,8 @@ export interface StoredFault {
 /** An injected fault that is active until it is healed or expires. `parseStoredFault` creates it. */
 export interface ActiveFault extends StoredFault {
   readonly action: LastingFaultAction;
+  /** The shortest command for this fault, which people see: `cut n1 n5`. */
+  readonly label: string;
   readonly formerAction?: LastingFaultAction;
 }
 

@@ -132,7 +132,7 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
       node.url,
     ];
   });
-  const faults = cluster.faults.map((fault) => `fault ${fault.id}: ${fault.command}`);
+  const faults = cluster.faults.map((fault) => `fault ${fault.id}: ${fault.label}`);
   const versions = describeVersions(cluster);
   return [
     `${cluster.name}  ${up}/${cluster.nodes.length} up${formatUnknownCount(cluster)}  ${formatTerm(cluster)}${formatLeader(cluster)}${versions.suffix}`,

@@ -292,8 +292,8 @@ function ofHealing(status: ClusterStatus, action: ClusterAction & { type: 'heal'
   const before = computeConnectivity(status);
   const [first] = chosen;
   const back = action.type === 'undo' && first !== undefined ? describeLinkFaultAfterUndo(first) : null;
-  const ends = chosen.length === 1 ? `${first?.command ?? ''} ends` : `${chosen.length} faults end`;
-  const what = back === null ? ends : `${first?.command ?? ''} goes back to ${back}`;
+  const ends = chosen.length === 1 ? `${first?.label ?? ''} ends` : `${chosen.length} faults end`;
+  const what = back === null ? ends : `${first?.label ?? ''} goes back to ${back}`;
   return { level: 0, text: `${what}; ${returned(status, before, connectivityAfterAction(before, status, action))}` };
 }
 

@@ -46,7 +46,7 @@ export function activeFaultsOnNode({ faults }: ClusterStatus, id: NodeId): reado
 
 /** Formats faults as a list, each with its command and number: `kill n4 (fault 1)`. */
 export function formatFaultList(faults: readonly ActiveFault[]): string {
-  return joinWithConjunction(faults.map(({ command, id }) => `${command} (fault ${id})`));
+  return joinWithConjunction(faults.map(({ label, id }) => `${label} (fault ${id})`));
 }
 
 /** Formats the time of an event and its age: `at 12:04:31.220, 14s ago`. */

@@ -88,7 +88,7 @@ export const isOutage = ({ kind }: Finding): boolean => OUTAGES.includes(kind);
 export function describeFinding({ faults = [], text }: Finding): string {
   const [first, ...others] = faults;
   if (first === undefined) return text;
-  const cause = others.length === 0 ? `fault ${first.id}: ${first.command}` : `faults ${faults.map(({ id }) => id).join(', ')}`;
+  const cause = others.length === 0 ? `fault ${first.id}: ${first.label}` : `faults ${faults.map(({ id }) => id).join(', ')}`;
   return `${text.replace(/\.$/, '')} (${cause}).`;
 }
 

@@ -34,7 +34,7 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   const lines = [...learner, ...whyRole(context, node, node.status)];
   const text = lines.join(' ');
   const faults = activeFaultsOnNode(context.status, id);
-  const rest = faults.filter(({ command }) => !text.includes(command));
+  const rest = faults.filter(({ label }) => !text.includes(label));
   const others =
     rest.length === 0 ? [] : [`${rest.length < faults.length ? 'Other faults' : 'Faults'} on it: ${formatFaultList(rest)}.`];
   return [...repairLines(node, node.status), ...lines, ...divergenceLines(context, node), ...others];

@@ -127,10 +127,9 @@ function impair(
 }
 
 function formatLinkCommand({ bothWays, delayMs: [least, most], drop, duplicate, from, only, to }: ImpairLinkFaultAction): string {
-  const isCut = drop === 1 && most === 0 && duplicate === 0 && only === undefined;
   return [
-    `${isCut ? 'cut' : 'link'} ${from} ${to}`,
-    drop > 0 && !isCut ? `--drop ${drop}` : '',
+    `link ${from} ${to}`,
+    drop > 0 ? `--drop ${drop}` : '',
     most > 0 ? `--delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}` : '',
     duplicate > 0 ? `--duplicate ${duplicate}` : '',
     only === undefined ? '' : `--only ${only}`,

@@ -139,7 +139,7 @@ describe('the diagnosis on the status line', () => {
     const cut = { ...alone, faults: [fakeFault(7, 'link n1 n4 --drop 1')] };
     expect(summarize(cut)).toEqual({
       severity: 'warn',
-      text: 'n4 gets no messages from n1 (fault 7: link n1 n4 --drop 1). Writes survive 2 more failures.',
+      text: 'n4 gets no messages from n1 (fault 7: cut n1 n4). Writes survive 2 more failures.',
     });
     expect(summarize(withNode(alone, 'n5', { state: 'down' })).text).toBe(
       'n4 gets no messages from n1. n5 is down. Writes survive 1 more failure.',

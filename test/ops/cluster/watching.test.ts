@@ -72,6 +72,7 @@ describe('the picture', () => {
       id: 1,
       kind: 'kill',
       command: 'kill n1,n2',
+      label: 'kill n1,n2',
       nodes: [n1, n2],
       since: 0,
       until: null,

@@ -160,7 +160,7 @@ describe('why a node', () => {
       [slow, 'its disk is slow: an fsync takes up to 240 ms'],
       [withNode(behind, 'n1', {}, { peers }), 'n1 is still searching for the last entry that both logs have'],
       [{ ...behind, faults: [fakeFault(4, 'link n1 n2 --delay 80ms..120ms --both')] }, 'its link to n1 is impaired: link n1 n2'],
-      [{ ...behind, faults: [fakeFault(5, 'link n2 n1 --drop 1')] }, 'nothing from n2 reaches n1: link n2 n1 --drop 1 (fault 5)'],
+      [{ ...behind, faults: [fakeFault(5, 'link n2 n1 --drop 1')] }, 'nothing from n2 reaches n1: cut n2 n1 (fault 5)'],
     ];
     for (const [status, part] of cases) expect(ask('n2', status)).toContain(part);
   });

@@ -54,7 +54,7 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[]): read
     action === null ||
     action.type === 'kill' ||
     action.type === 'pause' ||
-    state.status.faults.every(({ command }) => command !== line);
+    state.status.faults.every(({ label }) => label !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
       if (choice.action === null) return { ...choice, group, preview: `opens the command line: ${choice.line}`, level: 0 };

@@ -114,7 +114,7 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<ActiveF
   const hasPredictions = state.status.faults.some(({ id }) => outcomeOfFault(state, id) !== null);
   return [
     rightColumn('  ID', 90, ({ id }) => String(id), { style: 'bold' }),
-    column('COMMAND', 100, ({ command }) => sanitizeUntrustedText(command, width), { style: 'warn', shrinkTo: 14 }),
+    column('COMMAND', 100, ({ label }) => sanitizeUntrustedText(label, width), { style: 'warn', shrinkTo: 14 }),
     rightColumn('FOR', 80, ({ since }) => formatAge(state.wall - since)),
     rightColumn('ENDS', 70, ({ until }) => (until === null ? [dim('when healed')] : `in ${formatAge(until - state.wall)}`)),
     hasPredictions && column('RESULT', 65, (fault) => [renderVerdict(state, fault, glyphs)]),

@@ -56,7 +56,7 @@ export function renderEndedFaults(state: State, width: number, height: number, g
     const observed = outcomeOfFault(state, prediction.fault.id)?.observed ?? '';
     return [
       dim(` ${formatClockTime(prediction.fault.since, false)} `),
-      span(sanitizeUntrustedText(prediction.fault.command, width)),
+      span(sanitizeUntrustedText(prediction.fault.label, width)),
       span('  '),
       renderVerdict(state, prediction.fault, glyphs),
       dim(observed === '' ? '' : `  ${observed}`),

@@ -196,5 +196,5 @@ function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): read
   const back = fault === status.faults.at(-1) ? describeLinkFaultAfterUndo(fault) : null;
   const undoes = back === null ? '' : `, ${keyFor(keymap, 'undo')} goes back to ${back}`;
   const heals = `   ${keyFor(keymap, 'cut-link')} heals it${undoes}`;
-  return [[span(` fault ${fault.id}: ${fault.command.slice(0, 120)}`, 'warn'), dim(heals)]];
+  return [[span(` fault ${fault.id}: ${fault.label.slice(0, 120)}`, 'warn'), dim(heals)]];
 }

@@ -1,3 +1,4 @@
+import type { LastingFaultAction } from '../../../store/fault/cluster-faults.ts';
 import { parseFault } from '../../../store/fault/parse-fault.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 
@@ -8,7 +9,20 @@ export const MAX_LINK_FAULT_UNDO_STEPS = 32;
 export function parseStoredFault(fault: StoredFault): ActiveFault {
   const { kind, command, nodes, former } = fault;
   const action = parseFault(kind, command, nodes);
-  return { ...fault, action, ...(former && { formerAction: parseFault(kind, former.command, nodes) }) };
+  return {
+    ...fault,
+    action,
+    label: cutCommandOf(action) ?? command,
+    ...(former && { formerAction: parseFault(kind, former.command, nodes) }),
+  };
 }
 
-export const toStoredFault = ({ action: _, formerAction: _former, ...stored }: ActiveFault): StoredFault => stored;
+export const toStoredFault = ({ action: _, formerAction: _former, label: _label, ...stored }: ActiveFault): StoredFault => stored;
+
+/** The command `cut` that has the same effect; null if the fault does something else. */
+export function cutCommandOf(action: LastingFaultAction): string | null {
+  if (action.type !== 'link') return null;
+  const { bothWays, delayMs, drop, duplicate, from, only, to } = action;
+  const isCut = drop === 1 && delayMs[1] === 0 && duplicate === 0 && only === undefined;
+  return isCut ? `cut ${from} ${to}${bothWays ? ' --both' : ''}` : null;
+}

@@ -210,12 +210,12 @@ export class ClusterMonitor {
   #reportFaults(old: readonly ActiveFault[], now: readonly ActiveFault[]): void {
     for (const fault of now) {
       // The event for a new fault has the time of injection: effects of the fault may be reported before the ledger is read.
-      if (!old.some(({ id }) => id === fault.id)) this.#emit(null, 'fault', 'warn', fault.command, fault.id, fault.since);
+      if (!old.some(({ id }) => id === fault.id)) this.#emit(null, 'fault', 'warn', fault.label, fault.id, fault.since);
     }
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
       const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
-      this.#emit(null, 'fault', 'info', `${word}: ${fault.command}`, fault.id);
+      this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, fault.id);
     }
   }
 

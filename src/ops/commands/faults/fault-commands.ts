@@ -267,7 +267,7 @@ const faults = defineCommand({
     });
     const rows = active.map((each) => [
       String(each.id),
-      each.command,
+      each.label,
       formatElapsedTime(Math.max(0, now - each.since)),
       each.until === null ? '' : formatElapsedTime(Math.max(0, each.until - now)),
       each.owner,
