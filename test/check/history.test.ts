@@ -33,7 +33,7 @@ describe('the format', () => {
     );
   });
 
-  it('takes numbers for processes, unknown fields, empty lines and a byte order mark', () => {
+  it('accepts numeric processes, unknown fields, empty lines and a byte order mark', () => {
     const line = '{"process":3,"call":1.5,"return":2,"op":"delete","key":"x","outcome":"ok","node":"n1"}';
     const [operation] = parseOperationHistory(`\ufeff${line}\r\n\n`);
     expect(operation).toMatchObject({
@@ -74,13 +74,13 @@ describe('the format', () => {
     ],
     ['"result.kvs" must be a list', GET.replace('"get"', '"range"').replace('{"value":null}', '{"kvs":{}}')],
     ['"limit" must be a whole number', GET.replace('"op":"get"', '"op":"range","limit":1.5')],
-  ])('refuses with the line: %s', (message, line) => {
+  ])('names the line of an error: %s', (message, line) => {
     expect(() => parseOperationHistory(`${GET}\n${line}\n${GET}`)).toThrow(
       new RegExp(`^line 2: .*${message.replaceAll('.', '\\.')}`),
     );
   });
 
-  it('refuses an endless line before it has read it', () => {
+  it('refuses an overlong line before its end', () => {
     const reader = new HistoryParser();
     const piece = ' '.repeat(MAX_LINE_LENGTH / 4);
     for (let i = 0; i < 4; i += 1) reader.push(piece);

@@ -43,7 +43,7 @@ async function torture(args: readonly string[], onProgress: (line: string) => vo
 }
 
 describe('torture', () => {
-  it('breaks real nodes, judges what their clients saw, and leaves the proof behind', async () => {
+  it('injects faults into real nodes, checks the history, and saves the evidence', async () => {
     const kinds = 'kill-leader,hung-disk,power-loss-all,rot';
     const { exit, out } = await torture(['--seconds', '16', '--nodes', '3', '--seed', '5', '--faults', kinds, '--json']);
     const report = JSON.parse(out);
@@ -76,7 +76,7 @@ describe('torture', () => {
     expect(Math.min(longLived.events, longLived.handovers, longLived.compactions)).toBeGreaterThan(2);
   });
 
-  it('heals, stops the nodes and says what it knows when it is interrupted', async () => {
+  it('heals faults, stops the nodes and reports partial results when interrupted', async () => {
     let told = false;
     const { exit, out } = await torture(['--nodes', '3', '--faults', 'pause', '--keep'], (line) => {
       if (!told && line.includes('epoch 1')) child?.kill('SIGINT');
@@ -90,11 +90,11 @@ describe('torture', () => {
     expect(await torture([])).toMatchObject({ exit: 1 });
   });
 
-  it('refuses kinds that there are not', async () => {
+  it('refuses unknown kinds of fault', async () => {
     expect(await torture(['--faults', 'earthquake'])).toMatchObject({ exit: 2 });
   });
 
-  it('convicts a client that was told of a write which never happened', async () => {
+  it('detects an acknowledged write that never happened', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     const records = await TortureResultWriter.open(folder);
     try {
@@ -116,7 +116,7 @@ describe('torture', () => {
     }
   });
 
-  it('is ended by a promise that breaks while it runs, in the words of the checker', async () => {
+  it('stops at a violated invariant, with the message of the checker', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     try {
       const { dir } = await findCluster({ home: cluster.home, name: 'torture' });

@@ -25,7 +25,7 @@ describe('the latencies of a load', () => {
     );
   });
 
-  it('counts many of one value like each of them', () => {
+  it('gives the same result for a value added once with a count or many times', () => {
     const [one, many] = [new LatencyHistogram(), new LatencyHistogram()];
     for (let i = 0; i < 5; i += 1) one.record(3);
     many.record(3, 5);
@@ -45,7 +45,7 @@ describe('progress', () => {
     expect(renderProgressBar(2, 4)).toBe('[####]');
   });
 
-  it('is a line now and then where there is no terminal, and nothing when quiet', () => {
+  it('prints occasional lines without a terminal, and nothing when quiet', () => {
     let now = 0;
     const written: string[] = [];
     const sink = { write: (text: string) => written.push(text) > 0, once: () => {}, isTTY: false };
@@ -61,8 +61,8 @@ describe('progress', () => {
   });
 });
 
-describe('small pictures', () => {
-  it('shows the part of a line around the cursor, never wider than there is room', () => {
+describe('small widgets', () => {
+  it('shows the part of a line around the cursor, within the available width', () => {
     const text = fc.string({ unit: fc.constantFrom('a', '漢', 'é', '\t', '😀'), maxLength: 60 });
     fc.assert(
       fc.property(text, fc.nat(60), fc.integer({ min: 8, max: 30 }), (line, at, cells) => {

@@ -47,11 +47,11 @@ function firstBroken(leaseMs: number, seeds: number): string | null {
 }
 
 describe('a leader whose clock runs slowly', { timeout: 60_000 }, () => {
-  it('reads what is old when its lease is as long as votes are bound', () => {
+  it('serves stale reads if its lease lasts as long as followers withhold their votes', () => {
     expect(firstBroken(LIMITS.electionMs, 5)).toBe('a read sees all that ended before it began');
   });
 
-  it('does not when its lease is as much shorter as its clock is slower', () => {
+  it('serves no stale read if its lease is shortened by the clock error', () => {
     expect(firstBroken(LIMITS.electionMs * SIM_EXTREME_CLOCK_RATES.slowest, searchSize(5))).toBeNull();
   });
 });

@@ -99,7 +99,7 @@ describe('a simulated disk', () => {
     return results;
   };
 
-  it('takes its time and keeps what it synced', () => {
+  it('completes operations after a delay, and keeps synced data', () => {
     const world = diskOf();
     expect(written(world)).toEqual([null, null]);
     expect(world.queue.now).toBeGreaterThan(1);
@@ -293,7 +293,7 @@ describe('the model of the store', () => {
 });
 
 describe('the trace', () => {
-  it('has another hash for any other history, and keeps the last lines', () => {
+  it('has a different hash for a different history, and keeps the last lines', () => {
     const traced = (words: readonly string[]): SimTrace => {
       const trace = new SimTrace(() => 1, null);
       for (const word of words) trace.note('n1', word);

@@ -283,18 +283,18 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
   ['stop', clusterStatusOf(3), { type: 'stop' }, 2, 'all 3 nodes stop, for all users; the data stays on disk'],
 ];
 
-describe('consequenceOf', () => {
+describe('the predicted effect of an action', () => {
   it.each(CASES)('%s', (_, status, action, level, text) => {
     expect(predictActionConsequence(status, action)).toEqual({ level, text });
   });
 
-  it('reads a partition that is already in force from the command that set it', () => {
+  it('takes an active partition into account', () => {
     const status = clusterStatusOf(5, { faults: [faultOf(1, 'partition', 'partition n1,n2,n3 / n4,n5 --for 10s')] });
     expect(predictActionConsequence(status, kill('n3')).text).toBe('2 of 5 remain, no quorum: writes stop');
     expect(predictActionConsequence(status, kill('n4')).text).toBe('3 of 5 remain, none to spare');
   });
 
-  it('does not take a slow link for a cut one', () => {
+  it('does not treat a slow link as cut', () => {
     const slow: ClusterAction = {
       ...cut('n1', 'n2'),
       type: 'link',

@@ -21,25 +21,28 @@ const anyBytes = fc
   .map((parts) => Buffer.concat(parts));
 
 describe('a snapshot', () => {
-  it.each([2 ** 48 - 2, 2 ** 48, Number.MAX_SAFE_INTEGER - 10])('carries ids, revisions and sequences from %d on', (large) => {
-    const store = new AppliedStore();
-    store.index = large;
-    store.machine = new KvStateMachine({ ...store.machine.parts(), revision: asRevision(large) });
-    store.apply({ type: 'open-session' });
-    store.apply({ type: 'grant-lease', ttlMs: 5_000, request: null });
-    store.put(['leased'], BINARY, large + 2);
-    const put = {
-      type: 'put',
-      key: 'a',
-      value: '',
-      request: { session: large + 1, sequence: large + 2, acknowledged: large },
-    } as const;
-    store.apply(put);
-    store.apply({ type: 'compact', revision: asRevision(large + 2), request: null });
-    store.restart();
-    expect(store.apply(put)).toEqual({ type: 'put', revision: large + 2 });
-    expect(store.machine.get('leased')).toMatchObject({ lease: large + 2, modRevision: large + 1 });
-  });
+  it.each([2 ** 48 - 2, 2 ** 48, Number.MAX_SAFE_INTEGER - 10])(
+    'stores ids, revisions and sequence numbers from %d upwards',
+    (large) => {
+      const store = new AppliedStore();
+      store.index = large;
+      store.machine = new KvStateMachine({ ...store.machine.parts(), revision: asRevision(large) });
+      store.apply({ type: 'open-session' });
+      store.apply({ type: 'grant-lease', ttlMs: 5_000, request: null });
+      store.put(['leased'], BINARY, large + 2);
+      const put = {
+        type: 'put',
+        key: 'a',
+        value: '',
+        request: { session: large + 1, sequence: large + 2, acknowledged: large },
+      } as const;
+      store.apply(put);
+      store.apply({ type: 'compact', revision: asRevision(large + 2), request: null });
+      store.restart();
+      expect(store.apply(put)).toEqual({ type: 'put', revision: large + 2 });
+      expect(store.machine.get('leased')).toMatchObject({ lease: large + 2, modRevision: large + 1 });
+    },
+  );
 
   it('fits the largest replies of a session into frames', () => {
     const store = new AppliedStore();
@@ -74,7 +77,7 @@ describe('a snapshot', () => {
 });
 
 describe('a binary value', () => {
-  it('is measured as its text is', () => {
+  it('has the same size as its text', () => {
     const check = (bytes: Uint8Array): void => {
       const text = bytesToText(bytes);
       expect(measureByteText(bytes)).toEqual({ units: text.length, maxJsonBytes: maxJsonStringBytes(text) });

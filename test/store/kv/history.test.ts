@@ -112,8 +112,8 @@ const kindOf = (run: () => unknown): unknown => {
   }
 };
 
-describe('the past of the store', () => {
-  it('is what the log says, at every revision that is kept', () => {
+describe('the history of the store', () => {
+  it('matches the log at every retained revision', () => {
     fc.assert(
       fc.property(logs(), fc.array(query, { minLength: 1, maxLength: 4 }), ({ machine, model }, queries) => {
         const { compactedBelow, newest } = machine.history;
@@ -127,7 +127,7 @@ describe('the past of the store', () => {
     );
   });
 
-  it('is listed key by key, with deletions, down to the state of the oldest revision that is kept', () => {
+  it('lists the versions and deletions of each key, back to the oldest retained revision', () => {
     fc.assert(
       fc.property(logs(), fc.nat({ max: 4 }), ({ machine, model }, limit) => {
         const { compactedBelow, newest } = machine.history;
@@ -154,7 +154,7 @@ describe('the past of the store', () => {
     );
   });
 
-  it('is the changes, one to a revision, each with what it replaced', () => {
+  it('has one change for each revision, with the version that it replaced', () => {
     fc.assert(
       fc.property(logs(), ({ machine: { history }, model }) => {
         expect(history.changesOf(history.compactedBelow)).toEqual([]);
@@ -172,7 +172,7 @@ describe('the past of the store', () => {
     );
   });
 
-  it('is the same for the same log and the same limits, and no longer than they allow', () => {
+  it('is equal for equal logs and limits, and stays within the limits', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 80 }), limits, (todo, limited) => {
         const [one, other] = [new Pair(limited), new Pair(limited)];
@@ -200,21 +200,21 @@ describe('a revision that cannot be read', () => {
   for (let i = 0; i < 10; i += 1) pair.apply({ type: 'put', key: 'k', value: String(i), request: null });
   const { machine } = pair;
 
-  it('is refused with the oldest that can be', () => {
+  it('is refused with the oldest readable revision', () => {
     expect(kindOf(() => machine.getAt('k', asRevision(6)))).toEqual(['COMPACTED', 7]);
     expect(kindOf(() => machine.rangeAt(EVERYTHING, asRevision(6)))).toEqual(['COMPACTED', 7]);
     expect(machine.getAt('k', asRevision(7))?.value).toBe('6');
   });
 
-  it('is refused when it has not come yet', () => {
+  it('is refused if it is in the future', () => {
     expect(kindOf(() => machine.getAt('k', asRevision(11)))).toEqual(['INVALID_PARAMS', undefined]);
     expect(kindOf(() => machine.rangeAt(EVERYTHING, asRevision(11)))).toEqual(['INVALID_PARAMS', undefined]);
     expect(machine.getAt('k', asRevision(10))?.value).toBe('9');
   });
 });
 
-describe('what one answer holds', () => {
-  it('is bounded in bytes, and is one version at least', () => {
+describe('a page of versions', () => {
+  it('is limited in bytes, and has at least one version', () => {
     const pair = new Pair({ changes: 100, units: 1e9 });
     for (let i = 0; i < 5; i += 1) pair.apply({ type: 'put', key: 'k', value: '\0'.repeat(100), request: null });
     const few = pair.machine.keyHistory({ key: 'k', limit: 0, before: null }, { rows: 10, bytes: 1_300 });
@@ -225,7 +225,7 @@ describe('what one answer holds', () => {
     expect([rows.kvs.length, rows.more]).toEqual([1, false]);
   });
 
-  it('tells the session that wrote a version', () => {
+  it('names the session that wrote a version', () => {
     const pair = new Pair({ changes: 100, units: 1e9 });
     pair.apply({ type: 'open-session' });
     pair.apply({ type: 'put', key: 'k', value: '1', request: { session: 1, sequence: 1, acknowledged: 0 } });

@@ -131,7 +131,7 @@ describe('the machine', () => {
     );
   });
 
-  it('is the same on every replica: same commands, same hash, at each step', () => {
+  it('has the same hash on every replica after each command', () => {
     fc.assert(
       fc.property(
         fc.array(fc.oneof(command, fc.constant<KvCommand>({ type: 'open-session' })), { maxLength: 40 }),
@@ -147,7 +147,7 @@ describe('the machine', () => {
     );
   });
 
-  it('keeps the hash that a walk over everything gives, with sessions, retries and forgotten replies', () => {
+  it('keeps its hash equal to the recomputed one, with sessions, retries and evicted replies', () => {
     const request = fc.option(
       fc.record({
         session: fc.integer({ min: 1, max: 4 }),
@@ -173,7 +173,7 @@ describe('the machine', () => {
     );
   });
 
-  it('has another hash after every change of keys, values, versions or sessions', () => {
+  it('has a different hash after every change of keys, values, versions or sessions', () => {
     const { store, put, del, open, run } = machine();
     const seen = [store.hash()];
     const observe = (): void => {
@@ -206,7 +206,7 @@ describe('the machine', () => {
     expect(store.get('k')).toEqual({ key: 'k', value: '2', createRevision: 4, modRevision: 4, version: 1 });
   });
 
-  it('tells what changed, and nothing when nothing did', () => {
+  it('reports exactly the changes of each command', () => {
     const { raw } = machine();
     const changesOf = (each: KvCommand) => raw(encodeKvCommand(each)).changes;
     const put = { type: 'put', revision: 1, kv: { value: '1' }, previous: null };
@@ -236,7 +236,7 @@ describe('the machine', () => {
     expect(store.sessionCount).toBe(1);
   });
 
-  it('lets an unreadable entry pass without a trace', () => {
+  it('changes nothing for an unreadable entry', () => {
     const { store, put, raw } = machine();
     put('k', '1');
     const before = store.hash();
@@ -246,7 +246,7 @@ describe('the machine', () => {
     expect(store.hash()).toBe(before);
   });
 
-  it('keeps keys that are names of an object', () => {
+  it('stores keys that are property names of JavaScript objects', () => {
     const { store, put } = machine();
     for (const key of ['__proto__', 'constructor', 'toString']) put(key, key);
     expect(keysOf(store.range(ALL))).toEqual(['__proto__', 'constructor', 'toString']);
@@ -262,7 +262,7 @@ describe('the machine', () => {
 });
 
 describe('a range', () => {
-  it('holds as many rows as one answer may, and says that there are more', () => {
+  it('returns at most the row limit, and reports that there are more', () => {
     const { store, put } = machine();
     for (let i = 0; i <= LIMITS.rangeRows; i += 1) put(`k${String(i).padStart(5, '0')}`);
     for (const limit of [0, LIMITS.rangeRows, LIMITS.rangeRows + 1]) {
@@ -272,7 +272,7 @@ describe('a range', () => {
     expect(store.range({ ...ALL, start: 'k00001' }).more).toBe(false);
   });
 
-  it('stops before its text is too large for a frame, but always moves on', () => {
+  it('stops before it exceeds a frame, but returns at least one row', () => {
     const { store, put } = machine();
     for (const key of ['a', 'b', 'c']) put(key, 'v'.repeat(40));
     const limits = { rows: 10, bytes: 82 };

@@ -8,7 +8,7 @@ const keyOf = (number: number): string => String(number).padStart(5, '0');
 const keysOf = (from: number, count: number): string[] => Array.from({ length: count }, (_, i) => keyOf(from + i));
 
 describe('a page at an old revision', () => {
-  it('is the page that was read then, across long runs of keys created and deleted since', () => {
+  it('equals the page read at that revision, across long runs of keys created and deleted since', () => {
     const write = fc.record({ deletes: fc.boolean(), from: fc.nat(1_500), count: fc.constantFrom(1, 5, 64, 65, 400) });
     const query = fc.record({
       start: fc.nat(500).map(keyOf),

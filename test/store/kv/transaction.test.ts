@@ -156,7 +156,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
     );
   });
 
-  it('remembers whole revisions, each with all that it changed, in the order of the changes', () => {
+  it('keeps whole revisions, each with all its changes in order', () => {
     const run = fc.tuple(fc.array(command, { maxLength: 60 }), limits);
     fc.assert(
       fc.property(run, ([commands, historyLimits]) => {
@@ -269,7 +269,7 @@ function store() {
 }
 
 describe('a transaction', () => {
-  it('happens once, however often its session repeats it', () => {
+  it('is applied once, however often its session retries it', () => {
     const { machine, run } = store();
     run({ type: 'open-session' });
     const each: KvCommand = {
@@ -286,7 +286,7 @@ describe('a transaction', () => {
     expect([machine.revision, machine.size]).toEqual([2, 0]);
   });
 
-  it('that would change more keys than one revision may is refused as a whole', () => {
+  it('is refused as a whole if it changes too many keys', () => {
     const { machine, transact, fill } = store();
     fill(LIMITS.changesPerRevision);
     const before = machine.hash();
@@ -301,7 +301,7 @@ describe('a transaction', () => {
     expect(machine.size).toBe(0);
   });
 
-  it('reads all that it asks for, or is refused: what it deletes then must not be lost', () => {
+  it('is refused instead of returning a partial read', () => {
     const { machine, transact, fill } = store();
     fill(LIMITS.transactionRows + 1);
     const refused = { type: 'refused', reason: 'reads-too-large', revision: machine.revision };
@@ -321,7 +321,7 @@ describe('a transaction', () => {
 });
 
 describe('the hash of the state', () => {
-  it('covers leases, the keys that end with them, and what was compacted', () => {
+  it('covers leases, their keys, and the compacted revision', () => {
     const { machine, run, transact } = store();
     const seen = new Set([machine.hash()]);
     const observe = (): void => {
@@ -347,7 +347,7 @@ describe('the hash of the state', () => {
 });
 
 describe('a lease', () => {
-  it('takes no more keys than can end with it in one revision', () => {
+  it('accepts no more keys than one revision can delete', () => {
     const { machine, run, transact, fill } = store();
     run({ type: 'grant-lease', ttlMs: 1_000, request: null });
     fill(LIMITS.changesPerRevision, 1);
@@ -360,7 +360,7 @@ describe('a lease', () => {
     expect([machine.size, machine.leases.size]).toEqual([0, 0]);
   });
 
-  it('gets another id where a restored one has that of its entry', () => {
+  it('gets the next free id if a restored lease has the index of its entry', () => {
     const { machine, run } = store();
     run({ type: 'grant-lease', ttlMs: 1_000, request: null });
     run({ type: 'grant-lease', ttlMs: 2_000, request: null });
@@ -381,7 +381,7 @@ describe('a lease', () => {
 });
 
 describe('a compaction', () => {
-  it('refuses reads of earlier revisions, and leaves a watch its own', () => {
+  it('refuses reads of earlier revisions, and keeps the changes of its own revision for watches', () => {
     const { machine, run } = store();
     for (let i = 1; i <= 9; i += 1) run({ type: 'put', key: 'k', value: String(i), request: null });
     expect(run({ type: 'compact', revision: asRevision(5), request: null }).reply).toEqual({
@@ -397,7 +397,7 @@ describe('a compaction', () => {
     expect(machine.history.changesOf(4)).toEqual([]);
   });
 
-  it('of more revisions than are forgotten at once hides them all the same, and gives their memory back with later writes', () => {
+  it('hides many revisions at once, and frees their memory during later writes', () => {
     const { machine, run } = store();
     for (let i = 0; i < 5_000; i += 1) run({ type: 'put', key: 'k', value: 'v', request: null });
     run({ type: 'delete', key: 'k', request: null });
@@ -439,13 +439,13 @@ describe('the steps of a transaction together', () => {
     expect([fitting, fitting + 1].map((reads) => run(Array(reads).fill(readAll)))).toEqual([true, 'reads-too-large']);
   });
 
-  it('attach no more keys to a lease than its end can delete', () => {
+  it('attach no more keys to a lease than one revision can delete', () => {
     const run = open();
     for (let from = 0; from < LIMITS.changesPerRevision; from += 100) run(puts(from === 0 ? 99 : 100, from, '', 1));
     expect([2, 1].map((count) => run(puts(count, -2, '', 1)))).toEqual(['too-many-changes', true]);
   });
 
-  it('tell the creation of a key from its last change', () => {
+  it('distinguish the creation of a key from its last change', () => {
     const run = open();
     run(puts(1));
     run(puts(1));

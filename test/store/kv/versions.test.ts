@@ -67,7 +67,7 @@ describe('versions', () => {
     );
   });
 
-  it('go on under a reader who is in the middle of a walk', () => {
+  it('can be written while a reader is scanning', () => {
     const versions = new VersionedKeyStore();
     for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) versions.put(key, 'old', asRevision(i + 1));
     const pin = versions.pin(asRevision(4));
@@ -85,7 +85,7 @@ describe('versions', () => {
     expect(next('d\0', null)).toBeNull();
   });
 
-  it('keep nothing that no pin sees', () => {
+  it('are kept only while a pin needs them', () => {
     const versions = new VersionedKeyStore();
     versions.put('a', '1', asRevision(1));
     versions.put('a', '2', asRevision(2));
@@ -99,7 +99,7 @@ describe('versions', () => {
     expect([versions.pastVersions, versions.pins]).toEqual([0, 0]);
   });
 
-  it('keep for the walk of a snapshot only what it has yet to come to', () => {
+  it('are kept for a snapshot only for keys that it has not read yet', () => {
     const versions = new VersionedKeyStore();
     for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) versions.put(key, 'old', asRevision(i + 1));
     const view = versions.pin(asRevision(2));
@@ -126,7 +126,7 @@ describe('versions', () => {
     expect(next('d\0', null)).toBeNull();
   });
 
-  it('sweep out what an ended pin saw, a little with each write, and keep what others see', () => {
+  it('of a released pin are removed a few with each write, unless other pins need them', () => {
     const versions = new VersionedKeyStore();
     let now = 0;
     const writeAll = (): void => {
@@ -152,7 +152,7 @@ describe('versions', () => {
     );
   });
 
-  it('wait for a sweep to make room before they give up another reader', () => {
+  it('wait for a running sweep before they cancel another reader', () => {
     const versions = new VersionedKeyStore(50);
     let now = 0;
     const put = (key: string): void => {
@@ -173,7 +173,7 @@ describe('versions', () => {
     expect([young.lapsed, versions.pastVersions]).toEqual([false, 42]);
   });
 
-  it('give up the oldest reader when too much is kept for it, and the others only when that was not enough', () => {
+  it('cancel the oldest reader at the limit, and other readers only if that is not enough', () => {
     const versions = new VersionedKeyStore(50);
     let now = 0;
     const put = (key: string): void => {

@@ -43,18 +43,18 @@ describe('parameters', () => {
     );
   });
 
-  it('are refused in words that hold no control characters and stay short', () => {
+  it('are refused with a short message without control characters', () => {
     const member = `\x1b]52;c;aGk=\x07${'x'.repeat(10_000)}`;
     expect(() => parseRpcParams('kv.get', { key: 'k', [member]: 1 })).toThrow(/^[\x20-\x7e…]{1,300}$/);
   });
 });
 
 describe('results', () => {
-  it('are read with tolerance for what a later version adds', () => {
+  it('may have fields that a later release adds', () => {
     expect(parseRpcResult('kv.delete', { deleted: true, revision: 4, later: 1 })).toEqual({ deleted: true, revision: 4 });
   });
 
-  it('of another form are of unknown outcome', () => {
+  it('with an unexpected shape mean an unknown outcome', () => {
     expect(() => parseRpcResult('kv.put', { revision: 'x' })).toThrow(expect.objectContaining({ outcome: 'unknown' }));
   });
 });
@@ -77,7 +77,7 @@ describe('the size of a text', () => {
 });
 
 describe('the method table', () => {
-  it('becomes an OpenRPC document, every reference of which leads somewhere', () => {
+  it('becomes an OpenRPC document whose references all resolve', () => {
     const document = getOpenRpcDocument();
     expect(document.methods).toHaveLength(Object.keys(RPC_METHODS).length);
     const text = JSON.stringify(document);

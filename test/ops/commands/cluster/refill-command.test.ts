@@ -51,8 +51,8 @@ const LEADS = ['a=1', 'b=2', 'c=3', 'd=4', 'e=5', 'f=6'];
 const OTHER = ['a=1', 'x=own', 'c=other', 'd=4', 'e=5', 'f=6'];
 const STOPPED: StateDivergence = { index: asLogIndex(6), from: [asNodeId('n1'), asNodeId('n2')], stopped: true };
 
-describe('what only one node has', () => {
-  it('is every key without its value on the leader, and what it lacks is counted', async () => {
+describe('the data that only one node has', () => {
+  it('lists each key whose value differs on the leader, and counts the missing keys', async () => {
     const { driver, asked } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     expect(await compareDataWithLeader(driver, asNodeId('n3'))).toEqual({
       keys: [
@@ -65,14 +65,14 @@ describe('what only one node has', () => {
     expect(new Set(asked)).toEqual(new Set([true]));
   });
 
-  it('is not what the leader has written since', async () => {
+  it('excludes keys that the leader has written since', async () => {
     const { driver, asked } = clusterOf(store([...LEADS, 'a=new', 'b', 'g=7']), store(LEADS));
     expect(await compareDataWithLeader(driver, asNodeId('n3'))).toEqual({ keys: [], missing: 0, revision: 6 });
     // A node of an older release does not know the word, and needs it not.
     expect(new Set(asked)).toEqual(new Set([false]));
   });
 
-  it('is told by the newest data of a leader that remembers no more, or has fewer', async () => {
+  it('is compared with the newest data if the leader cannot read the same revision', async () => {
     const forgetful = clusterOf(store([...LEADS, 'a=new', 'a=newer'], 1), store(OTHER));
     expect((await compareDataWithLeader(forgetful.driver, asNodeId('n3'))).keys.map(({ key }) => key)).toEqual(['a', 'c', 'x']);
     const young = clusterOf(store(['a=1']), store(LEADS));
@@ -81,7 +81,7 @@ describe('what only one node has', () => {
 });
 
 describe('refill', () => {
-  it('shows it, and changes nothing without a yes', async () => {
+  it('shows the differences, and changes nothing without confirmation', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     const result = await runShellLine('refill n3', contextOf(driver));
     expect(result.lines).toEqual([
@@ -95,7 +95,7 @@ describe('refill', () => {
     expect(result.json).toMatchObject({ refilled: false, onlyHere: { length: 2 } });
   });
 
-  it('asks a person who is there, after all was shown', async () => {
+  it('asks an interactive user after showing the differences', async () => {
     for (const answer of [false, true]) {
       const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
       const shown: string[] = [];
@@ -110,7 +110,7 @@ describe('refill', () => {
     }
   });
 
-  it('only shows it on a read-only cluster', async () => {
+  it('only shows the differences on a read-only cluster', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     const gate = createWriteProtection({ isOpen: true, pinned: 'test' });
     const context = contextOf({ ...driver, gate }, { confirm: async () => true });
@@ -129,7 +129,7 @@ describe('refill', () => {
     expect(json).toMatchObject({ refilled: true, onlyHere: { length: 40 } });
   });
 
-  it('names the steps where the node is out of reach of this program', async () => {
+  it('lists the manual steps for a node on another machine', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED, true);
     const { exit, lines } = await runShellLine('refill n3 --yes', contextOf(driver));
     expect(lines.slice(-4)).toEqual([
@@ -141,7 +141,7 @@ describe('refill', () => {
     expect([exit, driver.actions]).toEqual([1, []]);
   });
 
-  it('refuses the leader, and does nothing in a console that only looks', async () => {
+  it('refuses the leader, and does nothing in a read-only console', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     expect((await runShellLine('refill n1 --yes', contextOf(driver))).lines[0]).toContain(
       '(error) n1 is the leader: its data are the ones to copy',
