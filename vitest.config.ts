@@ -4,7 +4,7 @@ import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
 
 /** Long proofs on real processes. They run in full searches only. */
 const LONG_TESTS = [
-  'test/process/etcd-api{,-differential}.test.ts',
+  'test/process/etcd-api{,-differential,-failures}.test.ts',
   'test/process/{etcd-driver,expiring-leases,faults,large-values,locks,members,operator-folder}.test.ts',
   'test/process/{admin-edges,copies,divergence,edges,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
   'test/process/{etcd-cluster,etcd-operate,first-programs,install,lessons,one-url,operate,package,pipes,scenario,slow-start}.test.ts',
