@@ -69,18 +69,22 @@ describe('a watch on three real nodes', () => {
     expect([more, compactedBelow]).toEqual([true, 0]);
   });
 
-  it('that asks for what a snapshot has swallowed is refused with the oldest revision that is known', async () => {
-    const cluster = await testCluster({ nodes: 1, snapshotEntries: 50 });
+  it('after a restart gets the retained history, and is refused beyond it with the oldest revision that is known', async () => {
+    const cluster = await testCluster({ nodes: 1, snapshotEntries: 50, historyChanges: 100 });
     const first = await cluster.client();
     for (let i = 0; i < 120; i += 1) await first.put('k', String(i));
     await until(async () => ((await first.status(ids(1)[0] ?? expect.fail('no node'))).snapshotIndex > 60 ? true : null));
     await cluster.stop();
     await cluster.start();
     const client = await cluster.client();
-    const begin = client.watch({ key: 'k', fromRevision: 1 })[Symbol.asyncIterator]().next();
+    // The read waits until the node has applied its log.
+    await client.get('k');
+    const oldest = client.watch({ key: 'k', fromRevision: 21 })[Symbol.asyncIterator]().next();
+    expect(await oldest).toMatchObject({ value: { revision: 21, kv: { value: '20' } } });
+    const begin = client.watch({ key: 'k', fromRevision: 20 })[Symbol.asyncIterator]().next();
     await expect(begin).rejects.toMatchObject({ kind: 'COMPACTED' });
     const { compactedBelow, versions } = await client.history('k', { limit: 1 });
-    expect(compactedBelow).toBeGreaterThan(50);
+    expect(compactedBelow).toBe(20);
     expect(versions[0]).toMatchObject({ type: 'put', kv: { value: '119' } });
     await expect(client.get('k', { revision: compactedBelow - 1 })).rejects.toMatchObject({
       kind: 'COMPACTED',
