@@ -1,6 +1,6 @@
 /**
  * What a node's start costs: a directory with a snapshot and a log, read until everything is applied, in a process of its own.
- * Run with: npm run bench -- start [--keys N] [--after N] [--rounds N] [--dir DIR]
+ * Run with: npm run bench -- start [--keys N] [--after N] [--history N] [--rounds N] [--dir DIR]
  * `--dir` keeps the directory there for later runs; `--after` entries are to be applied, as many lie before the snapshot.
  */
 import { execFileSync } from 'node:child_process';
@@ -11,6 +11,7 @@ import { monitorEventLoopDelay, type NodeGCPerformanceDetail, PerformanceObserve
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { LIMITS } from '../src/base/limits.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
+import { revisionHistoryLimitsForChanges } from '../src/store/kv/history.ts';
 import { KvStateMachine } from '../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../src/store/kv/snapshot.ts';
 import type { LogEntry } from '../src/store/raft/stored-state.ts';
@@ -24,12 +25,14 @@ import { record } from './samples.ts';
 const { values } = argumentsOf(import.meta.filename, {
   keys: { type: 'string', default: '300000' },
   after: { type: 'string', default: '60000' },
+  history: { type: 'string', default: String(LIMITS.historyChanges) },
   rounds: { type: 'string', default: '3' },
   dir: { type: 'string' },
   measure: { type: 'boolean', default: false },
 });
 const keys = Number(values.keys);
 const after = Number(values.after);
+const HISTORY_LIMITS = revisionHistoryLimitsForChanges(Number(values.history));
 const TERM = asTerm(1);
 const BATCH = 200;
 
@@ -54,6 +57,7 @@ function entryAt(at: number): LogEntry {
 async function prepare(dir: string): Promise<void> {
   const opened = await open(dir);
   const machine = new KvStateMachine();
+  machine.limitHistory(HISTORY_LIMITS);
   const hardState = { term: TERM, votedFor: null, repairFrom: null };
   await new Promise<void>((resolve) => opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => resolve()));
   const append = (from: number, to: number): Promise<void> =>
@@ -102,6 +106,7 @@ async function measure(dir: string): Promise<void> {
   });
   const atApply = process.cpuUsage();
   const machine = opened.recovered.snapshot?.machine ?? new KvStateMachine();
+  machine.limitHistory(HISTORY_LIMITS);
   const from = opened.recovered.snapshot?.snapshot.last.index ?? 0;
   let applied = 0;
   for (const entry of opened.recovered.entries) {
@@ -144,7 +149,7 @@ if (values.measure) {
   try {
     if (!existsSync(join(dir, 'snap'))) await prepare(dir);
     for (let round = 0; round < Number(values.rounds); round += 1) {
-      const args = [import.meta.filename, '--measure', '--dir', dir];
+      const args = [import.meta.filename, '--measure', '--dir', dir, '--history', values.history];
       const line = execFileSync(process.execPath, args, { encoding: 'utf8' });
       process.stdout.write(line);
       const { snapshotSeconds, logSeconds, applySeconds, applied } = JSON.parse(line);

@@ -107,6 +107,8 @@ export class RevisionHistory {
   #hold = Number.POSITIVE_INFINITY;
   #heldUnits = 0;
   readonly #created = new KeyLog();
+  /** `#created` lacks the keys up to this revision. Restored ones are listed when a read needs them, which shortens a start. */
+  #unlistedTo = 0;
   readonly #deleted = new KeyLog();
   readonly #indexes = new Map<number, RevisionKeys>();
   /** Keys whose newest change is a deletion that is still in the history, with the revision of the deletion. */
@@ -205,6 +207,7 @@ export class RevisionHistory {
 
   /** The keys that were created and deleted after revision `at`, as sorted runs. */
   keysSince(at: Revision): Record<'created' | 'deleted', readonly (readonly string[])[]> {
+    if (at < this.#unlistedTo) this.#listCreated(at);
     return { created: this.#created.since(at), deleted: this.#deleted.since(at) };
   }
 
@@ -248,12 +251,13 @@ export class RevisionHistory {
     this.#units += packed.unitsAt(place);
     this.#changes += 1;
     if (packed.isDelete(place)) this.#noteDeleted(packed.keyAt(place), revision);
-    else if (packed.isCreate(place)) this.#noteCreated(packed.keyAt(place), revision);
+    else if (this.#deletions.size > 0 && packed.isCreate(place)) this.#deletions.delete(packed.keyAt(place));
     this.#partlyPacked += 1;
     if (hasMore) return;
     if (this.#partlyPacked > 1) this.#packedMulti.add(revision, this.#partlyPacked);
     this.#partlyPacked = 0;
     this.#newest = revision;
+    this.#unlistedTo = revision;
   }
 
   /** Replaces the limits, and drops the oldest revisions that exceed them. */
@@ -401,7 +405,10 @@ export class RevisionHistory {
 
   #note(change: KeyChange): void {
     if (change.type === 'delete') this.#noteDeleted(change.key, change.revision);
-    else if (change.previous === null) this.#noteCreated(change.kv.key, change.revision);
+    else if (change.previous === null) {
+      if (this.#deletions.size > 0) this.#deletions.delete(change.kv.key);
+      this.#created.add(change.kv.key, change.revision);
+    }
   }
 
   #noteDeleted(key: string, revision: Revision): void {
@@ -409,9 +416,16 @@ export class RevisionHistory {
     this.#deleted.add(key, revision);
   }
 
-  #noteCreated(key: string, revision: Revision): void {
-    if (this.#deletions.size > 0) this.#deletions.delete(key);
-    this.#created.add(key, revision);
+  /** Adds the keys that restored changes after revision `at` created to `#created`. */
+  #listCreated(at: number): void {
+    const earlier = new KeyLog();
+    for (let revision = at + 1; revision <= this.#unlistedTo; revision += 1) {
+      const end = this.#packedPlaceOf(revision + 1);
+      for (let place = this.#packedPlaceOf(revision); place < end; place += 1)
+        if (this.#packed.isCreate(place)) earlier.add(this.#packed.keyAt(place), revision);
+    }
+    this.#created.prepend(earlier);
+    this.#unlistedTo = at;
   }
 
   #packAllBut(most: number): void {

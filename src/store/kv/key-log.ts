@@ -13,7 +13,7 @@ interface Block {
  * is first read, and all later reads search it.
  */
 export class KeyLog {
-  readonly #blocks: Block[] = [];
+  #blocks: Block[] = [];
 
   add(key: string, revision: number): void {
     const last = this.#blocks.at(-1);
@@ -24,6 +24,11 @@ export class KeyLog {
     last.keys.push(key);
     last.revisions.push(revision);
     last.sorted = null;
+  }
+
+  /** Takes over the keys of a log whose revisions are all lower. */
+  prepend(earlier: KeyLog): void {
+    this.#blocks = [...earlier.#blocks, ...this.#blocks];
   }
 
   /** Drops the blocks that have no key after `revision`. */

@@ -38,7 +38,7 @@ function visible(machine: KvStateMachine): unknown {
   const { compactedBelow, history, revision } = machine;
   const revisions = Array.from({ length: revision - compactedBelow + 1 }, (_, at) => asRevision(compactedBelow + at));
   const changes = revisions.map((at) => history.changesOf(at).map((change) => ({ ...change, deletedAt: null })));
-  const ranges = revisions.map((at) => machine.rangeAt(ALL_KEYS, at));
+  const ranges = revisions.toReversed().map((at) => machine.rangeAt(ALL_KEYS, at));
   const versions = KEYS.map((key) => machine.keyHistory({ key, limit: 0, before: null }));
   return JSON.parse(JSON.stringify({ compactedBelow, changes, ranges, versions }));
 }
