@@ -11,7 +11,7 @@ import { monitorEventLoopDelay, type NodeGCPerformanceDetail, PerformanceObserve
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { LIMITS } from '../src/base/limits.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
-import { revisionHistoryLimitsForChanges } from '../src/store/kv/history.ts';
+import { historyLimitsFor } from '../src/store/kv/history.ts';
 import { KvStateMachine } from '../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../src/store/kv/snapshot.ts';
 import type { LogEntry } from '../src/store/raft/stored-state.ts';
@@ -32,7 +32,7 @@ const { values } = argumentsOf(import.meta.filename, {
 });
 const keys = Number(values.keys);
 const after = Number(values.after);
-const HISTORY_LIMITS = revisionHistoryLimitsForChanges(Number(values.history));
+const HISTORY_LIMITS = historyLimitsFor(Number(values.history));
 const TERM = asTerm(1);
 const BATCH = 200;
 
