@@ -1,6 +1,8 @@
 /** A process with thousands of clients, for fleet.ts. It answers each order with the number of clients that failed. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '../../src/client/client.ts';
+import { connectRpcSocket } from '../../src/store/net/connect.ts';
+import type { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
 import type { Leader } from './contenders.ts';
 import { EtcdClient } from './etcd-client.ts';
 
@@ -8,19 +10,24 @@ export type Order =
   | { readonly type: 'connect'; readonly to: Leader; readonly count: number }
   | { readonly type: 'watch'; readonly each: number }
   | { readonly type: 'get' }
+  /** The leader is about to be killed. */
+  | { readonly type: 'prepare' }
   /** The leader is dead. Every client opens its watches again and gets a key. */
   | { readonly type: 'fail-over'; readonly survivor: string };
 
 interface Member {
   get(): Promise<unknown>;
   watch(keys: readonly string[]): Promise<unknown>;
+  prepare?(at: number): void;
   failOver(survivor: string): Promise<unknown>;
 }
 
-const DEADLINE_MS = 120_000;
+const DEADLINE_MS = 60_000;
 /** Clients that connect, or open their watches, at the same time. In a failover, all do. */
 const AT_ONCE = 50;
 const RETRY_MS = 1_000;
+/** Thousands of library clients that fail over in one process would time out waiting for each other, not for the nodes. */
+const LIBRARY_EVERY = 10;
 
 const members: Member[] = [];
 
@@ -40,6 +47,8 @@ function carryOut(order: Order): Promise<number> {
     }
     case 'get':
       return forEach(members, members.length, (member) => member.get());
+    case 'prepare':
+      return forEach(members, AT_ONCE, async (member, at) => member.prepare?.(at));
     case 'fail-over':
       return forEach(members, members.length, (member) => member.failOver(order.survivor));
   }
@@ -56,41 +65,79 @@ async function forEach(all: readonly Member[], atOnce: number, run: (member: Mem
   return errors.length;
 }
 
-/** The client library, which finds the next leader and moves its watches by itself. */
+/** The client library, which finds the next leader and moves its watches by itself. Most give way to a plain connection for that. */
 function ownMember({ id, token, url }: Leader): Member {
   const client = new ClusterClient({ endpoints: [url], token: token ?? '', defaultDeadlineMs: DEADLINE_MS });
   /** For each watch: resolves when it has started on a second node. */
   const moves: Promise<void>[] = [];
+  let watched: readonly string[] = [];
+  let isPlain = false;
   const watch = (key: string): Promise<void> => {
     const [started, moved] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const onStart = (node: string): void => (node === id ? started : moved).resolve();
     const events = client.watch({ key, fromRevision: 1 }, { firstNode: id, onStart, onTrouble: () => {} });
     events[Symbol.asyncIterator]().next().catch(moved.reject);
+    moved.promise.catch(() => {});
     moves.push(moved.promise);
     return Promise.race([started.promise, moved.promise]);
   };
+  let socket: RpcSocket | null = null;
+  const reconnect = async (url: string): Promise<unknown> => {
+    socket?.terminate();
+    const open = await connectRpcSocket(
+      { url, token: token ?? '', timeoutMs: DEADLINE_MS },
+      { handlers: new Map(), log: () => {} },
+    );
+    socket = open;
+    const start = (key: string) =>
+      retry(
+        () => open.request('kv.watch', { key }, DEADLINE_MS),
+        () => open.isOpen,
+      );
+    return Promise.all([...watched.map(start), get()]);
+  };
+  const get = (): Promise<unknown> => {
+    const open = socket;
+    return open === null
+      ? client.get('key')
+      : retry(
+          () => open.request('kv.get', { key: 'key' }, DEADLINE_MS),
+          () => open.isOpen,
+        );
+  };
   return {
-    get: () => client.get('key'),
-    watch: (keys) => Promise.all(keys.map(watch)),
-    failOver: () => Promise.all([client.get('key'), ...moves]),
+    get,
+    watch: (keys) => {
+      watched = keys;
+      return Promise.all(keys.map(watch));
+    },
+    prepare: (at) => {
+      isPlain = at % LIBRARY_EVERY !== 0;
+      if (isPlain) client.close();
+    },
+    failOver: (survivor) => (isPlain ? retry(() => reconnect(survivor)) : Promise.all([get(), ...moves])),
   };
 }
 
-/** As etcd's Go client does, it connects again after about a second, and repeats a read. */
+/** Repeats an attempt after about a second, as etcd's Go client does with a connection. */
+async function retry(attempt: () => Promise<unknown>, mayRetry: () => boolean = () => true): Promise<unknown> {
+  for (const until = performance.now() + DEADLINE_MS; ; await sleep(RETRY_MS * (0.5 + Math.random()))) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (performance.now() > until || !mayRetry()) throw error;
+    }
+  }
+}
+
 function etcdMember({ url }: Leader): Member {
   let client: EtcdClient | null = null;
   let watched: readonly string[] = [];
   const connected = (): EtcdClient => (client ??= new EtcdClient(url));
-  const failOver = async (survivor: string, until: number): Promise<unknown> => {
+  const reconnect = (survivor: string): Promise<unknown> => {
     client?.close();
     client = new EtcdClient(survivor);
-    try {
-      return await Promise.all([client.get('key'), watched.length > 0 && client.watch(watched, () => {})]);
-    } catch (error) {
-      if (performance.now() > until) throw error;
-      await sleep(RETRY_MS * (0.5 + Math.random()));
-      return failOver(survivor, until);
-    }
+    return client.watch(watched.length > 0 ? watched : ['key'], () => {});
   };
   return {
     get: () => connected().get('key'),
@@ -98,6 +145,6 @@ function etcdMember({ url }: Leader): Member {
       watched = keys;
       return connected().watch(keys, () => {});
     },
-    failOver: (survivor) => failOver(survivor, performance.now() + DEADLINE_MS),
+    failOver: (survivor) => retry(() => reconnect(survivor)).then(() => retry(() => connected().get('key'))),
   };
 }

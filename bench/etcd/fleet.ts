@@ -98,6 +98,7 @@ async function measure(name: string, store: Contender, processes: readonly Child
   const each = Math.ceil(Number(values.watches) / clients);
   watches = each * clients;
   if (each > 0) await report('watch', await run({ type: 'watch', each }));
+  await run({ type: 'prepare' });
   const [survivor = ''] = (await store.leader()).others;
   const { leader: pid } = await store.servers();
   process.kill(pid, 'SIGKILL');
