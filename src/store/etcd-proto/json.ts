@@ -82,13 +82,15 @@ function valueFromJson(field: Field, value: unknown, depth: number): unknown {
       throw malformed(field, 'a string');
     case 'bytes':
       if (typeof value === 'string' && isBase64(value)) return Buffer.from(value, 'base64');
-      if (Array.isArray(value) && value.every(isByte)) return Buffer.from(value);
+      if (Array.isArray(value) && value.every(isByte)) return Buffer.from(value.map((byte) => byte ?? 0));
       throw malformed(field, 'base64');
     case 'enum':
       if (Number.isInteger(value)) return field.enumNames[value as number] ?? value;
       if (Object.values(field.enumNames).includes(value as string)) return value;
       throw malformed(field, `one of ${Object.values(field.enumNames).join(', ')}`);
     default: {
+      // Go removes the quotes of a 64-bit integer before it parses the value.
+      if (value === 'null' && field.kind !== 'uint32') return 0;
       const [min, limit] = BOUNDS[field.kind];
       const isInteger = (typeof value === 'number' || typeof value === 'string') && /^\s*-?\d{1,20}\s*$/.test(String(value));
       if (isInteger && BigInt(value) >= min && BigInt(value) < limit) return toInt64(BigInt(value));
@@ -97,7 +99,7 @@ function valueFromJson(field: Field, value: unknown, depth: number): unknown {
   }
 }
 
-const isByte = (value: number): boolean => Number.isInteger(value) && value >= 0 && value < 256;
+const isByte = (value: number | null): boolean => value === null || (Number.isInteger(value) && value >= 0 && value < 256);
 
 /** Line breaks are ignored, as in Go: the `base64` command adds one after every 76 characters. */
 function isBase64(lines: string): boolean {

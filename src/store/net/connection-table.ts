@@ -28,12 +28,10 @@ export class ConnectionTable {
     this.#log = log;
   }
 
-  /** Adds a socket that was just accepted. It is closed unless it is admitted within `loginMs`. */
-  add(socket: Duplex, loginMs: number): void {
-    this.#pending.set(
-      socket,
-      setTimeout(() => socket.destroy(), loginMs),
-    );
+  /** Adds a socket that was just accepted. It is closed unless it is admitted within `loginMs`, which begin again if `isInUse`. */
+  add(socket: Duplex, loginMs: number, isInUse?: () => boolean): void {
+    const timer: NodeJS.Timeout = setTimeout(() => (isInUse?.() ? timer.refresh() : socket.destroy()), loginMs);
+    this.#pending.set(socket, timer);
     socket.once('close', () => {
       this.#removePending(socket);
       if (this.#counted.delete(socket)) this.limit.used -= 1;

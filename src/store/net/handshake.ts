@@ -130,7 +130,7 @@ export class HandshakeAuthenticator {
     // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and unlike a name it cannot be
     // redirected by DNS rebinding.
     if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
-      return refuse(403, 'not called by a name of this node');
+      return refuse(403, 'not called by a name of this node; hostNames in its node.json adds names');
     if (isAskedByOtherPage(headers)) return refuse(403, 'pages of another origin are not welcome here');
     return { ok: true, role: this.roleOf(headers.authorization) };
   }

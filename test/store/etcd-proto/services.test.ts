@@ -52,6 +52,7 @@ describe("etcd's definitions", () => {
       range_end: Buffer.of(0),
       sort_target: 'CREATE',
     });
+    expect(messageFromJson('RangeRequest', { key: [null, 1], limit: 'null' })).toMatchObject({ key: Buffer.of(0, 1), limit: 0 });
   });
 
   it.each([

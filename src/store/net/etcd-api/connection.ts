@@ -43,6 +43,8 @@ export class EtcdConnection {
   isPlain = true;
   /** Size of the responses that the client has not taken yet. */
   bufferedBytes = 0;
+  /** Open watches of gRPC's health service. They keep a connection open without a login. */
+  healthWatches = 0;
 
   constructor(socket: Socket, rules: LoginRules, admission: CallAdmissionController, table: ConnectionTable) {
     this.socket = socket;
@@ -78,7 +80,8 @@ export class EtcdConnection {
   login(token: string | undefined): Caller {
     const caller = this.loginOrNull(token);
     if (caller !== null) return caller;
-    const how = 'send a client certificate, or a token as the password; on this machine: eval "$(raftkv-tui env)"';
+    const how =
+      'send a client certificate, or a token as the password or as Authorization: Bearer TOKEN; on this machine: eval "$(raftkv-tui env)"';
     // Clients that have a password log in when they find etcd's words.
     throw new EtcdError(CODES.unauthenticated, `etcdserver: user name is empty; a login is needed: ${how}`);
   }

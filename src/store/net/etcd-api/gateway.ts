@@ -101,12 +101,19 @@ async function route(
   return [200, joinParts(await connection.admit(body.length, run))];
 }
 
-/** The metrics need the login of this port, unless `openMetrics` is set. */
+/** The metrics need the login of this port, unless `openMetrics` is set. Scrapers may send the token as a password. */
 async function readMetrics(
   pages: HttpPageHandler,
   connection: EtcdConnection,
-  token: string | undefined,
+  authorization: string | undefined,
 ): Promise<HttpPage | null> {
+  const basic = /^basic (.*)/i.exec(authorization ?? '')?.[1];
+  const token =
+    basic === undefined
+      ? authorization
+      : Buffer.from(basic, 'base64')
+          .toString()
+          .replace(/^[^:]*:/, '');
   const open = await pages('/metrics', null);
   return open?.status === 200 ? open : pages('/metrics', connection.login(token).role);
 }

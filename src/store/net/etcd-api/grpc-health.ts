@@ -1,4 +1,5 @@
 /** gRPC's health service, which Kubernetes' gRPC probes call. As in etcd, it needs no login, and says SERVING without a quorum. */
+import type { EtcdConnection } from './connection.ts';
 import { CODES } from './errors.ts';
 import type { GrpcCall } from './grpc-call.ts';
 
@@ -16,6 +17,11 @@ export async function checkHealth(call: GrpcCall): Promise<void> {
 }
 
 /** The status never changes, so the stream stays open without another message. */
-export async function watchHealth(call: GrpcCall): Promise<void> {
+export async function watchHealth(call: GrpcCall, connection: EtcdConnection): Promise<void> {
   call.send([isForServer(await call.readOne(MAX_REQUEST_BYTES)) ? SERVING : SERVICE_UNKNOWN]);
+  if (!call.isOpen) return;
+  connection.healthWatches += 1;
+  call.stream.once('close', () => {
+    connection.healthWatches -= 1;
+  });
 }

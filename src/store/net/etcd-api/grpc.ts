@@ -79,7 +79,7 @@ export class GrpcServer {
     const { ':path': path = '', 'content-type': type } = call.headers;
     if (type?.startsWith('application/grpc') !== true) return call.stream.respond({ ':status': 415 }, { endStream: true });
     if (path === '/grpc.health.v1.Health/Check') return checkHealth(call);
-    if (path === '/grpc.health.v1.Health/Watch') return watchHealth(call);
+    if (path === '/grpc.health.v1.Health/Watch') return watchHealth(call, connection);
     if (method === undefined) {
       const known = /^\/v3(?:lock|election)pb\.\w+\/(\w+)$/.exec(path)?.[1];
       throw known === undefined ? ownError('unimplemented', `there is no method ${path}`) : unimplemented(known);

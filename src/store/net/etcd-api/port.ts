@@ -121,7 +121,7 @@ export class EtcdPort {
     const peer = peerOf(socket);
     const rules = { tokens, needsLogin, needsTls: !isLoopbackHost(host) };
     admission.accepted();
-    connections.add(socket, LOGIN_MS);
+    connections.add(socket, LOGIN_MS, () => connection.healthWatches > 0);
     const connection = new EtcdConnection(socket, rules, admission, connections);
     this.#connections.get(peer)?.socket.destroy();
     this.#connections.set(peer, connection);

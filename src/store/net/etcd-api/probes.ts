@@ -15,7 +15,10 @@ const CHECKS = {
   data_corruption: (node: ProbedNode) => (node.alarms().includes('CORRUPT') ? 'alarm activated: CORRUPT' : null),
   // The keys are in memory, so a node that answers can read them.
   serializable_read: () => null,
-  linearizable_read: async (node: ProbedNode) => ((await node.canRead()) ? null : TIMED_OUT),
+  linearizable_read: async (node: ProbedNode) => {
+    if (!node.hasLeader()) return 'etcdserver: no leader';
+    return (await node.canRead()) ? null : TIMED_OUT;
+  },
 };
 type Check = keyof typeof CHECKS;
 

@@ -1,6 +1,8 @@
 import { once } from 'node:events';
+import { get as getHttp } from 'node:http';
 import { connect } from 'node:http2';
-import { describe, expect, it } from 'vitest';
+import { text } from 'node:stream/consumers';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { answerProbe, type ProbedNode } from '../../../../src/store/net/etcd-api/probes.ts';
 import { EtcdNodes, tokenOf } from './nodes.ts';
 
@@ -18,7 +20,7 @@ describe('the probes', () => {
     ['healthy', '/readyz', 200, /^ok\n$/],
     ['healthy', '/livez?verbose', 200, /^\[\+]serializable_read ok\nok\n$/],
     ['leaderless', '/livez', 200, /^ok/],
-    ['leaderless', '/readyz', 503, /\[-]linearizable_read failed/],
+    ['leaderless', '/readyz', 503, /\[-]linearizable_read failed: etcdserver: no leader/],
     ['leaderless', '/readyz?exclude=linearizable_read', 200, /^ok/],
     ['leaderless', '/readyz/serializable_read', 200, /^ok/],
     ['leaderless', '/health', 503, /"false".*RAFT NO LEADER/],
@@ -40,6 +42,43 @@ describe('the probes', () => {
     await expect.poll(async () => (await get('/readyz')).status).toBe(200);
     for (const headers of [{}, { authorization: tokenOf('peer') }]) expect((await get('/metrics', headers)).status).toBe(401);
     expect(await (await get('/metrics', { authorization: `Bearer ${tokenOf('client')}` })).text()).toContain('# TYPE raftkv_');
+    expect(await (await get('/metrics')).text()).toContain('Authorization: Bearer');
+    const asPassword = (token: string) => get('/metrics', { authorization: `Basic ${btoa(`me:${token}`)}` });
+    expect((await asPassword(tokenOf('client'))).status).toBe(200);
+    for (const token of ['', 'wrong', tokenOf('peer')]) expect((await asPassword(token)).status).toBe(401);
+  });
+
+  it('name the setting for a host name that they refuse', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const [response] = await once(getHttp(`http://${nodes.endpoints[0]}/livez`, { headers: { host: 'raftkv.svc' } }), 'response');
+    expect(await text(response)).toContain('hostNames');
+  });
+
+  it('keep a connection without a login open while it watches the health', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const timers = vi.spyOn(globalThis, 'setTimeout');
+    onTestFinished(() => timers.mockRestore());
+    const session = connect(`http://${nodes.endpoints[0]}`).on('error', () => {});
+    const ask = async (method: string) => {
+      const call = session.request({
+        ':method': 'POST',
+        ':path': `/grpc.health.v1.Health/${method}`,
+        'content-type': 'application/grpc',
+      });
+      await once(call.end(Buffer.alloc(5)), 'data');
+      return call;
+    };
+    const watch = await ask('Watch');
+    const [endLoginTime = () => {}] = timers.mock.calls.find(([, ms]) => ms === 30_000) ?? [];
+    endLoginTime();
+    await ask('Check');
+    watch.close();
+    await expect
+      .poll(() => {
+        endLoginTime();
+        return session.destroyed;
+      })
+      .toBe(true);
   });
 
   it.each([
