@@ -7,6 +7,8 @@ export interface FakeRequest {
   /** Without `/v3/`. */
   readonly path: string;
   readonly token: string | undefined;
+  /** Present if the caller wants a refusal while there is no leader. */
+  readonly needsLeader?: true;
 }
 
 /** An object with `code` is a refusal, a string a page. Null: no answer. Undefined: the default. */
@@ -20,7 +22,12 @@ export async function fakeEtcd(
   const header = { cluster_id: String(ids.cluster ?? 7), member_id: String(ids.member), revision: '9', raft_term: '2' };
   const server = createServer((request, response) => {
     request.resume();
-    const asked = { path: (request.url ?? '').replace('/v3/', ''), token: request.headers.authorization };
+    const { authorization: token, 'grpc-metadata-hasleader': hasLeader } = request.headers;
+    const asked: FakeRequest = {
+      path: (request.url ?? '').replace('/v3/', ''),
+      token,
+      ...(hasLeader === 'true' && { needsLeader: true }),
+    };
     requests.push(asked);
     const body = answer(asked);
     if (body === null) return;

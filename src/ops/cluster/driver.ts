@@ -275,6 +275,13 @@ export function isMembershipChangeAction(action: ClusterAction): action is Membe
   return action.type.endsWith('-member');
 }
 
+/** For actions that may take minutes. Others ignore them. */
+export interface ActionOptions {
+  /** Stops waiting. The error then tells what was done. */
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (line: string) => void;
+}
+
 /** `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active afterwards. */
 export interface ClusterActionResult {
   readonly text: string;
@@ -351,7 +358,7 @@ export interface ClusterDriver {
   noteAcknowledged(written: Written): void;
   /** Whether the operator's folder knows this node. After an interrupted `member remove`, the cluster does not. */
   hasFolderOf?(node: string): boolean;
-  act(action: ClusterAction): Promise<ClusterActionResult>;
+  act(action: ClusterAction, options?: ActionOptions): Promise<ClusterActionResult>;
   /** Makes the driver leave the nodes running when it closes, even if this program launched them. */
   detach(): void;
   /** Heals the faults that this driver injected, stops the nodes if it owns them, and closes all connections. */

@@ -38,10 +38,10 @@ export function assertWritable(gate: WriteProtection | undefined): void {
 /** Wraps a driver so that writes and actions are refused while `gate` is closed. Closing and detaching are always allowed. */
 export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): ClusterDriver {
   const gated =
-    <Argument, Result>(run: (argument: Argument) => Promise<Result>) =>
-    async (argument: Argument): Promise<Result> => {
+    <Args extends unknown[], Result>(run: (...args: Args) => Promise<Result>) =>
+    async (...args: Args): Promise<Result> => {
       assertWritable(gate);
-      return run(argument);
+      return run(...args);
     };
   const kv = driver.kv.wrap(
     (call) => async (method, params, options) => {
@@ -50,5 +50,5 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
     },
     { retryUnknown: gated((options) => driver.kv.retryUnknown(options)) },
   );
-  return driverWith(driver, { kv, gate, act: gated((action) => driver.act(action)) });
+  return driverWith(driver, { kv, gate, act: gated((...args) => driver.act(...args)) });
 }

@@ -7,7 +7,7 @@ import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type ClusterAction, type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
+import { type ActionOptions, type ClusterAction, type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
@@ -67,7 +67,8 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
   const run = async (): Promise<CommandResult> => {
     try {
       if (refusal !== null) throw refusal;
-      if (action !== null) return await runAction(driver, action, context.clusterFlags);
+      const onProgress = (notice: string): void => void context.emit?.({ lines: [notice], json: null, raw: '', notice });
+      if (action !== null) return await runAction(driver, action, context.clusterFlags, { signal: context.signal, onProgress });
       assert(spec.run !== undefined, 'a command has an action or runs');
       return await spec.run(context, args);
     } catch (error) {
@@ -99,9 +100,10 @@ export async function runAction(
   driver: ClusterDriver,
   action: ClusterAction,
   argvFlags?: readonly string[],
+  options?: ActionOptions,
 ): Promise<CommandResult> {
   assertForced(driver, action);
-  const done = await driver.act(action);
+  const done = await driver.act(action, options);
   const { notes = [] } = done;
   const changed = action.type === 'link' && action.instead === true;
   const atPrompt = changed

@@ -2,6 +2,7 @@
 
 import { alignTextColumns } from '../../base/text/columns.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import { cliCommandForCluster } from '../cluster/files/home.ts';
 import { isServing } from '../explain/connectivity.ts';
 import { isEtcd } from '../explain/diagnosis/remedies.ts';
 import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
@@ -145,5 +146,8 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
     // Only rows of the table begin with a node's name.
     ...problems.map((problem) => `! ${describeFinding(problem)}`),
     ...(problems.length === 0 ? [] : ['doctor shows the evidence and the remedies.']),
+    ...(isStopped(cluster) && cluster.dir !== null
+      ? [`The cluster is stopped. Start it with: ${cliCommandForCluster(cluster.dir, 'start')}`]
+      : []),
   ];
 }

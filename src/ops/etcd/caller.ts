@@ -16,6 +16,8 @@ export interface EtcdCallOptions {
   /** Calls this member instead of any endpoint. */
   readonly node?: NodeId | undefined;
   readonly deadlineMs?: number | undefined;
+  /** Ends the retries before the deadline, for a call whose answer may take minutes. */
+  readonly retryForMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -62,6 +64,7 @@ export class EtcdCaller {
   async call<M extends MethodName>(method: M, request: Request<M>, options: EtcdCallOptions = {}): Promise<ResponseOf<M>> {
     const { changes = false, deadlineMs = ETCD_DEADLINE_MS, needsLeader, node, signal } = options;
     const deadline = new ClientCallDeadline(deadlineMs, signal);
+    const retries = new ClientCallDeadline(options.retryForMs ?? deadlineMs, signal);
     let last = new RpcError('NO_QUORUM', { detail: 'the call ended before it was sent' });
     do {
       const candidates = node === undefined ? this.endpoints() : [this.#addressOf(node)];
@@ -87,7 +90,7 @@ export class EtcdCaller {
       }
       if (!mayRetry) break;
       await deadline.sleep(RETRY_DELAY_MS);
-    } while (deadline.remainingMs > RETRY_DELAY_MS);
+    } while (retries.remainingMs > RETRY_DELAY_MS);
     throw last;
   }
 

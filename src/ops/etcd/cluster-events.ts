@@ -93,6 +93,7 @@ export class EtcdClusterEventDetector {
 
   #roleEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
     const [before, after] = [old.status, now.status];
+    if (now.state === 'down') this.#words.forget(now.id);
     if (after === null || now.state !== 'up' || after.role === 'leader') return [];
     const isSame = before?.role === after.role && before.term === after.term && before.leader === after.leader;
     return isSame ? [] : this.#describe(now, after, before === null ? null : '');

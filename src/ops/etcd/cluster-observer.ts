@@ -126,6 +126,19 @@ export class EtcdClusterObserver {
     this.#updateLoad();
   }
 
+  /** Requests the status of one member. Resolves with whether it answered. */
+  async refreshMember(id: NodeId, timeoutMs: number): Promise<boolean> {
+    this.#followMembers();
+    const hasAnswered = await this.#monitors.get(id)?.refresh(timeoutMs);
+    await Promise.all(this.#notes);
+    return hasAnswered === true;
+  }
+
+  describeSilence(id: NodeId): string {
+    const node = this.store.node(id);
+    return node?.unknown || node?.silence || 'it does not answer';
+  }
+
   async readMembers(deadlineMs: number = MEMBERS_EVERY_MS): Promise<void> {
     const { caller } = this.#options;
     const { members } = await caller.call('MemberList', {}, { deadlineMs });

@@ -17,19 +17,19 @@ const MAX_ATTEMPTS = 3;
 
 type Caller = Pick<EtcdCaller, 'call'>;
 
-/** The `silent` ones among the voters are not asked. Each voter that is compared with no other is among the skipped. */
+/** The `silent` ones among the voters are not asked; each comes with its reason. Each voter that is compared with no other is among the skipped. */
 export async function compareMembers(
   caller: Caller,
   voters: readonly NodeId[],
-  silent: readonly NodeId[],
+  silent: ReadonlyMap<NodeId, string>,
   signal: AbortSignal,
 ): Promise<DataComparison> {
   if (voters.length < 2) return { groups: [], skipped: [] };
-  const asked = voters.filter((node) => !silent.includes(node));
+  const asked = voters.filter((node) => !silent.has(node));
   const { groups, skipped } = asked.length < 2 ? { groups: [], skipped: [] } : await compareWithRetries(caller, asked, signal);
   const answered = asked.filter((node) => !skipped.some((each) => each.node === node));
   const alone = answered.length === 1 ? answered.map((node) => ({ node, reason: 'no other member could be asked' })) : [];
-  return { groups, skipped: [...silent.map((node) => ({ node, reason: 'there was no answer' })), ...skipped, ...alone] };
+  return { groups, skipped: [...[...silent].map(([node, reason]) => ({ node, reason })), ...skipped, ...alone] };
 }
 
 async function compareWithRetries(caller: Caller, nodes: readonly NodeId[], signal: AbortSignal): Promise<DataComparison> {

@@ -5,6 +5,7 @@ import { ClusterError } from '../../base/cluster-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type {
+  ActionOptions,
   ClusterAction,
   ClusterActionResult,
   ClusterDriver,
@@ -121,7 +122,8 @@ export class EtcdDriver implements ClusterDriver {
     const { caller } = this.#options;
     // etcd's learners serve neither hashes nor linearizable reads.
     const voters = caller.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
-    const silent = voters.filter((id) => store.node(id)?.state !== 'up');
+    const down = voters.filter((id) => store.node(id)?.state !== 'up');
+    const silent = new Map(down.map((id) => [id, this.#observer.describeSilence(id)]));
     store.updateDatabases({ comparison: await compareMembers(caller, voters, silent, signal) });
   }
 
@@ -140,10 +142,11 @@ export class EtcdDriver implements ClusterDriver {
 
   noteAcknowledged(): void {}
 
-  async act(action: ClusterAction): Promise<ClusterActionResult> {
+  async act(action: ClusterAction, options: ActionOptions = {}): Promise<ClusterActionResult> {
     this.#refuseStrangers(action);
     const { caller, local } = this.#options;
-    const result = await (local?.act(action) ?? runEtcdMaintenanceAction({ caller, observer: this.#observer }, action));
+    const result = await (local?.act(action) ??
+      runEtcdMaintenanceAction({ ...options, caller, observer: this.#observer }, action));
     await this.poll();
     return result;
   }

@@ -4,8 +4,10 @@ import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
+import { ClientCallDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import {
+  type ActionOptions,
   type ClusterAction,
   type ClusterActionResult,
   isMembershipChangeAction,
@@ -13,19 +15,21 @@ import {
 } from '../cluster/driver.ts';
 import { formatHostAndPort } from '../cluster/files/machine-address.ts';
 import { listAlarms } from './alarms.ts';
-import type { EtcdCaller, EtcdCallOptions } from './caller.ts';
+import { ETCD_DEADLINE_MS, type EtcdCaller, type EtcdCallOptions } from './caller.ts';
 import type { EtcdClusterObserver } from './cluster-observer.ts';
 import type { EtcdMember } from './members.ts';
 import type { Request } from './transport/channel.ts';
 import { fromHex, toHex } from './transport/transport.ts';
 
 /** The member rewrites its whole database and answers nothing meanwhile: 15 s for 4 GB were reported. */
-const DEFRAGMENT_MS = 600_000;
+const SLOW_CALL = { deadlineMs: 600_000, retryForMs: ETCD_DEADLINE_MS };
+const PROGRESS_MS = 5_000;
+const CHECK_MS = 3_000;
 const LEADER_MS = 5_000;
 const CHANGE_MS = 10_000;
 const ANY_READ = { key: Buffer.of(0), count_only: true };
 
-export interface MaintenanceContext {
+export interface MaintenanceContext extends ActionOptions {
   readonly caller: EtcdCaller;
   readonly observer: EtcdClusterObserver;
 }
@@ -43,17 +47,19 @@ export async function runEtcdMaintenanceAction(context: MaintenanceContext, acti
     case 'disarm':
       return { text: await disarm(context), fault: null };
     default:
-      throw new ClusterError(`etcd has no ${action.type}, or it works only for members that run on this machine.`);
+      throw new ClusterError(
+        `There is no ${action.type} for this cluster. On etcd, the faults are kill, pause and restart, for members that start --engine etcd runs.`,
+      );
   }
 }
 
 function change<M extends MethodName>(
-  { caller }: MaintenanceContext,
+  { caller, signal }: MaintenanceContext,
   method: M,
   request: Request<M>,
   options: EtcdCallOptions = {},
 ): Promise<ResponseOf<M>> {
-  return caller.call(method, request, { changes: true, needsLeader: true, deadlineMs: CHANGE_MS, ...options });
+  return caller.call(method, request, { changes: true, needsLeader: true, deadlineMs: CHANGE_MS, signal, ...options });
 }
 
 /** Disarms all alarms of an etcd cluster one by one, since etcd has no call that disarms all of them. */
@@ -93,53 +99,80 @@ async function findLeader({ observer }: MaintenanceContext): Promise<NodeId> {
 }
 
 async function compact(context: MaintenanceContext, revision: number | null): Promise<string> {
-  const below = revision ?? (await context.caller.call('Range', ANY_READ)).header?.revision;
-  await change(context, 'Compact', { revision: below, physical: true }, { deadlineMs: DEFRAGMENT_MS });
+  const below = revision ?? (await context.caller.call('Range', ANY_READ, { signal: context.signal })).header?.revision;
+  await waitFor(context, 'the compaction', change(context, 'Compact', { revision: below, physical: true }, SLOW_CALL));
   return `compacted: revisions below ${below} are deleted; defragment gives their room back`;
 }
 
+/** Waits for a call that may take minutes, and reports meanwhile that it still waits. */
+function waitFor<T>({ onProgress }: MaintenanceContext, what: string, call: Promise<T>): Promise<T> {
+  const start = performance.now();
+  const report = (): void => onProgress?.(`still waiting for ${what} after ${Math.round((performance.now() - start) / 1_000)} s`);
+  const timer = setInterval(report, PROGRESS_MS);
+  return call.finally(() => clearInterval(timer));
+}
+
 /**
- * Defragments the databases of etcd members, the followers first and the leader last. Stops at the first member that fails; the
- * error names the members that are done. It also fails in the end if a member did not answer.
+ * Defragments the followers first and the leader last. Skips members that do not answer, and stops at the first other failure
+ * or at an interrupt. Unless all members were defragmented, it throws an error that names those that were.
  */
 async function defragment(context: MaintenanceContext, nodes: readonly NodeId[]): Promise<string> {
-  const { observer } = context;
-  if (observer.store.status.leader === null) await observer.refresh(LEADER_MS);
+  const { observer, onProgress, signal } = context;
+  const interruptible = new ClientCallDeadline(Number.POSITIVE_INFINITY, signal);
+  const answers = async (node: NodeId): Promise<boolean> =>
+    !interruptible.cancelled && (await interruptible.within(observer.refreshMember(node, CHECK_MS))) === true;
+  if (observer.store.status.leader === null) await interruptible.within(observer.refresh(CHECK_MS));
   const { leader } = observer.store.status;
-  // etcd members that do not respond are not defragmented: the call would wait for them until its timeout.
-  const silent = nodes.filter((node) => observer.store.node(node)?.state !== 'up');
-  const order = nodes
-    .filter((node) => !silent.includes(node))
-    .toSorted((one, other) => Number(one === leader) - Number(other === leader));
-  if (order.length === 0) throw new ClusterError(`No answer from ${silent.join(', ')}: nothing was defragmented.`);
+  const order = nodes.toSorted((one, other) => Number(one === leader) - Number(other === leader));
   const done: string[] = [];
-  for (const node of order) {
-    const before = databaseBytes(context, node);
-    try {
-      await change(context, 'Defragment', {}, { node, needsLeader: false, deadlineMs: DEFRAGMENT_MS });
-    } catch (error) {
-      const so = done.length === 0 ? 'no member was defragmented' : `defragmented: ${done.join(', ')}`;
-      throw new ClusterError(`${node} was not defragmented: ${errorMessageOf(error)} (${so})`);
+  const problems: string[] = [];
+  const summary = (...more: readonly string[]): string => {
+    const count = `Defragmented only ${done.length} of ${nodes.length} members: ${done.join(', ')}`;
+    return `${[done.length === 0 ? 'No member was defragmented' : count, ...problems, ...more].join('. ')}.`;
+  };
+  for (const [at, node] of order.entries()) {
+    // A member may have stopped while an earlier one was defragmented.
+    const isReady = observer.store.node(node)?.state === 'up' && (await answers(node));
+    if (interruptible.cancelled) throw new ClusterError(summary());
+    if (!isReady) {
+      onProgress?.(`skipping ${node}: ${observer.describeSilence(node)}`);
+      problems.push(`Skipped ${node}: ${observer.describeSilence(node)}`);
+      continue;
     }
-    await observer.refresh(LEADER_MS);
-    done.push(`${node} ${formatByteSize(before)} to ${formatByteSize(databaseBytes(context, node))}`);
-    // An etcd member answers no requests while it is defragmented. The next one starts only when this one serves again, so that
-    // only one is missing at a time.
-    if (node !== order.at(-1)) await waitUntilServing(context, node);
+    const before = formatByteSize(databaseBytes(context, node));
+    onProgress?.(`defragmenting ${node} (${at + 1} of ${order.length})`);
+    try {
+      await waitFor(context, node, change(context, 'Defragment', {}, { ...SLOW_CALL, node, needsLeader: false }));
+    } catch (error) {
+      const cause = interruptible.cancelled ? '' : `: ${errorMessageOf(error)}`;
+      const isUnknown = error instanceof RpcError && error.outcome === 'unknown';
+      const detail = summary(
+        `${node} ${isUnknown ? 'got the request, and may still carry it out' : 'was not defragmented'}${cause}`,
+      );
+      const lacksQuorum = leader === null && error instanceof RpcError && error.kind === 'NO_QUORUM';
+      throw lacksQuorum ? new RpcError('NO_QUORUM', { detail }) : new ClusterError(detail);
+    }
+    done.push((await answers(node)) ? `${node} ${before} to ${formatByteSize(databaseBytes(context, node))}` : node);
+    // The next member starts only when this one serves again, so that only one is missing at a time.
+    if (!order.slice(at + 1).some((next) => observer.store.node(next)?.state === 'up')) continue;
+    await waitFor(context, `${node} to serve again`, waitUntilServing(context, node)).catch((error: unknown) => {
+      if (interruptible.cancelled) return;
+      const detail = summary(`${node} serves no reads, so the others were not asked: ${errorMessageOf(error)}`);
+      throw error instanceof RpcError ? new RpcError(error.kind, { ...error.data, detail }) : error;
+    });
   }
-  if (silent.length === 0) return `defragmented ${done.join(', ')}`;
-  const count = `${done.length} of ${nodes.length} members`;
-  throw new ClusterError(`Defragmented only ${count}: ${done.join(', ')}. No answer from ${silent.join(', ')}: see doctor.`);
+  if (problems.length > 0) throw new ClusterError(summary());
+  return `defragmented ${done.join(', ')}`;
 }
 
 function databaseBytes({ observer }: MaintenanceContext, id: NodeId): number {
   return observer.store.node(id)?.database?.allocatedBytes ?? 0;
 }
 
-async function waitUntilServing({ caller }: MaintenanceContext, node: NodeId): Promise<void> {
+async function waitUntilServing({ caller, signal }: MaintenanceContext, node: NodeId): Promise<void> {
   // Learners answer no linearizable read.
   const serializable = caller.members.some(({ id, isLearner }) => id === node && isLearner);
-  await caller.call('Range', { ...ANY_READ, serializable }, { node, deadlineMs: CHANGE_MS });
+  await caller.call('Range', { ...ANY_READ, serializable }, { node, deadlineMs: CHANGE_MS, signal });
   await sleep(100);
 }
 

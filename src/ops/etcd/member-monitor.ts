@@ -59,9 +59,10 @@ export class EtcdMemberMonitor {
     this.#cancel?.();
   }
 
-  /** Sends all kinds of status request to the etcd member immediately, whether or not they are due. Never rejects. */
-  async refresh(timeoutMs: number): Promise<void> {
-    for (const question of QUESTIONS) if (!(await this.#ask(question, timeoutMs))) return;
+  /** Sends all kinds of status request to the etcd member immediately, whether or not they are due. Resolves with whether it answered. */
+  async refresh(timeoutMs: number): Promise<boolean> {
+    for (const question of QUESTIONS) if (!(await this.#ask(question, timeoutMs))) return false;
+    return true;
   }
 
   /** Sends one request at a time, so that a slow member never has more than one from this program. */

@@ -1,17 +1,19 @@
 /** Connects to an etcd cluster by the URLs of some or all of its members. */
 import { ClusterError, errorMessageOf, NoAnswerError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
 import { ClientCallDeadline } from '../../client/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';
 import { EtcdDriver } from './etcd-driver.ts';
-import { classifyEtcdFailure, isRefusal } from './transport/call-error.ts';
+import { classifyEtcdFailure, isRefusal, lacksLeader } from './transport/call-error.ts';
 import { type EtcdCredentials, EtcdTransport, OTHER_CLUSTER, toHex } from './transport/transport.ts';
 
 const CONNECT_MS = 5_000;
 const ADVICE = 'Add other members to --endpoints; raftkv-tui attach ENDPOINT --diagnose says which step fails.';
 /** How long the other endpoints are awaited after the first one has answered. */
 const LATE_MS = 300;
+const RETRY_MS = 200;
 
 export interface OpenEtcdOptions {
   readonly watch: boolean;
@@ -38,22 +40,40 @@ export const deriveEtcdClusterName = (clusterId: Int64): string => `etcd-${toHex
 async function listMembers(transport: EtcdTransport): Promise<MemberListResponse> {
   const { endpoints } = transport;
   const failures = new Map<string, unknown>();
-  const asked = endpoints.map(async (url) => {
-    const response = await transport.call({ url }, 'MemberList', {}, { timeoutMs: CONNECT_MS });
-    // Some releases tell their cluster only now, after the login.
-    await transport.connect({ url }, { timeoutMs: CONNECT_MS });
-    return response;
-  });
+  const done = new AbortController();
+  const election = new ClientCallDeadline(CONNECT_MS, done.signal);
+  const asked = endpoints.map((url) => askEndpoint(transport, url, election));
   const all = Promise.all(asked.map((call, at) => call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error))));
   const first = await Promise.any(asked).catch(() => null);
   await new ClientCallDeadline(LATE_MS).within(all);
+  done.abort();
   const reasons = [...failures].map(([url, error]) => `${url}: ${errorMessageOf(error).replace(`${url}: `, '')}`);
   const mixed = reasons.find((reason) => reason.includes(OTHER_CLUSTER));
   if (mixed !== undefined) throw new ClusterError(`The endpoints belong to different clusters. ${mixed}.`);
   if (first !== null) return first;
   const refusal = [...failures.values()].filter(isRefusal).map((error) => classifyEtcdFailure(error, false).error);
-  throw (
-    refusal.find(({ kind }) => kind === 'UNAUTHENTICATED') ??
-    new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`)
-  );
+  const denial = refusal.find(({ kind }) => kind === 'UNAUTHENTICATED');
+  if (denial !== undefined) throw denial;
+  if ([...failures.values()].some(lacksLeader)) throw new RpcError('NO_QUORUM', { detail: reasons.join('; ') });
+  throw new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`);
+}
+
+/** If the list needs a login, this waits for a leader until `election` ends. */
+async function askEndpoint(transport: EtcdTransport, url: string, election: ClientCallDeadline): Promise<MemberListResponse> {
+  const timing = { timeoutMs: CONNECT_MS };
+  try {
+    const response = await transport.call({ url }, 'MemberList', {}, timing);
+    // Some releases tell their cluster only now, after the login.
+    await transport.connect({ url }, timing);
+    // A wrong password fails here. Without a quorum, the cluster opens and shows what needs no login.
+    await transport.logIn({ url }, timing).catch((error: unknown) => {
+      if (classifyEtcdFailure(error, false).error.kind !== 'NO_QUORUM') throw error;
+    });
+    return response;
+  } catch (error) {
+    if (!lacksLeader(error)) throw error;
+    await election.sleep(RETRY_MS);
+    if (election.remainingMs === 0) throw error;
+    return askEndpoint(transport, url, election);
+  }
 }

@@ -51,14 +51,16 @@ function ofDefragmentation(
     .map(({ id }) => id)
     .toSorted((one, other) => Number(one === status.leader) - Number(other === status.leader));
   const max = Math.max(0, ...chosen.map(secondsOf));
-  const each = `${order.join(', then ')}: each answers nothing for about ${max < 1 ? 'a second' : `${Math.ceil(max)} s`}`;
+  const each = `${order.join(', then ')}: each stops answering for about ${max < 1 ? 'a second' : `${Math.ceil(max)} s`}`;
   const { running } = observeMargin(status);
   const voters = listVoters(status);
   const left = voters.filter((id) => running.has(id)).length - 1;
   const quorum = majority(voters.length);
-  const stops = left < quorum ? `; meanwhile ${left} of ${voters.length} answer, so writes stop` : '';
+  const stops = left < quorum ? `; writes stop meanwhile, with only ${left} of ${voters.length} voters left` : '';
   const harm = `${each}${stops}`;
-  return { level: stops === '' && nodes.length === 1 ? 0 : 1, text: `${harm}; gives ${formatByteSize(freed)} back`, harm };
+  const skipped = nodes.filter((id) => !order.includes(id)).map((id) => `; ${id} is skipped, since it cannot be asked`);
+  const text = `${harm}${skipped.join('')}; this gives ${formatByteSize(freed)} back`;
+  return { level: stops === '' && nodes.length === 1 ? 0 : 1, text, harm };
 }
 
 const secondsOf = ({ database }: ObservedNode): number => (database?.allocatedBytes ?? 0) / DEFRAGMENT_BYTES_PER_SECOND;

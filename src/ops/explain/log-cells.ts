@@ -218,6 +218,8 @@ export function countLaggingEntries(node: ObservedNode, cluster: ClusterStatus):
   // A node that does not report may have acknowledged entries after its last status.
   const isReporting = node.state === 'up' && node.status !== null && node.unknown === undefined && node.silence === undefined;
   const match = isReporting ? 0 : (leader.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0);
+  // A new leader of etcd has a match index of 0 for a member that it has not reached, whatever that member has.
+  if (cluster.polling !== undefined && node.status === null && match === 0) return 0;
   return Math.max(0, leader.commitIndex - Math.max(match, knownDurableIndex(node, cluster)));
 }
 

@@ -23,6 +23,7 @@ describe('the exit code of status', () => {
   it('is 0 for a cluster that was stopped', () => {
     const stopped = led.nodes.map((node): ObservedNode => ({ ...node, state: 'down', isStopped: true }));
     expect(clusterStatusExitCode({ ...led, leader: null, nodes: stopped })).toBe(0);
+    expect(formatClusterStatus({ ...led, dir: '/home/demo', nodes: stopped }).at(-1)).toMatch(/stopped.*start --cluster demo/);
   });
 });
 

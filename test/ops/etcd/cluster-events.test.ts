@@ -85,3 +85,12 @@ it('alarms and a database that comes near its quota are told once', () => {
     'n3 alarm NOSPACE disarmed',
   ]);
 });
+
+it('does not say that a leader steps down after its restart', () => {
+  const told = eventsBetween(
+    [clusterStatusOf('n1', 2, 0), 0],
+    [clusterStatusOf('n1', 2, 500, gone('n1')), 1_000],
+    [clusterStatusOf('n3', 3, 2_500), 2_000],
+  );
+  expect(told).toContain('n1 follows n3 in term 3');
+});

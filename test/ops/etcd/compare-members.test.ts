@@ -22,7 +22,7 @@ function compare(members: Readonly<Record<string, Member>>, ...silent: string[])
   return compareMembers(
     { call } as unknown as EtcdCaller,
     Object.keys(members).map(asNodeId),
-    silent.map(asNodeId),
+    new Map(silent.map((id) => [asNodeId(id), 'it is down'])),
     new AbortController().signal,
   );
 }

@@ -143,9 +143,12 @@ it('says in text and exit code that a result is partial', async () => {
   expect(await run('status')).toMatchObject({ exit: 1, out: expect.stringContaining('1 unknown') });
   expect(await run('doctor')).toMatchObject({
     exit: 1,
-    out: expect.stringMatching(/n2 were not compared.*n1 were not compared/s),
+    out: expect.stringMatching(/n2 were not compared: [^\n]*nothing listens.*n1 were not compared/s),
   });
-  expect(await run('defragment', 'all')).toMatchObject({ exit: 1, err: expect.stringMatching(/only 1 of 2.*No answer from n2/) });
+  expect(await run('defragment', 'all')).toMatchObject({
+    exit: 1,
+    err: expect.stringMatching(/defragmenting n1.*only 1 of 2.*Skipped n2: .*nothing listens/s),
+  });
   expect(first.requests.filter(({ path }) => path === 'maintenance/defragment')).toHaveLength(1);
 });
 

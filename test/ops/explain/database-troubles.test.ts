@@ -48,7 +48,7 @@ describe('the preview', () => {
     const well = predictActionConsequence(statusesOfDatabases(), { type: 'defragment', nodes: all });
     expect(well.text).toMatch(/^n2, then n3, then n1: .*gives 18 MiB back$/);
     const ill = predictActionConsequence(statusOfFullDatabase(), { type: 'defragment', nodes: all });
-    expect(ill).toMatchObject({ level: 1, text: expect.stringMatching(/^n2, then n1: .*writes stop/) });
+    expect(ill).toMatchObject({ level: 1, text: expect.stringMatching(/^n2, then n1: .*writes stop.*n3 is skipped/) });
   });
 
   it('of a compaction and of a disarmed alarm that would come back asks first', () => {

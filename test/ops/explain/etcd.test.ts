@@ -5,11 +5,14 @@ import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.t
 import { FrameEncoder } from '../../../src/ops/cluster/recording/frame.ts';
 import { applyRecordingFrame, parseRecordingFrame } from '../../../src/ops/cluster/recording/read-frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
+import { describeConnectionFailure } from '../../../src/ops/etcd/transport/http-client.ts';
 import { findEtcdDatabaseProblems } from '../../../src/ops/explain/database-troubles.ts';
+import { listFindings } from '../../../src/ops/explain/findings.ts';
 import { forecastFault } from '../../../src/ops/explain/forecast.ts';
+import { countLaggingEntries } from '../../../src/ops/explain/log-cells.ts';
 import { predictMemberChange } from '../../../src/ops/explain/member-consequence.ts';
 import { databaseOfMiB, statusesOfDatabases } from '../../support/fake-databases.ts';
-import { withNode } from '../../support/fake-picture.ts';
+import { fakePeer, withNode } from '../../support/fake-picture.ts';
 
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
 
@@ -45,4 +48,32 @@ it("expects an election within etcd's own timeouts", () => {
 it('shows no number of keys for a member without metrics', () => {
   const status = withNode(statusesOfDatabases(), 'n3', { database: databaseOfMiB(1, 1, null) }, { keys: 0 });
   expect(formatClusterStatus(status).find((line) => line.startsWith('n3 '))).toMatch(/36118 +- +- +https/);
+});
+
+const findingsOf = (status: ClusterStatus) => listFindings({ status, events: [], wall: Date.now(), now: performance.now() });
+
+it('blames --cacert for a certificate that only this program does not trust', () => {
+  const error = Object.assign(new Error(), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
+  const unknown = describeConnectionFailure('https://n2:2379', error);
+  expect(unknown).toContain('--cacert');
+  const status = withNode(statusesOfDatabases(), 'n2', { state: 'down', unknown }, null);
+  expect(findingsOf(status).find(({ kind }) => kind === 'certificate')).toMatchObject({
+    text: 'This program does not trust the certificate of n2.',
+    remedy: [{ text: expect.stringContaining('--cacert') }],
+  });
+});
+
+it('names both ways to turn off the check of certificates', () => {
+  expect(findingsOf({ ...statusesOfDatabases(), isUnverified: true }).find(({ kind }) => kind === 'unverified')).toMatchObject({
+    remedy: [{ text: expect.stringMatching(/--insecure-skip-tls-verify.*ETCDCTL_INSECURE_SKIP_TLS_VERIFY/) }],
+  });
+});
+
+it.each([
+  [0, 0],
+  [36_000, 118],
+])('knows the lag of a member that never answered only from its leader (match %d)', (match, lag) => {
+  const unseen = withNode(statusesOfDatabases(), 'n3', { state: 'down' }, null);
+  const status = withNode(unseen, 'n1', {}, { peers: [fakePeer('n3', match)] });
+  expect(status.nodes.map((node) => countLaggingEntries(node, status)).at(-1)).toBe(lag);
 });

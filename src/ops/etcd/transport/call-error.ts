@@ -57,6 +57,10 @@ export function needsLogin(message: string): boolean {
   return /user name is empty|invalid auth token|revision (?:of auth store|in header) is old/.test(message);
 }
 
+export function lacksLeader(error: unknown): error is EtcdCallError {
+  return isRefusal(error) && /no leader/.test(error.message);
+}
+
 /** Requests that etcd refused before it proposed them. Their status code is that of a lost connection. */
 const NOT_PROPOSED = /no leader|rpc not supported for learner|not capable|raft proposal dropped/;
 

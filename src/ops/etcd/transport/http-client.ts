@@ -4,7 +4,7 @@ import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 import { TLSSocket } from 'node:tls';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { onAbort } from '../../../client/deadline.ts';
-import { describeConnectError } from '../../../store/net/connect-problem.ts';
+import { classifyConnectFailure, describeConnectError } from '../../../store/net/connect-problem.ts';
 import { EtcdCallError, timeoutError } from './call-error.ts';
 import { MAX_RESPONSE_BYTES, type Timing, type TlsOptions } from './channel.ts';
 
@@ -82,7 +82,8 @@ export function describeConnectionFailure(url: string, error: unknown): string {
   const code = systemErrorCodeOf(error) ?? '';
   if (/ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/.test(code))
     return 'the server wants a client certificate of its own authority: --cert FILE --key FILE';
-  return describeConnectError(url.replace(/^http/, 'ws'), error).replace(/\bws(s?):\/\//g, 'http$1://');
+  const text = describeConnectError(url.replace(/^http/, 'ws'), error).replace(/\bws(s?):\/\//g, 'http$1://');
+  return classifyConnectFailure(text) === 'untrusted' ? `${text} with --cacert FILE` : text;
 }
 
 export async function readBody(response: IncomingMessage, { timeoutMs }: Timing): Promise<string> {

@@ -8,7 +8,7 @@
 import { ClientCallDeadline, TIMED_OUT } from '../../../client/deadline.ts';
 import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
-import { EtcdCallError, isRefusal, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
+import { EtcdCallError, isRefusal, lacksLeader, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
 import type { Channel, Request, Timing, TlsOptions } from './channel.ts';
 import { HttpClient } from './http-client.ts';
 import { identify, openChannel, readMemberId } from './open-channel.ts';
@@ -55,6 +55,8 @@ export const OTHER_CLUSTER = 'it belongs to another cluster';
 const CONNECT_MS = 5_000;
 /** For this long after a response, a write needs no check that the member responds. */
 const TRUSTED_MS = 3_000;
+/** Many releases answer these without a token. They do not wait for a login, which needs a quorum. */
+const OPEN_METHODS: readonly MethodName[] = ['Status', 'MemberList'];
 
 export class EtcdTransport {
   readonly meter: EtcdRequestRateMeter = new EtcdRequestRateMeter();
@@ -98,6 +100,11 @@ export class EtcdTransport {
     await this.#connect(address, timing);
   }
 
+  /** Checks the password, if there is one. */
+  async logIn(address: Address, timing: Timing): Promise<void> {
+    await this.#tokenFor(address, timing);
+  }
+
   async call<M extends MethodName>(
     address: Address,
     method: M,
@@ -106,7 +113,8 @@ export class EtcdTransport {
   ): Promise<ResponseOf<M>> {
     const deadline = new ClientCallDeadline(options.timeoutMs);
     for (let isRetry = false; ; isRetry = true) {
-      const { connection, token } = await this.#prepare(address, { ...options, timeoutMs: deadline.remainingMs });
+      const isOpen = !isRetry && OPEN_METHODS.includes(method);
+      const { connection, token } = await this.#prepare(address, { ...options, timeoutMs: deadline.remainingMs }, isOpen);
       try {
         const response = await connection.channel.call(method, request, { ...options, timeoutMs: deadline.remainingMs, token });
         this.#noteResponse(address.url, connection, 'header' in response ? response.header : undefined);
@@ -157,16 +165,24 @@ export class EtcdTransport {
   }
 
   /** Does all that comes before a request. A failure here means that the request was not sent. */
-  async #prepare(address: Address, options: TransportOptions): Promise<{ connection: Connection; token: string | null }> {
+  async #prepare(
+    address: Address,
+    options: TransportOptions,
+    maySkipLogin = false,
+  ): Promise<{ connection: Connection; token: string | null }> {
     const { timeoutMs, signal } = options;
     const deadline = new ClientCallDeadline(timeoutMs);
     try {
       let connection = await this.#connect(address, options);
       if (options.changes === true && performance.now() - connection.answeredAt > TRUSTED_MS) {
-        const status = await connection.channel.call('Status', {}, { timeoutMs: timeoutMs / 2, signal }).catch(nullIfRefused);
+        const timing = { timeoutMs: Math.min(timeoutMs / 2, CONNECT_MS), signal };
+        const status = await connection.channel.call('Status', {}, timing).catch(nullIfRefused);
         this.#noteResponse(address.url, connection, status?.header);
       }
-      const token = await this.#tokenFor(address, { timeoutMs: deadline.remainingMs, signal });
+      const skipsLogin = maySkipLogin && connection.header !== null;
+      const token = skipsLogin
+        ? (this.#token ?? null)
+        : await this.#tokenFor(address, { timeoutMs: deadline.remainingMs, signal });
       connection = await this.#connect(address, { timeoutMs: deadline.remainingMs, signal });
       if (connection.header === null && connection.pageId !== null) {
         const { header } = await identify(connection.channel, { timeoutMs: deadline.remainingMs, signal, token });
@@ -233,7 +249,11 @@ export class EtcdTransport {
     if (this.#login === null) return null;
     if (this.#token !== undefined) return this.#token;
     // All members accept the token of one. Each endpoint has a login of its own, so that a silent one delays no other.
-    const logIn = (at: string): Promise<string | null> => shared(this.#logins, at, timing, () => this.#logIn(at));
+    const logIn = (at: string): Promise<string | null> =>
+      shared(this.#logins, at, timing, () => this.#logIn(at)).catch((error: unknown) => {
+        if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') throw error;
+        throw new EtcdCallError(`${error.message} to the login, which needs a quorum`, error);
+      });
     const token = await (this.endpoints.includes(url) ? logIn(url) : firstSuccess(this.endpoints.map(logIn)));
     this.#token = token;
     return token;
@@ -243,9 +263,10 @@ export class EtcdTransport {
     const timing = { timeoutMs: CONNECT_MS, signal: this.#closed.signal };
     const { channel } = await this.#connect({ url }, timing);
     try {
-      return (await channel.call('Authenticate', this.#login ?? {}, timing)).token;
+      return (await channel.call('Authenticate', this.#login ?? {}, { ...timing, needsLeader: true })).token;
     } catch (error) {
       if (isRefusal(error) && /authentication is not enabled/.test(error.message)) return null;
+      if (lacksLeader(error)) throw new EtcdCallError(`${url}: it answers, but has no leader, so the login fails`, error);
       throw error;
     }
   }

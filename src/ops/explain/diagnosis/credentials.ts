@@ -82,6 +82,13 @@ function findInvalidCertificates(cluster: ClusterStatus, failed: readonly Failed
 
 function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
   const found = failed.filter(({ cause }) => cause === 'untrusted');
+  // etcd reports no failures between its members, so these connections are all from this program.
+  if (isEtcd(cluster) && found.length > 0) {
+    const nodes = found.map(({ to }) => to);
+    const text = `This program does not trust the certificate of ${list(nodes)}.`;
+    const remedy = [byHand(`add the authority of ${list(nodes)}, with any intermediate one, to the file of --cacert`)];
+    return [{ kind: 'certificate', severity: 'error', nodes, text, evidence: found.map(describe), remedy }];
+  }
   return blameEnds(cluster, found).map(({ nodes, evidence }) => {
     const finding = { kind: 'certificate', severity: 'error', evidence } as const;
     if (nodes.includes(SELF)) {
@@ -89,10 +96,7 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
       return { ...finding, nodes: [], text, remedy: [byHand('use the ca.crt of this cluster')] };
     }
     const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority.`;
-    const remedy = isEtcd(cluster)
-      ? renewCertificates(cluster, nodes)
-      : [replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart')];
-    return { ...finding, nodes, text, remedy };
+    return { ...finding, nodes, text, remedy: [replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart')] };
   });
 }
 

@@ -147,7 +147,7 @@ function findUnverifiedTls({ status }: DiagnosisContext): readonly Finding[] {
       kind: 'unverified',
       nodes: [],
       text,
-      remedy: [byHand('give --cacert FILE instead of --insecure-skip-tls-verify')],
+      remedy: [byHand('give --cacert FILE, and neither --insecure-skip-tls-verify nor ETCDCTL_INSECURE_SKIP_TLS_VERIFY')],
     },
   ];
 }

@@ -1,0 +1,82 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import type { ActionOptions } from '../../../src/ops/cluster/driver.ts';
+import { createWriteProtection, withWriteGate } from '../../../src/ops/cluster/write-gate.ts';
+import { openEtcdCluster } from '../../../src/ops/etcd/open-etcd.ts';
+import { NO_CREDENTIALS } from '../../../src/ops/etcd/transport/transport.ts';
+import { type FakeRequest, fakeEtcd } from '../../support/fake-etcd.ts';
+
+const STATUS = { version: '3.4.23', leader: '1', raftIndex: '8', raftTerm: '2', dbSize: '4096' };
+const DEFRAGMENT = 'maintenance/defragment';
+
+/** Two members, of which n1 leads. A request gets no answer if `hangs` says so. */
+async function openPair(hangs: (member: number, request: FakeRequest) => boolean) {
+  const listed: object[] = [];
+  const members = await Promise.all(
+    [1, 2].map((member) =>
+      fakeEtcd({ member }, (request) =>
+        hangs(member, request)
+          ? null
+          : { 'cluster/member/list': { members: listed }, 'maintenance/status': STATUS }[request.path],
+      ),
+    ),
+  );
+  listed.push(...members.map(({ url }, at) => ({ ID: at + 1, name: `n${at + 1}`, clientURLs: [url] })));
+  const urls = members.map(({ url }) => url);
+  const etcd = await openEtcdCluster(urls, { watch: false, credentials: NO_CREDENTIALS });
+  onTestFinished(() => etcd.close());
+  await etcd.refresh(20_000);
+  const driver = withWriteGate(etcd, createWriteProtection({ isOpen: true, pinned: null }));
+  const defragment = (options: ActionOptions = {}) =>
+    driver.act({ type: 'defragment', nodes: ['n1', 'n2'].map(asNodeId) }, options);
+  return { defragment, driver, members };
+}
+
+describe('defragment', () => {
+  it('reports each member, and skips one that falls silent before its turn', async () => {
+    let hasBegun = false;
+    const { defragment, members } = await openPair((member, { path }) => {
+      hasBegun ||= path === DEFRAGMENT;
+      return hasBegun && member === 1;
+    });
+    const lines: string[] = [];
+    await expect(defragment({ onProgress: (line) => lines.push(line) })).rejects.toThrow(
+      /only 1 of 2 members: n2 .*Skipped n1: /,
+    );
+    expect(lines).toEqual(expect.arrayContaining(['defragmenting n2 (1 of 2)', expect.stringMatching(/^skipping n1: /)]));
+    expect(members[0]?.requests.map(({ path }) => path)).not.toContain(DEFRAGMENT);
+  });
+
+  it('says that it waits, and after an interrupt what is done and what is unknown', async () => {
+    const interrupt = new AbortController();
+    const { defragment } = await openPair((member, { path }) => member === 1 && path === DEFRAGMENT);
+    const onProgress = (line: string): void => {
+      if (line.startsWith('still waiting for n1')) interrupt.abort();
+    };
+    await expect(defragment({ signal: interrupt.signal, onProgress })).rejects.toThrow(
+      /only 1 of 2 members: n2 .*n1 got the request, and may still carry it out/,
+    );
+  });
+
+  it('asks no further member after an interrupt', async () => {
+    const { defragment, members } = await openPair(() => false);
+    await expect(defragment({ signal: AbortSignal.abort() })).rejects.toThrow(/No member was defragmented/);
+    expect(members.flatMap(({ requests }) => requests).map(({ path }) => path)).not.toContain(DEFRAGMENT);
+  });
+});
+
+it('stops waiting for a compaction at an interrupt', async () => {
+  const interrupt = new AbortController();
+  const { driver } = await openPair((_, { path }) => {
+    if (path === 'kv/compaction') interrupt.abort();
+    return interrupt.signal.aborted;
+  });
+  await expect(driver.act({ type: 'compact', revision: 5 }, { signal: interrupt.signal })).rejects.toMatchObject({
+    outcome: 'unknown',
+  });
+});
+
+it('names the faults that work on etcd', async () => {
+  const { driver } = await openPair(() => false);
+  await expect(driver.act({ type: 'undo' })).rejects.toThrow(/kill, pause and restart/);
+});
