@@ -123,7 +123,7 @@ export class EtcdDriver implements ClusterDriver {
     // etcd's learners serve neither hashes nor linearizable reads.
     const voters = caller.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
     const down = voters.filter((id) => store.node(id)?.state !== 'up');
-    const silent = new Map(down.map((id) => [id, this.#observer.describeSilence(id)]));
+    const silent = new Map(down.map((id) => [id, `${id} cannot be asked (${this.#observer.describeSilence(id)})`]));
     store.updateDatabases({ comparison: await compareMembers(caller, voters, silent, signal) });
   }
 
