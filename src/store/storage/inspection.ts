@@ -123,6 +123,7 @@ function summarize(
       ? []
       : [{ last: newest.snapshot.last, sizeBytes: stateBytesOf(newest.snapshot), file: `${snapDir}/${names.at(-1) ?? ''}` }];
   const { torn, damage } = plan.scanned;
+  const historyError = newest?.snapshot.historyError;
   return {
     dir,
     owner: identity,
@@ -145,6 +146,7 @@ function summarize(
       ...copies.flatMap(({ problem }) => (problem === null ? [] : [problem])),
       ...(damage === null ? [] : [damageOf(damage)]),
       ...older.flatMap((one) => ('last' in one ? [] : [one])),
+      ...(historyError instanceof StorageError ? [damageOf(historyError)] : []),
     ],
   };
 }

@@ -3,6 +3,8 @@ import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
 import type { SentSnapshot, SnapshotReceiveResult, SnapshotWithHistory } from '../../../../src/store/replica/ports.ts';
+import type { Disk } from '../../../../src/store/storage/disk.ts';
+import { inspectDataDirectory } from '../../../../src/store/storage/inspection.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
 import { AppliedStore } from '../../../support/applied-store.ts';
@@ -132,6 +134,22 @@ describe('a history file', () => {
     const expected = { snapshot: { historyError: { kind: 'corrupt' } }, machine: { compactedBelow: REVISION } };
     expect(new Folder(damaged.disk.copy()).opened.recovered.snapshot).toMatchObject(expected);
     expect(new Folder().receive(damaged, whole)).toMatchObject(expected);
+  });
+
+  it('that is damaged is named by an inspection', () => {
+    const { disk, historyPath: file } = new Folder(leader.disk.copy());
+    disk.flip(file, 1_000, 0);
+    const found: unknown[] = [];
+    // An inspection copies the properties of its disk.
+    const methods = {
+      list: disk.list.bind(disk),
+      open: disk.open.bind(disk),
+      read: disk.read.bind(disk),
+      syncDir: disk.syncDir.bind(disk),
+    };
+    inspectDataDirectory(methods as Disk, DIR, (_, inspection) => found.push(inspection));
+    disk.run();
+    expect(found).toMatchObject([{ damage: [{ file }], isWhole: true, snapshots: [{ sizeBytes: alone.sizeBytes }] }]);
   });
 
   it('that was deleted is not offered again', () => {
