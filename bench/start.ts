@@ -101,8 +101,10 @@ async function measure(dir: string): Promise<void> {
   const begun = performance.now();
   const atBegin = process.cpuUsage();
   let atLog = atBegin;
-  const opened = await open(dir, ({ reading }) => {
-    if (reading === 'log') atLog = process.cpuUsage();
+  let atHistory = atBegin;
+  const opened = await open(dir, (progress) => {
+    if (progress.reading === 'log') atLog = process.cpuUsage();
+    if (progress.reading === 'snapshot' && progress.file.endsWith('.snap')) atHistory = process.cpuUsage();
   });
   const atApply = process.cpuUsage();
   const machine = opened.recovered.snapshot?.machine ?? new KvStateMachine();
@@ -128,7 +130,8 @@ async function measure(dir: string): Promise<void> {
       applied,
       ms: Math.round(ms),
       cpuSeconds: seconds(atBegin, atEnd),
-      snapshotSeconds: seconds(atBegin, atLog),
+      snapshotSeconds: seconds(atBegin, atHistory),
+      historySeconds: seconds(atHistory, atLog),
       logSeconds: seconds(atLog, atApply),
       applySeconds: seconds(atApply, atEnd),
       majorCollections: major.length,
@@ -152,8 +155,9 @@ if (values.measure) {
       const args = [import.meta.filename, '--measure', '--dir', dir, '--history', values.history];
       const line = execFileSync(process.execPath, args, { encoding: 'utf8' });
       process.stdout.write(line);
-      const { snapshotSeconds, logSeconds, applySeconds, applied } = JSON.parse(line);
+      const { snapshotSeconds, historySeconds, logSeconds, applySeconds, applied } = JSON.parse(line);
       record(`start: reading a snapshot of ${keys.toLocaleString('en')} keys`, snapshotSeconds, 's');
+      record('start: reading its history', historySeconds, 's');
       record('start: reading the log', logSeconds, 's');
       record(`start: applying ${applied.toLocaleString('en')} entries`, applySeconds, 's');
     }

@@ -209,7 +209,10 @@ export class SnapshotManager {
     if (this.#isRequested) return grown > 0;
     const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
     const isLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
-    return isLong && this.#bytesSince >= factor * share * (this.#options.store.newest?.sizeBytes ?? 0);
+    if (!isLong) return false;
+    // Waiting for a share of both files together would leave a large store more entries to apply at a start.
+    const { sizeBytes = 0, historyBytes = 0 } = this.#options.store.newest ?? {};
+    return this.#bytesSince >= factor * share * Math.max(sizeBytes - historyBytes, historyBytes);
   }
 
   #checkHistory(snapshot: SnapshotWithHistory | null): void {

@@ -31,7 +31,7 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
     },
     write: ({ last }: SnapshotMetadata, _cut: unknown, done: (error: null, snapshot: StoredSnapshot) => void) => {
       taken.push(last.index);
-      newest = { last, configuration, sizeBytes: 100, checksum: 0 } as unknown as StoredSnapshot;
+      newest = { last, configuration, sizeBytes: 160, historyBytes: 60, checksum: 0 } as unknown as StoredSnapshot;
       done(null, newest);
       return () => {};
     },

@@ -27,7 +27,9 @@ export function loadHistory(
   done: (history: HistoryOutcome) => void,
 ): void {
   const restorer = new HistoryRestorer();
-  readVerifiedSnapshotFile({ ...options, restores: false, onChunk: (chunk) => restorer.add(chunk) }, (error, loaded) => {
+  // The checksums find damage, and nothing identifies this file by its SHA-256, which would add a fifth to the time.
+  const reading = { ...options, restores: false, checksHash: false, onChunk: (chunk: Buffer) => restorer.add(chunk) };
+  readVerifiedSnapshotFile(reading, (error, loaded) => {
     if (error !== null) return done({ historyError: error });
     try {
       restorer.finish(machine);

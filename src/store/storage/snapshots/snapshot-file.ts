@@ -129,6 +129,8 @@ export interface SnapshotLoadOptions {
   readonly sessionLimits?: ClientSessionLimits | undefined;
   /** Receives the chunks of a file from which no state machine is restored. */
   readonly onChunk?: (chunk: Buffer) => void;
+  /** Default: true. */
+  readonly checksHash?: boolean;
   readonly onProgress?: (readBytes: number) => void;
 }
 
@@ -166,7 +168,7 @@ class SnapshotReading {
     this.#options = options;
     const restore = options.restores ? new SnapshotRestorer(options.sessionLimits) : null;
     this.#restore = restore;
-    this.#parser = new SnapshotParser(options.clusterId, options.onChunk ?? ((chunk) => restore?.add(chunk)));
+    this.#parser = new SnapshotParser(options.clusterId, options.onChunk ?? ((chunk) => restore?.add(chunk)), options.checksHash);
   }
 
   run(done: ErrorFirstResultCallback<LoadedSnapshot>): void {

@@ -137,6 +137,7 @@ export class SnapshotParser {
   mayBeStale = false;
   readonly #clusterId: string | null;
   readonly #onChunk: (chunk: Buffer) => void;
+  readonly #checksHash: boolean;
   readonly #hash = createHash('sha256');
   /** The snapshot's incomplete header or frame at the end of the last portion, to which the next portion is added. */
   #rest = Buffer.allocUnsafeSlow(FIRST_REST_BYTES);
@@ -146,8 +147,12 @@ export class SnapshotParser {
   #footer: SnapshotFooter | null = null;
   #head: Pick<SnapshotMetadata, 'last' | 'time'> | null = null;
 
-  /** `clusterId`: the cluster to which the snapshot must belong; null accepts any cluster. */
-  constructor(clusterId: string | null, onChunk: (chunk: Buffer) => void) {
+  /**
+   * `clusterId`: the cluster to which the snapshot must belong; null accepts any cluster. Without `checksHash`, only the chain
+   * of checksums is verified.
+   */
+  constructor(clusterId: string | null, onChunk: (chunk: Buffer) => void, checksHash = true) {
+    this.#checksHash = checksHash;
     this.#clusterId = clusterId;
     this.#onChunk = onChunk;
   }
@@ -238,7 +243,7 @@ export class SnapshotParser {
     if (length > bodyBytes) {
       this.#takeFooter(body);
     } else {
-      this.#hash.update(bytes.subarray(0, end));
+      if (this.#checksHash) this.#hash.update(bytes.subarray(0, end));
       this.#give(body);
     }
     return true;
@@ -262,7 +267,7 @@ export class SnapshotParser {
     const checked = footerShape().safeParse(value);
     if (!checked.success) this.#fail('the footer is not what it should be');
     const { index, term: inTerm, time, configuration, configuredAt, keys, sessions, state, hash } = checked.data;
-    if (hash !== this.#hash.digest('hex')) this.#fail('the hash of the snapshot is wrong');
+    if (this.#checksHash) this.#checkHash(hash);
     const head = this.#head;
     if (head?.last.index !== index || head.last.term !== inTerm || head.time !== time) this.#fail('header and footer differ');
     const members = (of: readonly string[]) => of.map(asNodeId);
@@ -281,6 +286,10 @@ export class SnapshotParser {
       counts: { keys, sessions, hash: state },
       hash,
     };
+  }
+
+  #checkHash(hash: string): void {
+    if (hash !== this.#hash.digest('hex')) this.#fail('the hash of the snapshot is wrong');
   }
 
   #fail(detail: string): never {
