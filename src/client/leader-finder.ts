@@ -42,7 +42,7 @@ export class LeaderFinder {
   #survey: Promise<LeaderSurveyResult> | null = null;
   #learnedAt = performance.now();
   #idleTimer: NodeJS.Timeout | undefined;
-  #troubles: readonly string[] = [];
+  #failures: readonly string[] = [];
 
   constructor(pool: NodeConnectionPool, endpoints: readonly NodeEndpoint[]) {
     this.#pool = pool;
@@ -91,7 +91,7 @@ export class LeaderFinder {
 
   /** Reasons why the client's last search found no leader; empty if it found one. */
   get failures(): readonly string[] {
-    return this.#troubles;
+    return this.#failures;
   }
 
   /** Whether the client's calls for the leader go through this follower. */
@@ -107,7 +107,7 @@ export class LeaderFinder {
       pauseMs = Math.min(2 * pauseMs, this.#pool.stretch(LONGEST_PAUSE_MS))
     ) {
       if (this.#target !== null) return this.#target;
-      const survey = await deadline.within(this.#ask());
+      const survey = await deadline.within(this.#joinSurvey());
       if (this.#target !== null) return this.#target;
       if (survey !== TIMED_OUT && survey.refusal !== null) throw survey.refusal;
       // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
@@ -131,7 +131,7 @@ export class LeaderFinder {
   }
 
   /** Returns a member's newest address that is not known to fail, or else the one that failed first. */
-  #named(id: string | null): NodeEndpoint | undefined {
+  #addressOf(id: string | null): NodeEndpoint | undefined {
     const all = this.#endpoints.filter((each) => id !== null && each.id === id);
     const usable = all.filter((each) => !this.#unreachable.has(each));
     if (usable.length === 0) return [...this.#unreachable].find((each) => all.includes(each));
@@ -146,7 +146,7 @@ export class LeaderFinder {
   follow(hint: LeaderHint, from: NodeEndpoint): NodeEndpoint | null {
     const known = this.#endpointOf(hint, from);
     if (known === from || (known === null && hint.leader === null)) return null;
-    if (known === null || this.#unreachable.has(known)) return this.#passThrough(from);
+    if (known === null || this.#unreachable.has(known)) return this.#relayThrough(from);
     known.id ??= hint.leader;
     this.#target = known;
     return known;
@@ -154,22 +154,22 @@ export class LeaderFinder {
 
   /** A node that cannot be reached at its known address may have moved to the URL in the hint. */
   #endpointOf({ leader, url }: LeaderHint, from: NodeEndpoint): NodeEndpoint | null {
-    const named = this.#named(leader);
+    const named = this.#addressOf(leader);
     if (named !== undefined && !this.#unreachable.has(named)) return named;
-    const there = this.#endpoints.find((each) => url !== null && sameUrl(each.url, url)) ?? this.#adopt(url, from);
-    return there === null || this.#unreachable.has(there) ? (named ?? there) : there;
+    const atUrl = this.#endpoints.find((each) => url !== null && sameUrl(each.url, url)) ?? this.#adopt(url, from);
+    return atUrl === null || this.#unreachable.has(atUrl) ? (named ?? atUrl) : atUrl;
   }
 
   /** Asks all nodes while the presumed leader `silent` does not respond. If another node leads, turns to it. */
   async findsNewerLeader(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
-    const survey = await deadline.within(this.#ask(silent));
+    const survey = await deadline.within(this.#joinSurvey(silent));
     return survey !== TIMED_OUT && survey.leader !== null && survey.leader !== silent;
   }
 
   /** Asks all nodes if the id is unknown. Null if no node has it. */
   async byId(id: string, deadline: ClientCallDeadline): Promise<NodeEndpoint | null> {
-    const find = (): NodeEndpoint | null => this.#named(id) ?? null;
-    if (find() === null && this.#endpoints.some((each) => each.id === null)) await deadline.within(this.#ask());
+    const find = (): NodeEndpoint | null => this.#addressOf(id) ?? null;
+    if (find() === null && this.#endpoints.some((each) => each.id === null)) await deadline.within(this.#joinSurvey());
     return find();
   }
 
@@ -205,7 +205,7 @@ export class LeaderFinder {
       const isUsed = this.#given.has(endpoint) || endpoint === this.#target || this.#pool.current(endpoint) !== null;
       if (isUsed || members.some(({ url }) => sameUrl(url, endpoint.url))) continue;
       // A member may still listen at its old address after the new one was announced.
-      const isMoving = members.some(({ id }) => id === endpoint.id) && this.#named(endpoint.id) === endpoint;
+      const isMoving = members.some(({ id }) => id === endpoint.id) && this.#addressOf(endpoint.id) === endpoint;
       if (isMoving) continue;
       this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1);
       this.#unreachable.delete(endpoint);
@@ -222,7 +222,7 @@ export class LeaderFinder {
   #learnMember({ id, url }: { readonly id: string; readonly url: string }, from: NodeEndpoint): void {
     if (this.#endpoints.some((each) => each.id === id && sameUrl(each.url, url))) return;
     this.#announced.set(id, { url, from });
-    const known = this.#named(id);
+    const known = this.#addressOf(id);
     if (known === undefined || this.#unreachable.has(known)) this.#adoptAnnounced(id);
   }
 
@@ -231,9 +231,9 @@ export class LeaderFinder {
     if (id === null || announced === undefined) return;
     this.#announced.delete(id);
     const { from, url } = announced;
-    const there = this.#endpoints.find((each) => sameUrl(each.url, url)) ?? this.#adopt(url, from);
+    const atUrl = this.#endpoints.find((each) => sameUrl(each.url, url)) ?? this.#adopt(url, from);
     // An open connection has shown which node listens there.
-    if (there !== null && (there.id === null || this.#pool.current(there) === null)) there.id = id;
+    if (atUrl !== null && (atUrl.id === null || this.#pool.current(atUrl) === null)) atUrl.id = id;
   }
 
   #adopt(url: string | null, from: NodeEndpoint): NodeEndpoint | null {
@@ -249,21 +249,21 @@ export class LeaderFinder {
     else this.#target = follower;
   }
 
-  #passThrough(follower: NodeEndpoint): NodeEndpoint {
+  #relayThrough(follower: NodeEndpoint): NodeEndpoint {
     this.#relay = { endpoint: follower, until: performance.now() + RELAY_MS };
     this.#target = follower;
     return follower;
   }
 
   /** Asks all nodes for the leader. A client runs only one such survey at a time; all waiting calls share it. */
-  #ask(silent: NodeEndpoint | null = null): Promise<LeaderSurveyResult> {
-    this.#survey ??= this.#askAll(silent).finally(() => {
+  #joinSurvey(silent: NodeEndpoint | null = null): Promise<LeaderSurveyResult> {
+    this.#survey ??= this.#runSurvey(silent).finally(() => {
       this.#survey = null;
     });
     return this.#survey;
   }
 
-  async #askAll(silent: NodeEndpoint | null): Promise<LeaderSurveyResult> {
+  async #runSurvey(silent: NodeEndpoint | null): Promise<LeaderSurveyResult> {
     // The search for the leader waits for learned endpoints that failed last time only if no endpoint given by the caller can be
     // reached.
     const isGivenReachable = [...this.#given].some((endpoint) => !this.#unreachable.has(endpoint));
@@ -276,7 +276,7 @@ export class LeaderFinder {
     for (const endpoint of failed) this.#unreachable.add(endpoint);
     // Without a leader, a node that answers may be a leftover copy on the member's old machine.
     for (const { id } of leader === null ? [...this.#endpoints] : failed) this.#adoptAnnounced(id);
-    this.#troubles = leader === null ? survey.troubles : [];
+    this.#failures = leader === null ? survey.reasons : [];
     if (leader !== null) this.#target = leader;
     else if (follower !== null) this.#followNamed(follower.leader, follower.endpoint);
     return survey;

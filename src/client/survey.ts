@@ -7,9 +7,9 @@ import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
 /** After this time, the search for the leader ends if any node has responded. */
-const ANSWER_PATIENCE_MS = 500;
+const STATUS_TIMEOUT_MS = 500;
 
-const Standing = z.object({
+const RoleStatus = z.object({
   id: z.string().min(1).max(64),
   role: z.string(),
   term: z.int().min(0),
@@ -24,15 +24,15 @@ export interface LeaderSurveyResult {
   readonly follower: { readonly endpoint: NodeEndpoint; readonly leader: string } | null;
   readonly failed: readonly NodeEndpoint[];
   /** Reasons why nodes did not respond or cannot elect a leader, for the client's error messages. */
-  readonly troubles: readonly string[];
+  readonly reasons: readonly string[];
   /** The error if no node responded and at least one refused the token, is full or belongs to another cluster. */
   readonly refusal: RpcError | null;
 }
 
 interface Answer {
   readonly endpoint: NodeEndpoint;
-  readonly standing: z.infer<typeof Standing> | null;
-  readonly trouble: unknown;
+  readonly status: z.infer<typeof RoleStatus> | null;
+  readonly problem: unknown;
   readonly refusal: RpcError | null;
 }
 
@@ -52,11 +52,11 @@ export async function surveyNodesForLeader(
   await new Promise<void>((resolve) => {
     // After this time, the response of a single node is enough for the search for the leader. Slower connections continue to
     // open, for the next search.
-    const enough = setTimeout(() => {
-      if (answers.some(({ standing }) => standing !== null)) resolve();
-    }, ANSWER_PATIENCE_MS);
+    const timer = setTimeout(() => {
+      if (answers.some(({ status }) => status !== null)) resolve();
+    }, STATUS_TIMEOUT_MS);
     const end = (): void => {
-      clearTimeout(enough);
+      clearTimeout(timer);
       resolve();
     };
     for (const endpoint of endpoints) {
@@ -67,31 +67,31 @@ export async function surveyNodesForLeader(
     }
   });
   const leader = leaderOf(answers)?.endpoint ?? null;
-  const unanswered = answers.every(({ standing }) => standing === null);
+  const unanswered = answers.every(({ status }) => status === null);
   return {
     leader,
     follower: followerOf(answers),
-    failed: endpoints.filter((each) => !answers.some(({ endpoint, standing }) => endpoint === each && standing !== null)),
-    troubles: summarizeNodeFailures(answers),
+    failed: endpoints.filter((each) => !answers.some(({ endpoint, status }) => endpoint === each && status !== null)),
+    reasons: summarizeNodeFailures(answers),
     refusal: unanswered ? (answers.find(({ refusal }) => refusal !== null)?.refusal ?? null) : null,
   };
 }
 
 function isConclusive(answers: readonly Answer[], total: number): boolean {
-  const terms = answers.flatMap(({ standing }) => standing?.term ?? []);
-  return 2 * terms.length > total && leaderOf(answers)?.standing?.term === Math.max(...terms);
+  const terms = answers.flatMap(({ status }) => status?.term ?? []);
+  return 2 * terms.length > total && leaderOf(answers)?.status?.term === Math.max(...terms);
 }
 
 function leaderOf(answers: readonly Answer[]): Answer | null {
-  const leaders = answers.filter(({ standing }) => standing?.role === 'leader');
-  return leaders.sort((one, other) => (other.standing?.term ?? 0) - (one.standing?.term ?? 0))[0] ?? null;
+  const leaders = answers.filter(({ status }) => status?.role === 'leader');
+  return leaders.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0] ?? null;
 }
 
 function followerOf(answers: readonly Answer[]): LeaderSurveyResult['follower'] {
-  const followers = answers.flatMap(({ endpoint, standing }) =>
-    standing === null || standing.leader === null || standing.leader === standing.id
+  const followers = answers.flatMap(({ endpoint, status }) =>
+    status === null || status.leader === null || status.leader === status.id
       ? []
-      : [{ endpoint, leader: standing.leader, term: standing.term }],
+      : [{ endpoint, leader: status.leader, term: status.term }],
   );
   return followers.sort((one, other) => other.term - one.term)[0] ?? null;
 }
@@ -99,11 +99,11 @@ function followerOf(answers: readonly Answer[]): LeaderSurveyResult['follower'] 
 async function askOne(pool: NodeConnectionPool, endpoint: NodeEndpoint): Promise<Answer> {
   try {
     const connection = await pool.connect(endpoint);
-    const standing = Standing.parse(await connection.request('node.status', {}, pool.stretch(ANSWER_PATIENCE_MS)));
-    endpoint.id = standing.id;
-    return { endpoint, standing, trouble: standing.waitsFor ?? null, refusal: null };
+    const status = RoleStatus.parse(await connection.request('node.status', {}, pool.stretch(STATUS_TIMEOUT_MS)));
+    endpoint.id = status.id;
+    return { endpoint, status, problem: status.waitsFor ?? null, refusal: null };
   } catch (error) {
-    return { endpoint, standing: null, trouble: error, refusal: refusalOf(error) };
+    return { endpoint, status: null, problem: error, refusal: refusalOf(error) };
   }
 }
 
@@ -117,15 +117,15 @@ function refusalOf(error: unknown): RpcError | null {
 export const describeStoppedNode = (id: NodeEndpoint['id']): string => `${id} does not run`;
 
 /** Groups the nodes that failed by reason, for error messages: `n1, n4: no answer in time`. */
-export function summarizeNodeFailures(answers: readonly Pick<Answer, 'endpoint' | 'trouble'>[]): readonly string[] {
+export function summarizeNodeFailures(answers: readonly Pick<Answer, 'endpoint' | 'problem'>[]): readonly string[] {
   const nodes = new Map<string, string[]>();
-  for (const { endpoint, trouble } of answers) {
-    if (trouble === null) continue;
+  for (const { endpoint, problem } of answers) {
+    if (problem === null) continue;
     // A request for a node's role changes nothing, so an unknown outcome only means that the node did not respond.
-    const isSilent = trouble instanceof RpcError && trouble.kind === 'UNKNOWN_OUTCOME';
+    const isSilent = problem instanceof RpcError && problem.kind === 'UNKNOWN_OUTCOME';
     const text = isSilent
       ? 'no answer in time'
-      : (typeof trouble === 'string' ? trouble : errorMessageOf(trouble)).replace(/[.]$/, '');
+      : (typeof problem === 'string' ? problem : errorMessageOf(problem)).replace(/[.]$/, '');
     const what = text === describeStoppedNode(endpoint.id) ? 'not running' : text;
     nodes.set(what, [...(nodes.get(what) ?? []), endpoint.id ?? endpoint.url]);
   }
