@@ -154,7 +154,9 @@ export class RetryingCallExecutor {
     const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };
     const request = connection.request(call.method, params, remainingMs);
     try {
-      for (let waitMs = FIRST_SURVEY_MS; ; waitMs = Math.min(2 * waitMs, this.#pool.stretch(SURVEY_EVERY_MS))) {
+      // A crowded leader is slow when all its clients call at once, and a search would connect each of them to every node.
+      const firstWaitMs = Math.max(FIRST_SURVEY_MS, Math.min(this.#pool.stretch(FIRST_SURVEY_MS), remainingMs / 3));
+      for (let waitMs = firstWaitMs; ; waitMs = Math.min(2 * waitMs, this.#pool.stretch(SURVEY_EVERY_MS))) {
         const answer = await deadline.within(request, waitMs);
         if (answer !== TIMED_OUT) return { type: 'answer', value: answer };
         if (deadline.remainingMs === 0) return { type: 'silent' };

@@ -189,7 +189,8 @@ export class LeaderFinder {
     try {
       const { self, members, pollMs } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
       from.id = self;
-      this.#pool.pollMs = Math.min(pollMs, LIMITS.maxPollMs);
+      // It falls slowly: right after a failover, the clients of the old leader have not reached the others yet.
+      this.#pool.pollMs = Math.min(Math.max(pollMs, this.#pool.pollMs / 2), LIMITS.maxPollMs);
       this.#dropFormer(members);
       for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
       for (const member of members) this.#learnMember(member, from);
