@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { WebSocket } from 'ws';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { connectRpcSocket, dialWebSocket, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
+import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
 import { type AuthenticatedCaller, PEER_HANDSHAKE_HEADERS } from '../../../src/store/net/handshake.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
@@ -16,10 +17,12 @@ const ca = pem('ca');
 const member = (id: string): { ca: string; cert: string; key: string } => ({ ca, cert: pem(id), key: pem(`${id}.key`) });
 
 let server: NodeWebSocketServer;
+let connections: ConnectionTable;
 const identities: AuthenticatedCaller[] = [];
 const echo = new Map([['echo', (params: unknown) => params]]);
 
 beforeEach(async () => {
+  connections = new ConnectionTable();
   server = await startWebSocketServer({
     self: asNodeId('n1'),
     clusterId: CLUSTER,
@@ -31,6 +34,7 @@ beforeEach(async () => {
     tls: member('n1'),
     log: () => {},
     handshakeMs: 200,
+    connections,
     onConnection: (socket: WebSocket, identity) => {
       identities.push(identity);
       new RpcSocket(socket, { role: identity.role, handlers: echo, log: () => {} });
@@ -64,6 +68,16 @@ function callAsPeer(node: string, tls: NonNullable<WebSocketDialOptions['tls']>)
 }
 
 describe('under TLS', () => {
+  it('a connection has a place until it closes', async () => {
+    const socket = await connectRpcSocket(
+      { url: url(), token: TOKENS.client, tls: { ca } },
+      { handlers: new Map(), log: () => {} },
+    );
+    expect(connections.limit.used).toBe(1);
+    socket.terminate();
+    await expect.poll(() => connections.limit.used).toBe(0);
+  });
+
   it('a client needs the authority and its token, no certificate', async () => {
     expect(await call({ token: TOKENS.client, tls: { ca } })).toEqual({ n: 1 });
     await expect(call({ token: 'wrong', tls: { ca } })).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });

@@ -167,6 +167,8 @@ export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: re
   const chosen = file.nodes.filter(({ id }) => ids.includes(id));
   await Promise.all(
     chosen.map(async ({ id, joins, port }) => {
+      const path = clusterFilePaths.config(dir, id);
+      const before = await readPrivateFile(path, FILE_BYTES).catch(() => null);
       const config: NodeConfig = {
         id,
         clusterId: file.clusterId,
@@ -180,11 +182,11 @@ export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: re
         faults: { enabled: true, planFile: '../plan.json', ...(operationLog === true ? { operationLog: 'operations.log' } : {}) },
         ...timing,
         ...etcdApiConfigOf(file, id),
+        ...clientLimitsIn(before),
       };
       const text = `${JSON.stringify(config, null, 2)}\n`;
-      const path = clusterFilePaths.config(dir, id);
       // An unchanged configuration file of a node is not rewritten: a full disk has no space for that.
-      if ((await readPrivateFile(path, FILE_BYTES).catch(() => null)) === text) return;
+      if (before === text) return;
       await replacePrivateFile(path, text, { durable: false });
     }),
   );
@@ -209,4 +211,14 @@ export async function deleteClusterDir(dir: string): Promise<void> {
   const trash = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
   await rename(dir, trash);
   await rm(trash, { recursive: true, force: true });
+}
+
+/** The limits that a user has set in a node's node.json, which cluster.json does not have. The node checks their values. */
+function clientLimitsIn(text: string | null): Pick<NodeConfig, 'maxConnections' | 'maxWatches'> {
+  try {
+    const { maxConnections, maxWatches } = JSON.parse(text ?? '{}');
+    return { maxConnections, maxWatches };
+  } catch {
+    return {};
+  }
 }

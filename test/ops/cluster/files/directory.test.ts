@@ -222,3 +222,14 @@ describe('ports', () => {
     expect(new Set(found).size).toBe(found.length);
   });
 });
+
+it("keeps the limits that a user has set when it writes a node's configuration again", async () => {
+  const path = clusterFilePaths.config(home, 'n1');
+  const read = async (): Promise<object> => JSON.parse(await readFile(path, 'utf8'));
+  await mkdir(join(home, 'n1'), { mode: 0o700 });
+  await writeNodeConfigs(home, FILE, ['n1']);
+  const written = await read();
+  await writeFile(path, JSON.stringify({ ...written, maxConnections: 5, maxWatches: 7, electionMs: 999 }));
+  await writeNodeConfigs(home, FILE, ['n1']);
+  expect(await read()).toEqual({ ...written, maxConnections: 5, maxWatches: 7 });
+});
