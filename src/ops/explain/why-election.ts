@@ -95,7 +95,7 @@ function endOfLeadership(
 }
 
 function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
-  if (event.kind === 'fault') return event.severity === 'warn' && event.text.includes(leader);
+  if (event.kind === 'fault') return event.severity === 'warn' && event.text.split(/[^\w.-]+/).includes(leader);
   if (event.node !== leader) return false;
   if (event.kind === 'process') return event.severity !== 'info';
   if (isRaftEventOfType(event, 'transfer')) return event.raft.state === 'sent';

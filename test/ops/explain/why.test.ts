@@ -78,6 +78,11 @@ describe('a full disk', () => {
 });
 
 describe('why leader', () => {
+  it('does not blame a fault of a node whose name only begins like that of the former leader', () => {
+    const events = succession.toSpliced(1, 2, happened(20_100, null, 'kill n20', { kind: 'fault', severity: 'warn', fault: 1 }));
+    expect(ask('leader', fakeClusterStatus(5, [5, 8], 2), events)).not.toContain('kill n20');
+  });
+
   it('tells the end of the leader before, who stood and why, and who voted', () => {
     const text = ask('leader', fakeClusterStatus(5, [5, 8], 2), succession);
     expect(text).toContain('n1 leads term 8.');
