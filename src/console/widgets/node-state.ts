@@ -1,6 +1,5 @@
 import { majority } from '../../base/majority.ts';
 import type { ActiveFault, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { cutCommandOf } from '../../ops/cluster/faults/active-fault.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { shapesOf } from './box.ts';
@@ -43,7 +42,7 @@ export function countVotes({ id, state, status }: ObservedNode): readonly [has: 
 }
 
 /** The first word of a fault's command. It is more exact than the kind, which is `link` for a cut. */
-export const faultWord = ({ action, kind }: ActiveFault): string => (cutCommandOf(action) === null ? kind : 'cut');
+export const faultWord = ({ command, kind, label }: ActiveFault): string => (label === command ? kind : 'cut');
 
 const TERM_STYLES = ['term0', 'term1', 'term2', 'term3'] as const;
 
