@@ -21,6 +21,7 @@ import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/ca
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../net/server.ts';
+import type { RaftEvent } from '../raft/messages.ts';
 import { describeStateDivergence, type StateDivergence } from '../replica/divergence.ts';
 import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
@@ -524,10 +525,9 @@ class NodeParts implements RunningNode {
       onEvent: (event) => {
         this.#publisher.raft(event);
         this.#metrics.loaded?.observeRaftEvent(event);
-        if (event.type === 'snapshot' && event.state !== 'sending') delete this.#failures.snapshotFailure;
         if (event.type === 'repair' && event.state === 'done')
           this.#log('info', 'repaired: the log is complete again', { since: event.since });
-        if (event.type === 'snapshot') this.#log('info', 'snapshot', { ...event, type: undefined });
+        if (event.type === 'snapshot') this.#noteSnapshot(event);
         if (event.type !== 'role') return;
         this.#log('info', 'role', { ...event, type: undefined });
         if (event.role === 'leader') this.#reportServing();
@@ -551,6 +551,14 @@ class NodeParts implements RunningNode {
       if (this.#guard.isHalted) return;
     }
     this.#hooks.onFatal(error);
+  }
+
+  #noteSnapshot(event: Extract<RaftEvent, { type: 'snapshot' }>): void {
+    this.#log('info', 'snapshot', { ...event, type: undefined });
+    if (event.state !== 'sending') delete this.#failures.snapshotFailure;
+    if (event.state !== 'installed' || this.#opened.snapshots.newest?.historyBytes !== undefined) return;
+    const causes = 'the leader has none, or a member runs an older release or has not started yet';
+    this.#log('warn', `the snapshot came without history, so earlier revisions count as compacted here: ${causes}`);
   }
 
   #historyLost(error: Error): void {
