@@ -3,7 +3,7 @@
  * Run with: npm run bench -- fleet [--levels 1000,2500,5000,10000] [--watches 100000] [--seconds 10] [--only own,etcd-api,etcd]
  * At each level it measures the time to connect, the leader's memory, its processor time while the clients are idle for
  * `--seconds`, and a get from all clients at once. Then the clients share the watches, and at last the leader is killed.
- * It exits with 3 if a client of this store fails, or if this store elects a leader that it does not need.
+ * It exits with 3 if a client of this store fails, or if this store holds any election but the one after the kill.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -42,7 +42,7 @@ if (problem !== null) {
 
 try {
   if (wanted.includes('etcd')) printMarkdown(`etcd is ${etcdVersion()}.\n`);
-  const costs = ['leader MiB', 'idle: % of a core', 'a get from each at once, s', 'new leaders', 'failed'];
+  const costs = ['leader MiB', 'idle: % of a core', 'a get from each at once, s', 'elections', 'failed'];
   printMarkdown(tableHead(['store', 'clients', 'watches', 'step', 'step, s', ...costs]));
   for (const [key, { name, start }] of Object.entries(STORES).filter(([each]) => wanted.includes(each))) {
     const store = await start(cleanup.home('raftkv-fleet-'));
@@ -59,7 +59,7 @@ try {
   await cleanup.run();
 }
 
-/** Prints a row for each step. Resolves with whether no client failed and no leader was replaced without need. */
+/** Prints a row for each step. Resolves with whether no client failed and no election was needless. */
 async function measure(name: string, store: Contender, processes: readonly ChildProcess[]): Promise<boolean> {
   let [clients, watches, failed, isSound] = [0, 0, 0, true];
   let { term } = await store.leader();
@@ -71,22 +71,25 @@ async function measure(name: string, store: Contender, processes: readonly Child
     for (const [failures] of await Promise.all(answers)) failed += Number(failures);
     return (performance.now() - began) / 1_000;
   };
-  const report = async (step: string, seconds: number, expectedLeaders = 0): Promise<void> => {
+  const report = async (step: string, seconds: number, expectedElections = 0): Promise<void> => {
     const { leader: pid } = await store.servers();
     const before = cpuMicros([pid]);
     await sleep(1_000 * Number(values.seconds));
     const idlePercent = (cpuMicros([pid]) - before) / Number(values.seconds) / 10_000;
     const costs = [residentMiB(pid), idlePercent, await run({ type: 'get' })];
     const now = await store.leader();
-    // A split vote takes a term without a leader.
-    const leaders = expectedLeaders === 0 ? now.term - term : 1 + now.term - (await firstTerm);
-    isSound &&= failed === 0 && leaders === expectedLeaders;
+    const elections = now.term - term;
+    isSound &&= failed === 0 && elections === expectedElections;
     printMarkdown(
-      tableRow([name, ...[clients, watches].map(formatFigure), step, ...[seconds, ...costs, leaders, failed].map(formatFigure)]),
+      tableRow([
+        name,
+        ...[clients, watches].map(formatFigure),
+        step,
+        ...[seconds, ...costs, elections, failed].map(formatFigure),
+      ]),
     );
     [term, failed] = [now.term, 0];
   };
-  let firstTerm = Promise.resolve(term);
   let connectSeconds = 0;
   // Waits until the processes have started.
   await run({ type: 'get' });
@@ -102,7 +105,6 @@ async function measure(name: string, store: Contender, processes: readonly Child
   const [survivor = ''] = (await store.leader()).others;
   const { leader: pid } = await store.servers();
   process.kill(pid, 'SIGKILL');
-  firstTerm = store.leader().then((leader) => leader.term);
   await report('kill the leader', await run({ type: 'fail-over', survivor }), 1);
   return isSound;
 }
