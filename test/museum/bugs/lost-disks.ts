@@ -86,7 +86,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: 'if (readRound <= this.#doubt.readRound || readRound < this.#readRoundSent) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: 2, distant: true },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: 4, distant: true },
   },
   {
     name: 'empty-disks-refuse-each-other',

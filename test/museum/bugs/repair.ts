@@ -162,7 +162,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return asLogIndex(0);',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 15 },
+    caught: { by: 'simulation', breaks: LOST, seed: 16 },
   },
   {
     name: 'one-witness-of-three',

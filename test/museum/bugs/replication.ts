@@ -104,7 +104,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^the same index and term|holds everything committed|^all commit the same|^terms/,
-      seed: 3,
+      seed: 2,
     },
   },
   {
@@ -407,7 +407,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'if (read.index >= 0 || appliedIndex > 0) read.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 18 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 24 },
   },
   {
     name: 'question-asked-twice',

@@ -22,7 +22,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (last.index > state.commitIndex && state.log.holds(last)) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a snapshot never takes the state back|^only what|back in time/, seed: 14 },
+    caught: { by: 'simulation', breaks: /^a snapshot never takes the state back|^only what|back in time/, seed: 163 },
   },
   {
     name: 'snapshot-keeps-tail',
@@ -147,7 +147,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
       },
       { file: 'store/raft/log/log.ts', find: '(entry) => !this.agreesWith(entry)', replace: '(entry) => !this.holds(entry)' },
     ],
-    caught: { by: 'simulation', breaks: /^the leader agrees with what is committed/, seed: 10 },
+    caught: { by: 'simulation', breaks: /^the leader agrees with what is committed/, seed: 16 },
   },
   {
     name: 'log-removed-too-early',

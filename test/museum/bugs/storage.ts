@@ -31,7 +31,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'file.write(bytes, this.#end, (error) => (written(error), file.sync(() => {})))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/, seed: 37 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/, seed: 18 },
   },
   {
     name: 'sync-retried',
@@ -47,7 +47,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
-      seed: 1,
+      seed: 24,
     },
   },
   {
@@ -88,7 +88,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^\/data|^what the disk acknowledged|^only rot damages/, seed: 1 },
+    caught: { by: 'simulation', breaks: /^\/data|^what the disk acknowledged|^only rot damages/, seed: 33 },
   },
   {
     name: 'two-processes-one-directory',
@@ -114,7 +114,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'disk.read(file, (error, bytes) => done(null, error === null ? bytes : Buffer.alloc(0)))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/, seed: 68 },
+    caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/, seed: 75 },
   },
   {
     name: 'rename-error-ignored',

@@ -126,7 +126,7 @@ export const STORE_BUGS: readonly Bug[] = [
     title: 'A repeated request is applied again',
     source: '#12: dissertation §6.3',
     edits: [{ file: 'store/kv/sessions.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' }],
-    caught: { by: 'simulation', breaks: /^the answer is what the log says/, seed: 1 },
+    caught: { by: 'simulation', breaks: /^the answer is what the log says/, seed: 11 },
   },
   {
     name: 'session-aged-by-the-clock',

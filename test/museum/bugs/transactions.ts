@@ -29,7 +29,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'confirmLeadership: (_deadline, done) => done({ ok: true }),',
       },
     ],
-    caught: { by: 'simulation', breaks: EARLY_END, seed: 60, transactions: true },
+    caught: { by: 'simulation', breaks: EARLY_END, seed: 201, transactions: true },
   },
   {
     name: 'two-revisions-in-a-transaction',
@@ -47,7 +47,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: "return { reply: { type: 'transaction'",
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 1, transactions: true },
+    caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 2, transactions: true },
   },
   {
     name: 'put-with-a-lease-that-ended',
