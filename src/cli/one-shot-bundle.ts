@@ -55,24 +55,27 @@ function loadBuiltin(name: string): unknown {
   return RARELY_USED.test(name) ? Object.create(new Proxy({}, { get: (_, key) => Reflect.get(load(), key) })) : load();
 }
 
-/** A cache file has one line with a stamp and the commands that have run, and then the code. */
+/** A cache file has one line with a stamp and the commands that have run, and then the code. V8 crashes on damaged code. */
 function compile(filename: string, cacheDir: string | null): { readonly script: Script } & Pick<LoadedScript, 'save'> {
   const source = readFileSync(filename, 'latin1');
   if (cacheDir === null) return { script: new vm.Script(source, { filename }), save: () => {} };
   // V8 compares only the length of the source, so the stamp must name the very file.
   const { ctimeMs, ino, size } = statSync(filename);
-  const stamp = [process.version, process.arch, ino, size, ctimeMs].join();
+  const { hash } = process.getBuiltinModule('node:crypto');
+  const stampOf = (code: Buffer): string => [process.version, process.arch, ino, size, ctimeMs, hash('sha256', code)].join();
   const file = join(cacheDir, `one-shot${filename.replace(/\W/g, '-').slice(-200)}`);
   const bytes = readOrEmpty(file);
   const end = bytes.indexOf('\n');
   const [found, ...commands] = bytes.toString('latin1', 0, end).split(' ');
-  const script = new vm.Script(source, { filename, cachedData: found === stamp ? bytes.subarray(end + 1) : undefined });
+  const cached = bytes.subarray(end + 1);
+  const script = new vm.Script(source, { filename, cachedData: found === stampOf(cached) ? cached : undefined });
   const known = script.cachedDataRejected === false ? commands : [];
   const save = (command: string): void => {
     if (known.includes(command) || known.length >= MAX_CACHED_COMMANDS) return;
-    writeIfPossible(file, () =>
-      Buffer.concat([Buffer.from(`${[stamp, ...known, command].join(' ')}\n`), script.createCachedData()]),
-    );
+    writeIfPossible(file, () => {
+      const code = script.createCachedData();
+      return Buffer.concat([Buffer.from(`${[stampOf(code), ...known, command].join(' ')}\n`), code]);
+    });
   };
   return { script, save };
 }
@@ -85,13 +88,12 @@ function readOrEmpty(file: string): Buffer {
   }
 }
 
-/** The file is synced and then renamed, since V8 does not check the code that it reads. */
 function writeIfPossible(file: string, createBytes: () => Buffer): void {
   const temporary = `${file}.${process.pid}`;
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
     try {
-      writeFileSync(temporary, createBytes(), { mode: 0o600, flush: true });
+      writeFileSync(temporary, createBytes(), { mode: 0o600 });
       renameSync(temporary, file);
     } finally {
       rmSync(temporary, { force: true });

@@ -1,6 +1,6 @@
 /** What is built runs without the packages that it was made of, and loads nothing that it does not use. */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -63,6 +63,9 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
   const { ino, size } = await stat(file);
   await help(cache);
   expect((await stat(file)).ino).toBe(ino);
+  await writeFile(file, (await readFile(file)).fill(0, size >> 2, size >> 1));
+  await help(cache);
+  expect((await stat(file)).ino).not.toBe(ino);
   await truncate(file, 1_000);
   await help(cache);
   expect((await stat(file)).size).toBeGreaterThan(size / 2);
