@@ -18,7 +18,7 @@ const RECENT_MS = 60_000;
 export function describeLimit(name: LimitName, { limit, source }: LimitSize): string {
   const causes = {
     setting: `${LIMIT_SETTINGS[name]} in node.json`,
-    files: 'from its limit of open files',
+    files: 'all that its open files allow',
     memory: `the default of ${LIMIT_SETTINGS[name]} for its memory`,
   };
   return `its limit of ${formatCountWithNoun(limit, SINGULAR[name], name)} (${causes[source]})`;

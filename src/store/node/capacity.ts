@@ -3,7 +3,7 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { LIMITS } from '../../base/limits.ts';
 import { openFileLimit } from '../../base/platform.ts';
-import { ClientLimit, describeLimit, type LimitSize } from '../net/client-limit.ts';
+import { ClientLimit, type LimitSize } from '../net/client-limit.ts';
 import { ConnectionTable } from '../net/connection-table.ts';
 import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
 import { StorageGrowthGuard } from '../replica/growth-guard.ts';
@@ -63,14 +63,18 @@ export function countNodesHere({ listen, members }: NodeConfig): number {
 }
 
 export function createClientLimits(config: NodeConfig, log: NetworkLogger): ClientLimits {
+  const files = openFileLimit();
   const { connections, pendingPlaces, watches } = deriveCapacity(config, {
-    files: openFileLimit(),
+    files,
     memoryBytes:
       Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) / Math.max(1, countNodesHere(config)),
     heapBytes: getHeapStatistics().heap_size_limit,
   });
   if (config.maxConnections !== undefined && connections.source === 'files')
-    log('warn', `maxConnections is too high: the node keeps ${describeLimit('connections', connections)}`);
+    log(
+      'warn',
+      `maxConnections is ${config.maxConnections}, but ${files} open files (ulimit -n) allow only ${connections.limit}`,
+    );
   return {
     connections: new ConnectionTable(new ClientLimit('connections', connections, log), pendingPlaces, log),
     watches: new ClientLimit('watches', watches, log),

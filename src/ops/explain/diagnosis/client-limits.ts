@@ -2,8 +2,8 @@
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { describeLimit, LIMIT_SETTINGS, type LimitName } from '../../../store/net/client-limit.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
-import { byHand, type Finding } from '../finding.ts';
-import { onMachines } from './remedies.ts';
+import { byHand, type Finding, runCommand } from '../finding.ts';
+import { isLocal, onMachines } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 const NEAR_SHARE = 0.9;
@@ -22,20 +22,25 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
   if (!hasRefusedLately && used < NEAR_SHARE * limit) return null;
   const isReached = used >= limit;
   const state = isReached ? 'has reached' : hasRefusedLately ? 'was recently at' : 'is near';
+  const file = isLocal(cluster) ? `${cluster.dir}/${id}/node.json` : `the node.json of ${id}`;
   const raise = {
-    setting: `raise ${LIMIT_SETTINGS[name]} in the node.json of ${id}`,
+    setting: `raise ${LIMIT_SETTINGS[name]} in ${file}`,
     files: `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n)`,
-    memory: `give ${id} more memory, or set ${LIMIT_SETTINGS[name]} in its node.json`,
+    memory: `give ${id} more memory, or set ${LIMIT_SETTINGS[name]} in ${file}`,
   };
   return {
     kind: name,
     severity: isReached && hasRefusedLately ? 'error' : 'warn',
     nodes: [id],
     text: `${id} ${state} ${describeLimit(name, usage)}.`,
-    evidence: [`Open ${name}: ${formatWithCommas(used)}. Refused since its start: ${formatWithCommas(refused)}.`],
+    evidence: [
+      `Open ${name}: ${formatWithCommas(used)}${name === 'connections' ? ', with those of admins and of this program' : ''}. Refused since its start: ${formatWithCommas(refused)}.`,
+    ],
     remedy: [
-      onMachines(cluster, [id], `${raise[source]}, then restart ${id}`),
-      { ...byHand(USE_FEWER[name]), when: 'if there should not be so many' },
+      ...(isLocal(cluster)
+        ? [byHand(raise[source]), runCommand('restart', id)]
+        : [onMachines(cluster, [id], `${raise[source]}, then restart ${id}`)]),
+      { ...byHand(USE_FEWER[name]), when: 'if some are not needed' },
     ],
   };
 }
