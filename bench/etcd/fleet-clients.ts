@@ -115,8 +115,15 @@ function ownMember({ id, token, url }: Leader): Member {
       isPlain = at % LIBRARY_EVERY !== 0;
       if (isPlain) client.close();
     },
-    failOver: (survivor) => (isPlain ? retry(() => reconnect(survivor)) : Promise.all([get(), ...moves])),
+    failOver: (survivor) =>
+      isPlain ? retry(() => reconnect(survivor)) : Promise.all([get(), Promise.race([Promise.all(moves), expire()])]),
   };
+}
+
+/** The watches do not move if their node lost the leadership before the kill. */
+async function expire(): Promise<never> {
+  await sleep(DEADLINE_MS);
+  throw new Error('the watches did not move in time');
 }
 
 /** Repeats an attempt after about a second, as etcd's Go client does with a connection. */
