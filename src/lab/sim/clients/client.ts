@@ -79,6 +79,7 @@ export class SimClient {
   #process = 0;
   #current: PendingOperation | null = null;
   #stopped = false;
+  #isCalm = false;
   #behaviour: Behaviour;
   #cancelPause: () => void = () => {};
   #expectedSince = Number.NEGATIVE_INFINITY;
@@ -101,6 +102,7 @@ export class SimClient {
   /** Called when all faults are healed: the client then waits for full timeouts, and none of its messages is lost. */
   calm(): void {
     this.#behaviour = { ...this.#behaviour, ...AFTER_HEALING };
+    this.#isCalm = true;
   }
 
   /** Makes a client with long pauses begin its next operation soon, since the run waits for its success. */
@@ -265,6 +267,8 @@ export class SimClient {
       case 'error':
         if (RPC_ERRORS[answer.error].outcome === 'unknown') current.open = true;
         accepted = current.action !== null && random.next() < meekness;
+        // Like the real client, wait for a busy leader. Chance could otherwise lead to a silent node again and again.
+        if (answer.error === 'OVERLOADED' && this.#isCalm) break;
         this.#target = answer.error === 'NOT_LEADER' ? answer.leader : null;
     }
     if (!accepted && queue.now - current.callMs < patienceMs) {
