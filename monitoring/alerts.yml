@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They expect one job for each cluster, with "raftkv" in its name. See docs/monitoring.md.
+# Alert rules for Prometheus. They expect one job for each cluster, with "raftkv" in its name. See docs/operate/monitoring.md.
 groups:
   - name: raftkv
     rules:

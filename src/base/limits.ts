@@ -1,6 +1,6 @@
 import { MAX_JSON_BYTES_PER_UNIT } from './json-size.ts';
 
-// Each layer carries whatever the layer before it accepts, so its limit is derived from these (docs/limits.md).
+// Each layer carries whatever the layer before it accepts, so its limit is derived from these (docs/reference/limits.md).
 const VALUE_BYTES = 1_048_576;
 /** Room for one value as base64, with its key. */
 const RECORD_BYTES = 1.5 * VALUE_BYTES;

@@ -1,5 +1,5 @@
 /**
- * A recorded history of client operations, in any order. docs/history-format.md documents it. The terms are Jepsen's: an
+ * A recorded history of client operations, in any order. docs/reference/history-format.md documents it. The terms are Jepsen's: an
  * operation is called and returns; its outcome is ok, failed or unknown.
  */
 

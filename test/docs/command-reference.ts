@@ -1,4 +1,4 @@
-/** The generated parts of docs/commands.md. */
+/** The generated parts of docs/reference/commands.md. */
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { argvExamples, flagHelp, paramHelp } from '../../src/cli/program.ts';
 import type { CommandSpec } from '../../src/ops/commands/command.ts';

@@ -53,15 +53,15 @@ const conditionTable = (): string =>
   );
 
 const PARTS: readonly (readonly [page: string, name: string, generate: () => string])[] = [
-  ['commands.md', 'index', commandIndex],
-  ['commands.md', 'flags', globalFlagTable],
-  ['commands.md', 'commands', commandSections],
-  ['keys.md', 'keys', keyTable],
-  ['lessons.md', 'lessons', lessonTable],
-  ['node-json.md', 'settings', settingsTable],
-  ['protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
-  ['scenarios.md', 'verbs', verbTable],
-  ['scenarios.md', 'conditions', conditionTable],
+  ['reference/commands.md', 'index', commandIndex],
+  ['reference/commands.md', 'flags', globalFlagTable],
+  ['reference/commands.md', 'commands', commandSections],
+  ['reference/keyboard.md', 'keys', keyTable],
+  ['guides/lessons.md', 'lessons', lessonTable],
+  ['reference/node-json.md', 'settings', settingsTable],
+  ['reference/protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
+  ['guides/scenarios.md', 'verbs', verbTable],
+  ['guides/scenarios.md', 'conditions', conditionTable],
 ];
 
 it.each(PARTS)('docs/%s has the current %s', (page, name, generate) => {

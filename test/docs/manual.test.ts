@@ -69,7 +69,7 @@ it('shows only npm scripts and benchmarks that exist', () => {
 });
 
 it('links to every page from the README', () => {
-  expect(globSync('docs/*.md', { cwd: ROOT }).filter((page) => !read('README.md').includes(`](${page}`))).toEqual([]);
+  expect(globSync('docs/*/[a-z]*.md', { cwd: ROOT }).filter((page) => !read('README.md').includes(`](${page}`))).toEqual([]);
 });
 
 it('names commits only in the table of stored formats', () => {
@@ -92,7 +92,7 @@ it("takes the README's figures from the page on performance", () => {
   const [, section = ''] = /\n## Figures\n(.*?)\n## /s.exec(read('README.md')) ?? [];
   const figures = numbersIn(found(section, /^(\|.*)$/gm).join(' '));
   expect(figures.length).toBeGreaterThan(5);
-  const measured = numbersIn(read('docs/performance.md'));
+  const measured = numbersIn(read('docs/internals/performance.md'));
   expect(
     figures.filter((figure) => !measured.includes(figure)),
     'figures to update in both READMEs',

@@ -1,4 +1,4 @@
-/** `npm run bench -- report` can write each of its sections into docs/performance.md. */
+/** `npm run bench -- report` can write each of its sections into docs/internals/performance.md. */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from '../../bench/benchmarks.ts';
@@ -10,7 +10,10 @@ const read = (path: string): string => readFileSync(new URL(`../../${path}`, imp
 const sections = sectionsFor({ rounds: 5, seconds: 3, keys: 1_000_000 });
 
 it('has no table that the report does not write', () => {
-  const page = Object.keys(sections).reduce((text, name) => replaceSection(text, name, `(${name})`), read('docs/performance.md'));
+  const page = Object.keys(sections).reduce(
+    (text, name) => replaceSection(text, name, `(${name})`),
+    read('docs/internals/performance.md'),
+  );
   expect(page.split('\n').filter((line) => line.startsWith('|'))).toEqual([]);
   expect(Object.keys(sections).filter((name) => !page.includes(`\n(${name})\n`))).toEqual([]);
   expect(page).toContain('## Why it is built this way');

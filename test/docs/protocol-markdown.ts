@@ -1,4 +1,4 @@
-/** Generates the reference part of docs/protocol.md from the method and error tables, so that it is always up to date. */
+/** Generates the reference part of docs/reference/protocol.md from the method and error tables, so that it is always up to date. */
 import { type ErrorKind, RPC_ERRORS } from '../../src/base/errors.ts';
 import { RPC_METHODS, type RpcMethodCallerRole, type RpcMethodName } from '../../src/store/wire/methods.ts';
 import { COMMON_RPC_ERRORS, zodToJsonSchema } from '../../src/store/wire/openrpc.ts';
@@ -16,7 +16,7 @@ const SECTIONS: readonly (readonly [role: RpcMethodCallerRole, title: string, in
   ],
 ];
 
-/** Generates the reference part of docs/protocol.md: Markdown from the first generated heading to the end. */
+/** Generates the reference part of docs/reference/protocol.md: Markdown from the first generated heading to the end. */
 export function renderProtocolMarkdown(): string {
   const sections = SECTIONS.map(([role, title, intro]) => {
     const names = Object.keys(RPC_METHODS).filter((name) => RPC_METHODS[name as RpcMethodName].role === role) as RpcMethodName[];

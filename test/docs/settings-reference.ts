@@ -1,4 +1,4 @@
-/** The generated part of docs/node-json.md. */
+/** The generated part of docs/reference/node-json.md. */
 import { z } from 'zod';
 import { NodeConfig } from '../../src/store/node/config.ts';
 import { code, table } from './markdown.ts';

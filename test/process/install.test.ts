@@ -33,7 +33,8 @@ it('installs from the tarball, with the manual and without a warning', async () 
   expect(stderr).not.toContain('install-scripts');
   const [, manual = ''] = /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];
   expect(manual).toContain(prefix());
-  expect(await readdir(manual)).toEqual(await readdir(join(ROOT, 'docs')));
+  const internals = ['architecture.md', 'decisions', 'internals'];
+  expect(await readdir(manual)).toEqual((await readdir(join(ROOT, 'docs'))).filter((name) => !internals.includes(name)));
   await expectReadmeSession(join(prefix(), 'bin'), home.path);
 });
 

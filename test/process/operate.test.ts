@@ -1,4 +1,4 @@
-/** The commands of docs/operate.md for a cluster over several machines, run as they are printed there. */
+/** The commands of docs/operate/deploy.md for a cluster over several machines, run as they are printed there. */
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
@@ -6,7 +6,7 @@ import { freshHome } from './in-home.ts';
 import { Machines } from './machines.ts';
 
 const home = freshHome();
-const PAGE = resolve(import.meta.dirname, '../../docs/operate.md');
+const PAGE = resolve(import.meta.dirname, '../../docs/operate/deploy.md');
 
 async function commandsUnder(title: string): Promise<readonly string[]> {
   const section = (await readFile(PAGE, 'utf8')).split(`\n## ${title}\n`)[1]?.split('\n## ')[0] ?? '';

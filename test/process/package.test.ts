@@ -51,7 +51,7 @@ describe('the installed package', () => {
     expect(await raftkv('get', 'greeting')).toBe('hello');
   });
 
-  it.each(['README.md', 'docs/client.md'])('runs the first program of %s as printed', async (page) => {
+  it.each(['README.md', 'docs/guides/client.md'])('runs the first program of %s as printed', async (page) => {
     const [, program = ''] = (await readFile(join(ROOT, page), 'utf8')).match(/```js\n(.*?)```/s) ?? [];
     expect(program).toContain("from 'raftkv-tui/client'");
     await writeFile(join(folder, 'printed.js'), program);

@@ -96,7 +96,7 @@ describe('a backup of a cluster that is written to', () => {
   });
 });
 
-const PAGE = resolve(import.meta.dirname, '../../docs/operate.md');
+const PAGE = resolve(import.meta.dirname, '../../docs/operate/deploy.md');
 
 async function commandsUnder(title: string): Promise<readonly string[]> {
   const section = (await readFile(PAGE, 'utf8')).split(`\n## ${title}\n`)[1]?.split('\n## ')[0] ?? '';

@@ -480,7 +480,7 @@ export const PROGRAM_COMMANDS = [
     effect: 'reads',
   }),
   program('check', {
-    params: [param('<file>', 'a history in the format of docs/history-format.md; - reads standard input')],
+    params: [param('<file>', 'a history in the format of docs/reference/history-format.md; - reads standard input')],
     group: 'proofs',
     summary: 'Check whether a recorded history is linearizable: yes (exit 0), no (exit 5, with a drawing), undecided (exit 1).',
     flags: {

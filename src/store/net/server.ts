@@ -240,7 +240,7 @@ export class NodeWebSocketServer {
       ? ((await this.#options.pages?.(pathname, access.role).catch(() => createTextHttpPage(500, 'the page failed\n'))) ?? null)
       : null;
     if (page !== null) return sendHttpPage(response, page, page.status === 401 ? { 'WWW-Authenticate': 'Bearer' } : {});
-    const hint = 'this port speaks JSON-RPC 2.0 over WebSocket; see docs/protocol.md\n';
+    const hint = 'this port speaks JSON-RPC 2.0 over WebSocket; see docs/reference/protocol.md\n';
     sendHttpPage(response, createTextHttpPage(426, hint), { Upgrade: 'websocket' });
   }
 

@@ -9,7 +9,7 @@ import { LOG_LEVELS } from './quiet-log.ts';
 const ClusterId = z.string().regex(/^[0-9a-f]{32}$/);
 const SAME = 'Must be the same on all members.';
 
-/** node.json. `npm run docs` writes the descriptions to docs/node-json.md. */
+/** node.json. `npm run docs` writes the descriptions to docs/reference/node-json.md. */
 export const NodeConfig = z.strictObject({
   id: z
     .string()
@@ -55,7 +55,7 @@ export const NodeConfig = z.strictObject({
         .describe('Whether every program on this machine may do everything. Only on loopback. Default: false.'),
     })
     .optional()
-    .describe("Serves [etcd's API](etcd-api.md) on a second port. Default: off."),
+    .describe("Serves [etcd's API](../etcd/serve.md) on a second port. Default: off."),
   members: z
     .array(
       z.strictObject({

@@ -116,7 +116,7 @@ describe('what is no handshake', () => {
   it.each(['GET', 'POST', 'PUT', 'OPTIONS'])('%s is told what this port speaks', async (method) => {
     const client = await say(`${method} / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n{}`);
     expect(client.status).toBe(426);
-    expect(client.text).toContain('docs/protocol.md');
+    expect(client.text).toContain('docs/reference/protocol.md');
   });
 
   it.each(['\x16\x03\x01\x02\x00\x01\x00', '{"jsonrpc":"2.0"}\n', 'GET /\r\n\r\n', '\0'.repeat(100)])(

@@ -124,8 +124,8 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
     {
       type: 'explain',
       text: bilingual(
-        'Textbooks compare the skip list, the balanced tree, the hash table, the linked list and the sorted array by their O(...) alone. We will measure them on this machine, with 100,000 keys of 16 characters. Our balanced tree is an AVL tree; docs/structures.md adds a red-black tree and a B+ tree.',
-        '教科书用 O(...) 把跳表与平衡树、哈希表、链表和有序数组上的二分查找作比较。我们来实测：100,000 个 16 字符的键，就在此刻。平衡树是为本课编写的 AVL 树；docs/structures.md 里还有取自第三方库的红黑树和 B+ 树。',
+        'Textbooks compare the skip list, the balanced tree, the hash table, the linked list and the sorted array by their O(...) alone. We will measure them on this machine, with 100,000 keys of 16 characters. Our balanced tree is an AVL tree; docs/internals/structures.md adds a red-black tree and a B+ tree.',
+        '教科书用 O(...) 把跳表与平衡树、哈希表、链表和有序数组上的二分查找作比较。我们来实测：100,000 个 16 字符的键，就在此刻。平衡树是为本课编写的 AVL 树；docs/internals/structures.md 里还有取自第三方库的红黑树和 B+ 树。',
       ),
     },
     {

@@ -136,7 +136,7 @@ function methodOf(path: string): MethodName {
   if (method !== null) return method;
   if (/^\/v3\w*\/lock\//.test(path)) throw unimplemented('Lock');
   if (/^\/v3\w*\/election\//.test(path)) throw unimplemented('Campaign');
-  throw ownError('notFound', "this port serves etcd's v3 API, at paths such as /v3/kv/range; see docs/etcd-api.md");
+  throw ownError('notFound', "this port serves etcd's v3 API, at paths such as /v3/kv/range; see docs/etcd/serve.md");
 }
 
 async function serveStream(
