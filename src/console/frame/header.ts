@@ -12,7 +12,7 @@ import { fitRow, plainText, type Row, rowWidth, span, spread, withText } from '.
 import type { Glyphs } from '../drawing/theme.ts';
 import { findingsOf } from '../state/diagnosis.ts';
 import { lateAfterMs } from '../state/liveness.ts';
-import { stoppedSince, whyWritesStop } from '../state/outage.ts';
+import { awaitsElection, stoppedSince, whyWritesStop } from '../state/outage.ts';
 import { homeOf } from '../state/pane.ts';
 import { clusterCommit } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
@@ -31,7 +31,7 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   const broken = isBroken(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
   const stop = whyWritesStop(status);
   // In the debugger, an election is the subject and not an alarm.
-  if (stop !== null && !(state.debug !== null && stop.startsWith('no leader'))) {
+  if (stop !== null && !(state.debug !== null && awaitsElection(status))) {
     const since = state.debug === null ? stoppedSince(state.metrics.phases, state.wall) : null;
     const length = since === null || state.wall - since < 1_000 ? '' : ` for ${formatAge(state.wall - since)}`;
     const parts = [name, ...broken, span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(stop, width)}`)];

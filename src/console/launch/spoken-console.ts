@@ -2,12 +2,12 @@
 
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { isOutage } from '../../ops/explain/finding.ts';
+import { describeFinding, isOutage } from '../../ops/explain/finding.ts';
 import { listFindings } from '../../ops/explain/findings.ts';
 import { InteractiveShell } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
-import { healthOf, listCauses } from '../state/diagnosis.ts';
+import { healthOf, listCauses, nextStepOf } from '../state/diagnosis.ts';
 import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
 /** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
@@ -101,8 +101,8 @@ export class ScreenReaderAnnouncer {
     // The screen has these facts in its first line and on its cards.
     if (first === undefined || severity === 'info') return texts[0];
     if (!isOutage(first)) return leader === null ? texts[0] : `${leader} leads term ${term}. ${texts[0]}`;
-    const causes = listCauses(first, findings).map(({ text }) => `${text} `);
-    return texts[0].replace('Next: ', () => `${causes.join('')}Next: `);
+    const causes = listCauses(first, findings).map(({ text }) => text);
+    return [describeFinding(first), ...causes, nextStepOf(context, first)].join(' ');
   }
 
   #sayState(): void {

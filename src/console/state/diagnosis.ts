@@ -2,7 +2,7 @@
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
 import { formatRemedy, type RemedyTarget } from '../../ops/commands/remedy.ts';
-import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
+import { describeNextStep, type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
 import { type DiagnosisContext, listFindings } from '../../ops/explain/findings.ts';
 import { memoize } from './memoize.ts';
@@ -24,14 +24,15 @@ export function healthOf(context: Pick<DiagnosisContext, 'status'>, findings: re
   return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, remedyTarget(context)));
 }
 
+export function nextStepOf(context: Pick<DiagnosisContext, 'status'>, finding: Finding): string {
+  return describeNextStep(finding, (steps) => formatRemedy(steps, remedyTarget(context)));
+}
+
 /** The causes of an outage and its remedy. The header has the outage itself. */
 export function describeWayOut(state: State): HealthSummary | null {
   const [outage] = findingsOf(state);
   if (outage === undefined || outage.remedy.length === 0 || !(isOutage(outage) || outage.kind === 'alarm')) return null;
-  const next = `Next: ${formatRemedy(
-    outage.remedy.filter(({ when }) => when === undefined),
-    remedyTarget(state),
-  )}`;
+  const next = nextStepOf(state, outage);
   const causes = listCauses(outage, problemsOf(state));
   const lines = [causes.map(describeFinding), causes.map(({ text }) => text), causes.slice(0, 1).map(({ text }) => text)];
   const [first = next, ...rest] = lines.map((parts) => [...parts, next].join(' '));
@@ -42,11 +43,10 @@ export function describeWayOut(state: State): HealthSummary | null {
 export function listCauses({ causes = [], kind }: Finding, findings: readonly Finding[]): readonly Finding[] {
   const down = findings.filter((each) => each.kind === 'node-down' && each.severity !== 'info');
   const all = causes.length === 0 && kind === 'no-leader' ? down : causes;
-  const stateOf = (each: Finding): string | Finding => /^\S+ is ((?:down|paused)\b.*)/.exec(each.text)?.[1] ?? each;
-  return [...Map.groupBy(all, stateOf)].flatMap(([said, group]) => {
+  return [...Map.groupBy(all, (each) => each.nodeState ?? each)].flatMap(([nodeState, group]) => {
     const [first] = group;
     if (first === undefined || group.length === 1) return group;
     const [nodes, faults] = [group.flatMap((each) => each.nodes), new Set(group.flatMap((each) => each.faults ?? []))];
-    return { ...first, nodes, faults: [...faults], text: `${joinWithConjunction(nodes)} are ${said}` };
+    return { ...first, nodes, faults: [...faults], text: `${joinWithConjunction(nodes)} are ${nodeState}.` };
   });
 }

@@ -1,5 +1,6 @@
 /** Loads data into a slot. Only the response to the slot's latest request is applied. */
 
+import { RpcError } from '../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../client/kv-client.ts';
 import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
@@ -30,12 +31,19 @@ export function load<T>(state: State, into: Slot<Loading>, task: Task<T>): State
     into.get(later).loading === id ? task.done(into.set(later, { loading: null, loadedAt: later.now }), result) : later;
   return startTask(into.set({ ...state, nextId: id + 1 }, { loading: id }), { ...task, done });
 }
+
+export interface ReadFailure {
+  readonly problem: string;
+  /** The user's roles in etcd do not cover the keys. */
+  readonly isDenied: boolean;
+}
+
 /** Reads with a quorum, and if that fails from any node. A past revision is not read again, since any node could answer. */
 export async function readOrStale<T>(
   kv: KvClient,
   at: number | null,
   read: (kv: KvClient, options: ReadOptions) => Promise<T>,
-): Promise<{ readonly result: T; readonly stale: boolean } | { readonly problem: string }> {
+): Promise<{ readonly result: T; readonly stale: boolean } | ReadFailure> {
   const options = { deadlineMs: READ_DEADLINE_MS };
   return read(at === null ? kv : atRevision(kv, at), options)
     .then(
@@ -45,5 +53,8 @@ export async function readOrStale<T>(
         return { result: await read(kv, { ...options, consistency: 'stale' }), stale: true };
       },
     )
-    .catch((error: unknown) => ({ problem: describeReadError(error) }));
+    .catch((error: unknown) => ({
+      problem: describeReadError(error),
+      isDenied: error instanceof RpcError && error.data.reason === 'etcd-permission',
+    }));
 }

@@ -15,6 +15,12 @@ export function whyWritesStop(cluster: ClusterStatus): string | null {
   return REASONS.get(cluster) ?? null;
 }
 
+/** Whether writes wait only for an election, and not for a quorum or a repair. */
+export function awaitsElection(cluster: ClusterStatus): boolean {
+  const outage = findOutage(cluster, []);
+  return outage?.kind === 'no-leader' && outage.nodes.length === 0;
+}
+
 function findReason(cluster: ClusterStatus): string | null {
   const { nodes } = cluster;
   const outage = findOutage(cluster, []);
@@ -26,11 +32,7 @@ function findReason(cluster: ClusterStatus): string | null {
       ({ id, state, status, unknown }) => unknown !== undefined || (state === 'up' && status === null && named.includes(id)),
     );
   if (outage?.kind === 'quorum' || outage?.kind === 'no-commit' || (outage?.kind === 'no-leader' && !isUnsure))
-    return outage.text
-      .replace(/^Writes are \w+: |\.$/g, '')
-      .replace(/^No\b/, 'no')
-      .replace(/\. Election in progress.*/, ', election in progress')
-      .replace(/: an election starts at.*/, ', election starts soon');
+    return outage.clause ?? null;
   const leader = findLeaderNode(cluster);
   if (leader?.status == null) return null;
   // The nodes notice a cut only after some seconds.

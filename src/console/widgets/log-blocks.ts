@@ -1,4 +1,5 @@
 /** Draws each node's log as blocks in the colour of their term: solid if committed, in brackets if not. */
+
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
@@ -10,6 +11,7 @@ import {
   type LogMatrixCell,
   lacksSnapshot,
 } from '../../ops/explain/log-cells.ts';
+import { parseLoggedCommand } from '../../ops/explain/node-texts.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import { clickable, dim, type Row, rowWidth, type Span, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -102,7 +104,10 @@ function entryLabels({ logs }: LogScene, index: number, { state, term }: LogMatr
 
 function shortCommand({ kind, text }: LogRow): string {
   if (kind !== 'command') return kind === 'noop' ? 'no-op' : 'members';
-  return sanitizeUntrustedText(text === 'open session' ? 'session' : text.replace(/^put ([^\s=]+) "([^\s"]+)"$/, '$1=$2'), 40);
+  const command = parseLoggedCommand(text);
+  if (command.type === 'open-session') return 'session';
+  const isSimple = command.type === 'put' && !command.key.includes('=') && /^[^\s"]+$/.test(command.value);
+  return sanitizeUntrustedText(isSimple ? `${command.key}=${command.value}` : text, 40);
 }
 
 function stretchLabels(

@@ -70,7 +70,10 @@ export class LessonObservations {
   /** What the command printed, in one line: `OK`, `refused: it did not happen`, `unknown: it may have happened`. */
   answer(words: string): string | null {
     const done = this.statement(words);
-    return done === null ? null : done.lines.join(' ').replace(/^[a-z][a-z0-9-]*: (?=unknown|refused|no answer|OK|")/, '');
+    if (done === null) return null;
+    // `finish NAME` prints the name before each line.
+    const [verb, name] = done.statement.split(' ');
+    return done.lines.map((line) => (verb === 'finish' ? line.slice(`${name}: `.length) : line)).join(' ');
   }
 
   /** Returns how many milliseconds a command of the lesson took; null if it has not run. `words`: how the command begins. */

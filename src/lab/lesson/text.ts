@@ -1,5 +1,7 @@
 /** Texts in English and Chinese for lessons. The type of such a text requires both languages. */
+
 import { LESSON_LANGUAGES } from '../../ops/commands/command.ts';
+import { FAILURE_LINES } from '../scenario/outcome.ts';
 
 export type LessonLanguage = (typeof LESSON_LANGUAGES)[number];
 export type BilingualText = Readonly<Record<LessonLanguage, string>>;
@@ -30,9 +32,9 @@ export function detectUserLanguage(asked: string | undefined, env: Readonly<Reco
 }
 
 const ANSWERS: Readonly<Record<string, string>> = {
-  'unknown: it may have happened': '结果未知，可能已经发生',
-  'refused: it did not happen': '被拒绝，没有发生',
-  'no answer': '没有答复',
+  [FAILURE_LINES.unknown]: '结果未知，可能已经发生',
+  [FAILURE_LINES.definite]: '被拒绝，没有发生',
+  [FAILURE_LINES.read]: '没有答复',
 };
 
 /** Translates the result of a scenario's command, such as `no answer`, to Chinese; values and `OK` stay as they are. */

@@ -5,6 +5,7 @@ import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../bas
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
+import { parseLoggedCommand } from '../../ops/explain/node-texts.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioNodeNames } from './names.ts';
 import type { ScenarioEnvironment } from './world.ts';
@@ -78,7 +79,7 @@ export class ScenarioContext {
     } catch {
       return null;
     }
-    const shown = rows.filter(({ kind, text }) => kind !== 'command' || text !== 'open session');
+    const shown = rows.filter(({ kind, text }) => kind !== 'command' || parseLoggedCommand(text).type !== 'open-session');
     return this.world.virtual === undefined ? withoutBriefLeaders(shown, this.#ledTerms) : shown;
   }
 
@@ -106,10 +107,8 @@ export function withoutBriefLeaders(rows: readonly LogRow[], ledTerms: ReadonlyS
 /** Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a leader begins its term. */
 export function describeEntry({ kind, text }: LogRow): string {
   if (kind === 'noop') return '-';
-  const [, putKey, putValue] = /^put (\S+) "(.*)"$/.exec(text) ?? [];
-  if (putKey !== undefined) return `${putKey}=${putValue}`;
-  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
-  if (deleted !== undefined) return `${deleted}=(nil)`;
-  const [, casKey, from, to] = /^cas (\S+) (absent|".*") -> "(.*)"$/.exec(text) ?? [];
-  return casKey === undefined ? text : `${casKey}:${from === 'absent' ? '(nil)' : from?.slice(1, -1)}->${to}`;
+  const command = parseLoggedCommand(text);
+  if (command.type === 'put') return `${command.key}=${command.value}`;
+  if (command.type === 'delete') return `${command.key}=(nil)`;
+  return command.type === 'cas' ? `${command.key}:${command.from ?? '(nil)'}->${command.value}` : text;
 }

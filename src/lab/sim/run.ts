@@ -2,7 +2,7 @@
  * Simulates a cluster for one seed: first with faults, then healed. Then checks that the cluster works and that all nodes are
  * equal.
  */
-import { assert } from '../../base/assert.ts';
+import { assert, InvariantViolation } from '../../base/assert.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
@@ -320,9 +320,8 @@ class Simulation {
 
   #failureOf(error: unknown): SimInvariantViolation {
     const message = errorMessageOf(error);
-    const [invariant = message] = message.split(': {');
     return {
-      invariant: invariant.split(': [')[0] ?? invariant,
+      invariant: error instanceof InvariantViolation ? error.invariant : message,
       message,
       step: this.#trace.steps,
       atMs: this.#cluster.queue.now,

@@ -285,6 +285,8 @@ export interface ActionOptions {
 /** `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active afterwards. */
 export interface ClusterActionResult {
   readonly text: string;
+  /** The part of `text` that names the nodes which did not get the rules of a new fault. */
+  readonly unreached?: string;
   readonly notes?: readonly string[];
   readonly fault: number | null;
 }

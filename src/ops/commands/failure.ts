@@ -40,6 +40,9 @@ const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'other-cluster': null,
 };
 
+/** Marks a failure among other output. The command line prints the program's name in its place. */
+export const ERROR_MARK = '(error) ';
+
 /** Advice to the user after a write with unknown outcome. A store without client sessions would apply a repeated write twice. */
 const READ_FIRST = 'read the key before you repeat the write';
 const CHECK_MEMBERS = 'see member ls, and repeat the command';
@@ -97,30 +100,26 @@ function failure(
   next: string | null,
   exit: CommandResult['exit'],
 ): CommandResult {
-  const prefix = outcome === 'unknown' ? '(unknown)' : '(error)';
+  const prefix = outcome === 'unknown' ? '(unknown) ' : ERROR_MARK;
   const json: CommandErrorJson = { error: { kind, outcome, message, next } };
   // Only errors of this program (`FAILED`) may span several lines. The message of a node stays one line, so that it cannot
   // imitate other output.
   const [first, ...more] = kind === 'FAILED' ? message.split('\n') : [message];
-  return { lines: [`${prefix} ${first}`, ...more, ...(next === null ? [] : [`  ${next}`])], json, exit, prose: true };
+  return { lines: [prefix + first, ...more, ...(next === null ? [] : [`  ${next}`])], json, exit, prose: true };
 }
 
 /** Extracts the failed command that `why refused` explains; null if the command did not fail with an error of the cluster. */
 export function toLastFailure(line: string, result: CommandResult, time: number): LastFailure | null {
-  const { json } = result;
-  if (typeof json !== 'object' || json === null || !('error' in json)) return null;
-  const { error } = json;
-  if (typeof error !== 'object' || error === null || !('kind' in error) || !('message' in error)) return null;
-  const { kind, message } = error;
-  if (typeof kind !== 'string' || !isErrorKind(kind) || typeof message !== 'string') return null;
-  return { line, time, kind, message };
+  const error = failureOf(result);
+  return error !== null && isErrorKind(error.kind) ? { line, time, kind: error.kind, message: error.message } : null;
 }
 
 function isErrorKind(kind: string): kind is ErrorKind {
   return Object.hasOwn(RPC_ERRORS, kind);
 }
 
-export function isFailedCommandResult(result: CommandResult): boolean {
-  const { json } = result;
-  return typeof json === 'object' && json !== null && 'error' in json;
+export function failureOf({ json }: CommandResult): CommandErrorJson['error'] | null {
+  return typeof json === 'object' && json !== null && 'error' in json ? (json as CommandErrorJson).error : null;
 }
+
+export const isFailedCommandResult = (result: CommandResult): boolean => failureOf(result) !== null;

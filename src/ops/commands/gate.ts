@@ -2,12 +2,20 @@
  * The gate that every command passes, from the command line, the shell, the console, a scenario or a lesson. From the command's
  * effect it decides whether the command is refused as read-only, needs `--force`, or must be confirmed.
  */
+
 import { assert } from '../../base/assert.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type ActionOptions, type ClusterAction, type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
+import { formatGroups } from '../../store/fault/link-faults.ts';
+import {
+  type ActionOptions,
+  type ClusterAction,
+  type ClusterActionResult,
+  type ClusterDriver,
+  isMembershipChangeAction,
+} from '../cluster/driver.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
@@ -83,7 +91,7 @@ export function fixedResult(result: CommandResult): PreparedCommand {
 }
 
 /**
- * Refuses a member change that would stop writes. A leader of this store makes the same check, and its word counts for a remote
+ * Refuses a member change that would stop writes. A leader of this store makes the same check, and it decides for a remote
  * cluster: a node that is unreachable from here may run.
  */
 function assertForced(driver: ClusterDriver, action: ClusterAction): void {
@@ -95,7 +103,7 @@ function assertForced(driver: ClusterDriver, action: ClusterAction): void {
   if (stopsWrites) throw new RpcError('MEMBERSHIP_REFUSED', { detail: `${text}: refused without --force. Nothing was sent.` });
 }
 
-/** Carries out a cluster action, such as a fault or a member change. The result says in a line what was done. */
+/** Runs a cluster action, such as a fault or a member change. The result says in a line what was done. */
 export async function runAction(
   driver: ClusterDriver,
   action: ClusterAction,
@@ -113,11 +121,15 @@ export async function runAction(
   const end = argvFlags === undefined ? atPrompt : `To end it: ${heal.join(' ')}`;
   const id = done.fault === null || action.type === 'undo' ? '' : `: fault ${done.fault}. ${end}`;
   return {
-    lines: [`${pastTense(done.text)}${id}`, ...notes],
+    lines: [`${describeDone(action, done)}${id}`, ...notes],
     json: { done: done.text, fault: done.fault, ...(notes.length > 0 && { notes }) },
     exit: 0,
   };
 }
 
-/** Converts a fault's command to the past tense for the result line: `isolate n4` becomes `isolated n4`. */
-const pastTense = (text: string): string => text.replace(/^isolate /, 'isolated ').replace(/^partition /, 'partitioned ');
+/** The result of a link fault is its command, which `--json` keeps. People get the past tense. */
+function describeDone(action: ClusterAction, { text, unreached }: ClusterActionResult): string {
+  const remark = unreached === undefined ? '' : ` (${unreached})`;
+  if (action.type === 'isolate') return `isolated ${action.nodes.join(',')}${remark}`;
+  return action.type === 'partition' ? `partitioned ${formatGroups(action.groups)}${remark}` : text;
+}

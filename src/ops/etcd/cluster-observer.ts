@@ -1,7 +1,7 @@
 /** Polls the members of an etcd cluster, keeps the cluster status up to date, and reports changes as events. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeId } from '../../base/brand.ts';
-import { errorMessageOf } from '../../base/cluster-error.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { Member, StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { describeTcpReachability, parseUrlHostAndPort } from '../cluster/connection-steps.ts';
@@ -25,7 +25,7 @@ import {
 import { describeMembers, type EtcdMember, namesOf } from './members.ts';
 import { parseEtcdMetrics } from './metrics-page.ts';
 import { parseRaftPage } from './raft-page.ts';
-import { EtcdCallError, nullIfRefused } from './transport/call-error.ts';
+import { EtcdCallError, nullIfRefused, reasonOf } from './transport/call-error.ts';
 import { type EtcdTransport, toHex } from './transport/transport.ts';
 
 const REMEMBERED_EVENTS = 512;
@@ -327,7 +327,7 @@ export class EtcdClusterObserver {
 }
 
 async function explainSilence(url: string, error: unknown): Promise<Silence> {
-  const reason = errorMessageOf(error).replace(`${url}: `, '');
+  const reason = reasonOf(error, url);
   if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') return { state: 'down', reason };
   return describeTcpReachability(parseUrlHostAndPort(url, TCP_CHECK_MS)).then(
     () => ({ state: 'paused', reason: 'it accepts connections, so its process is paused, or its disk hangs' }),

@@ -1,4 +1,5 @@
 /** Tests a connection to an etcd member step by step and reports the failing step. */
+
 import {
   type ConnectionCheckResult,
   type ConnectionCheckStep,
@@ -9,7 +10,7 @@ import {
   runConnectionChecks,
 } from '../cluster/connection-steps.ts';
 import { deriveEtcdClusterName } from './open-etcd.ts';
-import { classifyEtcdFailure, needsLogin, nullIfRefused } from './transport/call-error.ts';
+import { classifyEtcdFailure, needsLogin, nullIfRefused, reasonOf } from './transport/call-error.ts';
 import { describeConnectionFailure } from './transport/http-client.ts';
 import { type EtcdCredentials, EtcdTransport, toHex } from './transport/transport.ts';
 
@@ -37,7 +38,7 @@ export async function diagnoseEtcdConnection(target: DiagnosedEtcdTarget): Promi
   try {
     return await runConnectionChecks(checks, (error) => {
       if (error instanceof Error && 'code' in error) return describeConnectionFailure(url, error);
-      const text = classifyEtcdFailure(error, false).error.message.replace(`${url}: `, '');
+      const text = reasonOf(classifyEtcdFailure(error, false).error, url);
       return needsLogin(text) ? `${text}: this cluster wants a user, --user NAME --password-file FILE` : text;
     });
   } finally {

@@ -1,13 +1,14 @@
 /** Connects to an etcd cluster by the URLs of some or all of its members. */
-import { ClusterError, errorMessageOf, NoAnswerError } from '../../base/cluster-error.ts';
+
+import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { ClientCallDeadline } from '../../client/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';
 import { EtcdDriver } from './etcd-driver.ts';
-import { classifyEtcdFailure, isRefusal, lacksLeader } from './transport/call-error.ts';
-import { type EtcdCredentials, EtcdTransport, OTHER_CLUSTER, toHex } from './transport/transport.ts';
+import { classifyEtcdFailure, EtcdCallError, isRefusal, lacksLeader, reasonOf } from './transport/call-error.ts';
+import { type EtcdCredentials, EtcdTransport, toHex } from './transport/transport.ts';
 
 const CONNECT_MS = 5_000;
 const ADVICE = 'Add other members to --endpoints; raftkv-tui attach ENDPOINT --diagnose says which step fails.';
@@ -47,8 +48,8 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   const first = await Promise.any(asked).catch(() => null);
   await new ClientCallDeadline(LATE_MS).within(all);
   done.abort();
-  const reasons = [...failures].map(([url, error]) => `${url}: ${errorMessageOf(error).replace(`${url}: `, '')}`);
-  const mixed = reasons.find((reason) => reason.includes(OTHER_CLUSTER));
+  const reasons = [...failures].map(([url, error]) => `${url}: ${reasonOf(error, url)}`);
+  const mixed = reasons[[...failures.values()].findIndex(isOtherCluster)];
   if (mixed !== undefined) throw new ClusterError(`The endpoints belong to different clusters. ${mixed}.`);
   if (first !== null) return first;
   const refusal = [...failures.values()].filter(isRefusal).map((error) => classifyEtcdFailure(error, false).error);
@@ -57,6 +58,8 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   if ([...failures.values()].some(lacksLeader)) throw new RpcError('NO_QUORUM', { detail: reasons.join('; ') });
   throw new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`);
 }
+
+const isOtherCluster = (error: unknown): boolean => error instanceof EtcdCallError && error.problem === 'other-cluster';
 
 /** If the list needs a login, this waits for a leader until `election` ends. */
 async function askEndpoint(transport: EtcdTransport, url: string, election: ClientCallDeadline): Promise<MemberListResponse> {

@@ -69,6 +69,10 @@ export interface Finding {
   readonly nodes: readonly string[];
   /** What is wrong, the main fact first. Like `evidence`, it may contain text from nodes: escape it before drawing. */
   readonly text: string;
+  /** For an outage: a short form of `text` that can follow "Writes are stopped:". */
+  readonly clause?: string;
+  /** For a node that is down or paused: what follows "n2 is" in `text`. */
+  readonly nodeState?: string;
   /** The observations behind it, one sentence each. */
   readonly evidence: readonly string[];
   /** The steps that fix it, in order; none if it passes by itself. */

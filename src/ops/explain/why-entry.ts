@@ -91,10 +91,9 @@ export function explainPendingCommit(
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
   if (enough) return `It is committed as soon as ${leader.id} has the replies.`;
   const missing = leader.status.peers.filter(({ matchIndex }) => matchIndex < index).map(({ id }) => String(id));
-  const down = status.nodes
-    .filter(({ id, state }) => missing.includes(id) && state !== 'up')
-    .map(({ id, state }) => `${id} (${state})`);
-  const awaited = missing.filter((id) => !down.some((name) => name.startsWith(`${id} `)));
+  const stopped = status.nodes.filter(({ id, state }) => missing.includes(id) && state !== 'up');
+  const awaited = missing.filter((id) => !stopped.some((node) => node.id === id));
+  const down = stopped.map(({ id, state }) => `${id} (${state})`);
   return `Waiting for ${joinWithConjunction([...awaited, ...down], 'or')}.`;
 }
 
@@ -107,7 +106,7 @@ function explainMissingCopies(
   if (leader === null) return [];
   return context.status.nodes
     .filter((node) => node.id !== leader.id && at(node).state === 'absent' && (node.status?.lastIndex ?? 0) < index)
-    .map((node) => `${node.id} does not have it: ${explainReplicationLag(context, leader, node)}.`);
+    .map((node) => `${node.id} does not have it: ${explainReplicationLag(context, leader, node).text}.`);
 }
 
 /** Describes the entries at an index whose term is not `term`. Only a conflict with a committed entry decides their fate. */

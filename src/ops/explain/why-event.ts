@@ -18,7 +18,7 @@ export function explainClusterEventCause(whole: ExplanationContext, event: Clust
   if (isRaftEventOfType(event, 'election')) {
     const leader = findLeaderNode(context.status);
     const blocked = leader === null || leader.id === event.node ? null : explainBlockedLink(context, leader.id, event.node);
-    return blocked === null ? faultBefore(context, event) : [`It gets no messages from ${leader?.id}: ${blocked}.`];
+    return blocked === null ? faultBefore(context, event) : [`It gets no messages from ${leader?.id}: ${blocked.text}.`];
   }
   if (isRaftEventOfType(event, 'truncated'))
     return [

@@ -16,7 +16,9 @@ import {
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from './log-cells.ts';
 import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainLeadership } from './why-leader.ts';
-import { explainBlockedLink, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
+import { type Cause, explainBlockedLink, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
+
+type Line = string | Cause;
 
 export function explainNodeState(context: ExplanationContext, id: NodeId): readonly string[] {
   const node = findObservedNode(context.status, id);
@@ -31,10 +33,11 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   if (context.status.leader === id) return explainLeadership(context);
   const isLearner = node.status.role === 'learner';
   const learner = isLearner ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`] : [];
-  const lines = [...learner, ...whyRole(context, node, node.status)];
-  const text = lines.join(' ');
+  const role = whyRole(context, node, node.status).map((line): Cause => (typeof line === 'string' ? { text: line } : line));
+  const lines = [...learner, ...role.map(({ text }) => text)];
+  const named = role.flatMap((line) => line.faults ?? []);
   const faults = activeFaultsOnNode(context.status, id);
-  const rest = faults.filter(({ label }) => !text.includes(label));
+  const rest = faults.filter((fault) => !named.includes(fault));
   const others =
     rest.length === 0 ? [] : [`${rest.length < faults.length ? 'Other faults' : 'Faults'} on it: ${formatFaultList(rest)}.`];
   return [...repairLines(node, node.status), ...lines, ...divergenceLines(context, node), ...others];
@@ -63,7 +66,7 @@ function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped:
   return [`${node.id}: ${stopped}.`, `When it ${node.silence === undefined ? 'runs' : 'answers'} again, ${lacks}.`];
 }
 
-function whyRole(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+function whyRole(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {
   switch (status.role) {
     case 'leader':
       return [
@@ -72,13 +75,13 @@ function whyRole(context: ExplanationContext, node: ObservedNode, status: Member
       ];
     case 'candidate':
     case 'pre-candidate':
-      return whyStanding(context, node, status);
+      return whyCampaigning(context, node, status);
     default:
       return whyFollowing(context, node, status);
   }
 }
 
-function whyStanding(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+function whyCampaigning(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {
   const { status: cluster } = context;
   const asked = findNewestRaftEvent(context, 'election', (event) => event.node === node.id);
   // Only the attempts since the node last had a leader count. A vote continues the attempt of its pre-vote.
@@ -98,13 +101,15 @@ function whyStanding(context: ExplanationContext, node: ObservedNode, status: Me
     pre
       ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(asked?.raft.reason, node.id)}.`
       : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(asked?.raft.reason, node.id)}.`,
-    ...(blocked === null ? [] : [`It gets no messages from ${leader?.id}, the leader of term ${cluster.term}: ${blocked}.`]),
+    ...(blocked === null ? [] : [because(`It gets no messages from ${leader?.id}, the leader of term ${cluster.term}`, blocked)]),
     `It has ${granted} of the ${quorum} ${pre ? 'pre-votes' : 'votes'} that it needs.`,
     ...(down.length === 0 ? [] : [`${joinWithConjunction(down)} ${down.length === 1 ? 'is' : 'are'} down.`]),
     ...explainVoteRefusals(findVoteRepliesToCandidate(context, node.id)),
     ...(pre ? ['Pre-votes do not raise the term, so they do not disturb the other nodes.'] : []),
   ];
 }
+
+const because = (fact: string, cause: Cause): Cause => ({ ...cause, text: `${fact}: ${cause.text}.` });
 
 const reasonOf = (reason: string | undefined, node: string): string =>
   reason === undefined || reason === '' ? 'its election timeout expired' : formatElectionReason(reason, node);
@@ -115,7 +120,7 @@ function ordinal(count: number): string {
   return `${count}${teen || last === 0 || last > 3 ? 'th' : last === 1 ? 'st' : last === 2 ? 'nd' : 'rd'}`;
 }
 
-function whyFollowing(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly string[] {
+function whyFollowing(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {
   const { status: cluster } = context;
   const leader = findLeaderNode(cluster);
   if (status.leader === null || leader === null) {
@@ -146,7 +151,7 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
   const missing = lacksSnapshot(node, cluster)
     ? 'the snapshot'
     : formatCountWithNoun(lag, 'committed entry', 'committed entries');
-  return [follows, `It lacks ${missing}: ${explainReplicationLag(context, leader, node)}.`];
+  return [follows, because(`It lacks ${missing}`, explainReplicationLag(context, leader, node))];
 }
 
 /** Whether the node has confirmed log entries to the leader. A new leader has not heard from all nodes yet. */

@@ -1,6 +1,6 @@
 /** Explains why the messages of one node do not reach another, or why a node lags. Pure. */
 import type { NodeId } from '../../base/brand.ts';
-import type { ObservedNode } from '../cluster/driver.ts';
+import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';
 import { observeConnectivity } from './diagnosis/reports.ts';
 import {
@@ -13,6 +13,17 @@ import {
 
 /** Duration of an fsync in milliseconds above which a node's lag is explained by its slow disk. */
 const SLOW_SYNC_MS = 100;
+
+/** A text and the injected faults that it names. */
+export interface Cause {
+  readonly text: string;
+  readonly faults?: readonly ActiveFault[];
+}
+
+const blame = (effect: string, faults: readonly ActiveFault[]): Cause => ({
+  text: `${effect}: ${formatFaultList(faults)}`,
+  faults,
+});
 
 /** Explains why a node's process does not run: `it is down since ... (kill n4, fault 1)`; null if it runs. */
 export function explainStoppedNode(context: ExplanationContext, node: ObservedNode): string | null {
@@ -29,29 +40,29 @@ export function explainStoppedNode(context: ExplanationContext, node: ObservedNo
 }
 
 /** Explains why messages from `from` do not arrive at `to`; null if no fault, refusal or lost connection is known. */
-export function explainBlockedLink(context: ExplanationContext, from: NodeId, to: NodeId): string | null {
+export function explainBlockedLink(context: ExplanationContext, from: NodeId, to: NodeId): Cause | null {
   const cutting = faultsBlockingLink(context.status, from, to);
-  if (cutting.length > 0) return `nothing from ${from} reaches ${to}: ${formatFaultList(cutting)}`;
+  if (cutting.length > 0) return blame(`nothing from ${from} reaches ${to}`, cutting);
   const link = findObservedNode(context.status, from)?.status?.links.find(({ peer }) => peer === to);
-  if (link?.refusal !== undefined) return `${to} refuses ${from}: ${link.refusal}`;
+  if (link?.refusal !== undefined) return { text: `${to} refuses ${from}: ${link.refusal}` };
   if (link !== undefined && !link.connected)
-    return `${from} has no connection to ${to}${link.failure === undefined ? '' : `: ${link.failure}`}`;
-  return observeConnectivity(context.status).cuts.has(`${from}>${to}`) ? `nothing from ${from} reaches ${to}` : null;
+    return { text: `${from} has no connection to ${to}${link.failure === undefined ? '' : `: ${link.failure}`}` };
+  return observeConnectivity(context.status).cuts.has(`${from}>${to}`) ? { text: `nothing from ${from} reaches ${to}` } : null;
 }
 
 /** Explains why `node` does not have the newest entries of `leader`. Returns a clause that may call the node `it`. */
-export function explainReplicationLag(context: ExplanationContext, leader: ObservedNode, node: ObservedNode): string {
+export function explainReplicationLag(context: ExplanationContext, leader: ObservedNode, node: ObservedNode): Cause {
   const stopped = explainStoppedNode(context, node);
-  if (stopped !== null) return stopped;
+  if (stopped !== null) return { text: stopped };
   const blocked = explainBlockedLink(context, leader.id, node.id) ?? explainBlockedLink(context, node.id, leader.id);
   if (blocked !== null) return blocked;
   const slow = context.status.faults.filter(
     ({ kind, nodes }) => kind === 'link' && nodes.includes(node.id) && nodes.includes(leader.id),
   );
-  if (slow.length > 0) return `its link to ${leader.id} is impaired: ${formatFaultList(slow)}`;
+  if (slow.length > 0) return blame(`its link to ${leader.id} is impaired`, slow);
   if ((node.status?.sync.p99Ms ?? 0) > SLOW_SYNC_MS)
-    return `its disk is slow: an fsync takes up to ${Math.round(node.status?.sync.p99Ms ?? 0)} ms`;
+    return { text: `its disk is slow: an fsync takes up to ${Math.round(node.status?.sync.p99Ms ?? 0)} ms` };
   const peer = leader.status?.peers.find(({ id }) => id === node.id);
-  if (peer?.state === 'probe') return `${leader.id} is still searching for the last entry that both logs have`;
-  return `${leader.id} waits for its acknowledgement`;
+  if (peer?.state === 'probe') return { text: `${leader.id} is still searching for the last entry that both logs have` };
+  return { text: `${leader.id} waits for its acknowledgement` };
 }

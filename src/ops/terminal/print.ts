@@ -2,7 +2,7 @@
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { CommandResult, PartialCommandResult } from '../commands/command.ts';
-import { commandResultFromError, isFailedCommandResult } from '../commands/failure.ts';
+import { commandResultFromError, ERROR_MARK, isFailedCommandResult } from '../commands/failure.ts';
 import { formatAsJson, formatForPipe, formatForTerminal, stringifyTerminalSafeJson } from '../commands/render-result.ts';
 import { type CliIo, type GlobalCliOptions, writeWithBackpressure } from './io.ts';
 
@@ -56,7 +56,8 @@ export async function printCommandError(io: CliIo, style: Style, error: unknown,
 
 function printFailure(io: CliIo, result: CommandResult): void {
   const [first = '', ...others] = formatForTerminal(result);
-  io.err.write(`raftkv-tui: ${first.replace(/^\(error\) /, '')}\n${others.map((line) => `${line}\n`).join('')}`);
+  const message = first.startsWith(ERROR_MARK) ? first.slice(ERROR_MARK.length) : first;
+  io.err.write(`raftkv-tui: ${message}\n${others.map((line) => `${line}\n`).join('')}`);
 }
 
 function terminalText(result: CommandResult, color: boolean): string {

@@ -2,7 +2,7 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
-import { commandResultFromError } from '../commands/failure.ts';
+import { type CommandErrorJson, commandResultFromError, failureOf } from '../commands/failure.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import type { ImportPosition } from './checkpoint.ts';
@@ -43,15 +43,19 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
   return failed?.exit ?? (complete ? 0 : 1);
 }
 
+function describeError({ message, next, outcome }: CommandErrorJson['error']): string {
+  return `${outcome === 'unknown' ? '(unknown) ' : ''}${message.replace(/\.$/, '')}${next === null ? '' : ` (${next})`}`;
+}
+
 /** Says where and why an incomplete import stopped, how many records it imported, and how to continue. */
 function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: ImportSummaryInput): string {
   const { failure, failedRecord, imported, position } = importer;
   const place = failedRecord === null ? '' : ` (line ${formatWithCommas(failedRecord.line)}, key ${excerpt(failedRecord.key)})`;
   const stopped = `stopped after line ${formatWithCommas(position.line)}`;
-  const [cause = '', next] = failure === null ? [] : commandResultFromError(failure, true).lines;
+  const error = failure === null ? null : failureOf(commandResultFromError(failure, true));
   const why =
-    failure !== null
-      ? `${stopped}: ${cause.replace(/^\(error\) /, '').replace(/\.$/, '')}${next === undefined ? '' : ` (${next.trim()})`}${place}`
+    error !== null
+      ? `${stopped}: ${describeError(error)}${place}`
       : stoppedBy !== null
         ? describeBad(stoppedBy)
         : `${stopped}: interrupted`;

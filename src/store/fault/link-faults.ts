@@ -43,6 +43,9 @@ export interface ImpairLinkFaultAction {
 
 export type LinkFaultAction = IsolateNodesFaultAction | PartitionNodesFaultAction | ImpairLinkFaultAction;
 
+export const formatGroups = (groups: readonly (readonly NodeId[])[]): string =>
+  groups.map((group) => group.join(',')).join(' / ');
+
 export const LINK_FAULTS = {
   isolate: {
     summary: 'Cut nodes off from all the others, in both directions.',
@@ -67,7 +70,7 @@ export const LINK_FAULTS = {
     ],
     needs: 'link-faults',
     affectedNodes: ({ groups }) => [...new Set(groups.flat())],
-    formatCommand: ({ groups }) => `partition ${groups.map((group) => group.join(',')).join(' / ')}`,
+    formatCommand: ({ groups }) => `partition ${formatGroups(groups)}`,
     linkRules: ({ groups }, _, until) => createPartitionFaults(groups, until),
     torture: {
       'partition-leader': ({ all, followers, leader, minority }) =>

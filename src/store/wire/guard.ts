@@ -102,6 +102,8 @@ function isJsonRpcId(value: unknown): value is JsonRpcId {
   return Number.isSafeInteger(value);
 }
 
+const POSITIONAL_PARAMS = 'params must be an object; positions are not used';
+
 function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
   const calls: JsonRpcRequest[] = [];
   const problems: InvalidJsonRpcRequest[] = [];
@@ -109,7 +111,7 @@ function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
     const problem = callProblem(item);
     if (problem === null) calls.push(item as JsonRpcRequest);
     else if (!isNotification(item)) {
-      const kind = problem.startsWith('params') ? 'INVALID_PARAMS' : 'INVALID_REQUEST';
+      const kind = problem === POSITIONAL_PARAMS ? 'INVALID_PARAMS' : 'INVALID_REQUEST';
       problems.push({ kind, detail: problem, id: isObject(item) && isJsonRpcId(item['id']) ? item['id'] : null });
     }
   }
@@ -138,7 +140,7 @@ function callProblem(item: unknown): string | null {
         if (!isJsonRpcId(item[member])) return `\`id\` must be a string of at most ${LIMITS.requestIdLength} or a safe integer`;
         break;
       case 'params':
-        if (!isObject(item[member])) return 'params must be an object; positions are not used';
+        if (!isObject(item[member])) return POSITIONAL_PARAMS;
         break;
       default:
         return 'a call has only jsonrpc, method, id and params';

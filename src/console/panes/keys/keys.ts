@@ -150,8 +150,8 @@ export const keysView: View = {
     return kv === undefined ? state : loadDetail(state, kv.key);
   },
   dueInMs: (state) => {
-    const { problem, revision } = keyList.get(state);
-    return problem !== null || isStoreNewer(state, revision) || hasLeases(state) ? 1_000 : null;
+    const { failure, revision } = keyList.get(state);
+    return failure !== null || isStoreNewer(state, revision) || hasLeases(state) ? 1_000 : null;
   },
   update: (state, _, before) => (isRewound(state, before) ? restartList(state) : state),
 };

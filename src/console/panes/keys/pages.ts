@@ -1,8 +1,10 @@
 /** Loads the console's key list page by page, so that it works for a store of any size. */
+
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { prefixRangeEnd } from '../../../store/kv/key-order.ts';
 import { clampIndex } from '../../drawing/layout.ts';
 import { canReadKeys, shownRevisions } from '../../state/key-moment.ts';
+import type { ReadFailure } from '../../state/load.ts';
 import { isStoreNewer, type Loading, load, NOT_LOADED, reloadMs } from '../../state/load.ts';
 import { slot } from '../../state/slot.ts';
 import type { State } from '../../state/state.ts';
@@ -27,7 +29,7 @@ export interface KeyList extends Loading {
   readonly at: number | null;
   /** True if a single node returned the keys, without a quorum. */
   readonly stale: boolean;
-  readonly problem: string | null;
+  readonly failure: ReadFailure | null;
 }
 
 export const keyList = slot<KeyList>({
@@ -44,7 +46,7 @@ export const keyList = slot<KeyList>({
   revision: 0,
   at: null,
   stale: false,
-  problem: null,
+  failure: null,
 });
 
 const PAGE = 100;
@@ -93,8 +95,8 @@ export function loadPage(shown: State): State {
   // A search is repeated less often the more keys it reads.
   const isDue = state.now - keys.loadedAt >= reloadMs(state) + (keys.searched?.keys ?? 0) / 2;
   const hasChanged = keys.at === null && isStoreNewer(state, keys.revision);
-  if (keys.problem !== null || first === undefined || last === undefined)
-    return isDue && (keys.problem !== null || hasChanged) ? request(state, 'from', keys.prefix, pageRows(state)) : state;
+  if (keys.failure !== null || first === undefined || last === undefined)
+    return isDue && (keys.failure !== null || hasChanged) ? request(state, 'from', keys.prefix, pageRows(state)) : state;
   const end = keys.first + keys.rows.length;
   // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
   const limit = keys.pendingCursor === null ? pageRows(state) : MAX_ROWS / 2;
@@ -116,7 +118,7 @@ function request(state: State, kind: PageRequest['kind'], key: string, limit: nu
   return load(state, keyList, {
     name: 'keys',
     run: ({ driver, signal }) => readPage(driver, { prefix, search, kind, key, limit, at }, signal),
-    done: (later, page) => keyList.set(later, page.ok ? loaded(keyList.get(later), kind, page) : { problem: page.problem }),
+    done: (later, page) => keyList.set(later, page.ok ? loaded(keyList.get(later), kind, page) : { failure: page.failure }),
   });
 }
 
@@ -137,7 +139,7 @@ function loaded(
     revision,
     stale,
     searched: searched ?? null,
-    problem: null,
+    failure: null,
     cursor,
     pendingCursor: isOnTheWay ? keys.pendingCursor : null,
     deletedKey,

@@ -7,7 +7,7 @@ import type { ClusterDriver } from '../../../ops/cluster/driver.ts';
 import type { RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import { matchesWords } from '../../state/filter.ts';
-import { readOrStale } from '../../state/load.ts';
+import { type ReadFailure, readOrStale } from '../../state/load.ts';
 
 export interface PageRequest {
   readonly prefix: string;
@@ -28,7 +28,7 @@ export interface SearchProgress {
 
 export type PageResult =
   | { readonly ok: true; readonly result: RangeResult; readonly stale: boolean; readonly searched?: SearchProgress }
-  | { readonly ok: false; readonly problem: string };
+  | { readonly ok: false; readonly failure: ReadFailure };
 
 /** etcd counts all remaining keys for each page, so a long search would load it heavily. */
 const MAX_SEARCHED_KEYS = { own: 1_000_000, polled: 20_000 };
@@ -82,5 +82,5 @@ export async function readPage(driver: ClusterDriver, request: PageRequest, sign
       ? { result: await kv.range(queryOf(request), { ...options, signal }) }
       : searchKeys(kv, { ...request, maxKeys }, { ...options, signal }),
   );
-  return 'problem' in read ? { ok: false, ...read } : { ok: true, ...read.result, stale: read.stale };
+  return 'problem' in read ? { ok: false, failure: read } : { ok: true, ...read.result, stale: read.stale };
 }

@@ -13,6 +13,7 @@ import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing
 import type { Glyphs } from '../../drawing/theme.ts';
 import { type Keymap, keyFor } from '../../input/keymap.ts';
 import { findDetail } from '../../state/key-detail.ts';
+import type { ReadFailure } from '../../state/load.ts';
 import type { State } from '../../state/state.ts';
 import { renderReplicas, renderTimeLeft } from '../../widgets/key-parts.ts';
 import { type KeyList, keyList, keyUnderCursor } from './pages.ts';
@@ -49,16 +50,16 @@ export function renderKeysView(state: State, { width, height }: Area, glyphs: Gl
   return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, glyphs)];
 }
 
-function adviceOn(problem: string, { keymap }: State): string {
-  if (!problem.includes('permission denied')) return 'Trying again every second.';
+function adviceOn({ isDenied }: ReadFailure, { keymap }: State): string {
+  if (!isDenied) return 'Trying again every second.';
   return `Press ${keyFor(keymap, 'filter')} and type a prefix that this user may read.`;
 }
 
 function listRows(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const keys = keyList.get(state);
   const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(keys, state.keymap));
-  if (keys.problem !== null)
-    return [title, textRow(` ${keys.problem}`, 'bad'), textRow(` ${adviceOn(keys.problem, state)}`, 'dim')];
+  if (keys.failure !== null)
+    return [title, textRow(` ${keys.failure.problem}`, 'bad'), textRow(` ${adviceOn(keys.failure, state)}`, 'dim')];
   if (keys.rows.length === 0) return [title, ...emptyRows(keys, state.keymap)];
   const columns: Columns<KeyValue> = [
     column('KEY', 100, ({ key }, isSelected) => textRow(sanitizeUntrustedText(key, width), isSelected ? 'bold' : 'plain'), {

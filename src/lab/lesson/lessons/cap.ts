@@ -1,9 +1,6 @@
+import { FAILURE_LINES } from '../../scenario/outcome.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, resultInChinese } from '../text.ts';
-
-function classify(answer: string): 'done' | 'refused' | 'unknown' {
-  return answer.startsWith('refused') || answer === 'no answer' ? 'refused' : answer.startsWith('unknown') ? 'unknown' : 'done';
-}
 
 const TWO_SIDES: LessonPart = {
   title: bilingual('Three and two', '三对二'),
@@ -132,9 +129,8 @@ const TWO_SIDES: LessonPart = {
         const read = facts.answer('at n4 get lesson:x');
         const ms = facts.tookMs('at n4 put lesson:x 2');
         if (write === null || read === null || ms === null) return null;
-        const outcome = classify(write);
         return {
-          choice: outcome === 'done' ? 'takes' : outcome === 'refused' ? 'refuses' : 'hangs',
+          choice: write === 'OK' ? 'takes' : write === FAILURE_LINES.definite ? 'refuses' : 'hangs',
           text: bilingual(
             `n4 answered the write after ${Math.round(ms)} ms: "${write}". A linearizable read got "${read}". So n4 gave up availability to stay consistent. In the terms of CAP, this store is CP.`,
             `n4 在 ${Math.round(ms)} 毫秒后答复写入：${resultInChinese(write)}。要求此刻为真的读取得到：${resultInChinese(read)}。n4 为了一致性放弃了可用性，并且立刻说明：用 CAP 的说法，这是一个 CP 存储。`,
@@ -152,7 +148,7 @@ const TWO_SIDES: LessonPart = {
         const ms = facts.tookMs('put lesson:x 3');
         if (answer === null || ms === null) return null;
         return {
-          choice: classify(answer) === 'done' ? 'works' : 'refused',
+          choice: answer === 'OK' ? 'works' : 'refused',
           text: bilingual(
             `The answer was ${answer}, after ${Math.round(ms)} ms. Clients that can reach the majority lose nothing. CP does not mean that the whole store goes down, only that the minority stops serving.`,
             `${Math.round(ms)} 毫秒后答复：${resultInChinese(answer)}。对能连上多数派的客户端来说，什么都没有失去：CP 并不意味着存储停摆，只是没有多数派的节点不会假装自己能行。`,
@@ -169,7 +165,7 @@ const TWO_SIDES: LessonPart = {
         const answer = facts.answer('at n4 get lesson:x --consistency stale');
         if (answer === null) return null;
         return {
-          choice: answer === '"1"' ? 'old' : answer === 'no answer' ? 'refused' : null,
+          choice: answer === '"1"' ? 'old' : answer === FAILURE_LINES.read ? 'refused' : null,
           text: bilingual(
             `n4 answered ${answer}, although x is 3 on the other side. This read was available but not consistent, and the client chose that.`,
             `n4 答复 ${answer}，而另一侧的 x 已经是 3。可用，但不一致：这一次读取做了相反的取舍，而且由客户端自己决定。`,
@@ -238,7 +234,7 @@ const NO_MAJORITY: LessonPart = {
         if (answer === null) return null;
         const led = facts.leaderAfter('partition n1,n2');
         return {
-          choice: classify(answer) === 'done' ? 'leader' : 'nobody',
+          choice: answer === 'OK' ? 'leader' : 'nobody',
           text: bilingual(
             `The answer was "${answer}". ${led === null ? 'No leader was elected' : `${led.node} was elected`} during the partition. All five processes are running, yet the cluster accepts no writes. What counts is a connected majority, not the number of running machines.`,
             `写入的结果：${resultInChinese(answer)}。分组期间${led === null ? '没有节点成为领导者' : ` ${led.node} 成为领导者`}。五个进程都在运行，但整个集群无法写入：它看的是多数派，而不是机器数量。`,

@@ -1,3 +1,4 @@
+import { FAILURE_LINES } from '../../scenario/outcome.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual } from '../text.ts';
 
@@ -86,7 +87,7 @@ const CUT_OFF: LessonPart = {
         const led = facts.leaderAfter('isolate n1');
         const written = facts.answer('put lesson:x new');
         if (answer === null || led === null || written === null) return null;
-        const choice = answer === 'no answer' ? 'none' : answer === '"old"' ? 'old' : 'new';
+        const choice = answer === FAILURE_LINES.read ? 'none' : answer === '"old"' ? 'old' : 'new';
         const response =
           choice === 'none'
             ? bilingual('n1 returned no value', 'n1 没有给出答案')

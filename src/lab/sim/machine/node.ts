@@ -17,6 +17,7 @@ import type { CancelFunction, RaftTransport, RecoveredNodeState, ReplicaClock } 
 import { KvReplica } from '../../../store/replica/replica.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
+import { MissingFileError } from '../../../store/storage/memory/memory-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore, type RaftLogStoreOptions } from '../../../store/storage/open-log-store.ts';
 import { StorageError } from '../../../store/storage/storage-error.ts';
 import type { SimReplicaResourceLimits } from '../faults/small-limits.ts';
@@ -349,7 +350,7 @@ export class SimNode {
 
   /** True after an injected error or a flipped bit, and for a snapshot that was deleted while it was being sent. */
   #mayFail(error: Error): boolean {
-    return this.disk.failed || this.disk.rotten || error.message.startsWith('no file');
+    return this.disk.failed || this.disk.rotten || error instanceof MissingFileError;
   }
 
   /**

@@ -228,7 +228,8 @@ export class FaultController {
     if (!this.#host.isLenient) refuseTooMany(combineActiveFaultRules(next.ledger));
     await this.#host.write(next.ledger);
     const unreached = await this.#push(next.ledger);
-    return { text: unreached === '' ? command : `${command} (${unreached})`, fault: next.id };
+    if (unreached === '') return { text: command, fault: next.id };
+    return { text: `${command} (${unreached})`, unreached, fault: next.id };
   }
 
   #record(kind: LedgerEntry['kind'], command: string, nodes: readonly NodeId[], forMs: number | null): Omit<LedgerEntry, 'id'> {

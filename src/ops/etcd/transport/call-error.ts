@@ -20,7 +20,7 @@ interface CallFacts {
   /** The status with which etcd answered. */
   readonly grpcCode?: number | null;
   /** `final`: another attempt would fail in the same way, as with a wrong certificate. `oversized`: the response. */
-  readonly problem?: 'timeout' | 'final' | 'oversized' | null;
+  readonly problem?: 'timeout' | 'final' | 'oversized' | 'other-cluster' | null;
 }
 
 export class EtcdCallError extends Error {
@@ -40,6 +40,9 @@ export class EtcdCallError extends Error {
 export function timeoutError(url: string, timeoutMs: number, wasSent: boolean): EtcdCallError {
   return new EtcdCallError(`${url}: no answer within ${Math.round(timeoutMs)} ms`, { wasSent, problem: 'timeout' });
 }
+
+/** The message of an error without the URL that it may begin with. */
+export const reasonOf = (error: unknown, url: string): string => errorMessageOf(error).replace(`${url}: `, '');
 
 /** Whether etcd itself answered with this error, so that the member runs. */
 export function isRefusal(error: unknown): error is EtcdCallError {

@@ -51,7 +51,6 @@ interface Connection {
   answeredAt: number;
 }
 
-export const OTHER_CLUSTER = 'it belongs to another cluster';
 const CONNECT_MS = 5_000;
 /** For this long after a response, a write needs no check that the member responds. */
 const TRUSTED_MS = 3_000;
@@ -187,7 +186,7 @@ export class EtcdTransport {
       if (connection.header === null && connection.pageId !== null) {
         const { header } = await identify(connection.channel, { timeoutMs: deadline.remainingMs, signal, token });
         this.#noteResponse(address.url, connection, header ?? undefined);
-        this.#refuseStranger(address, connection);
+        this.#verifyIdentity(address, connection);
       }
       this.meter.count(address.url, performance.now());
       return { connection, token };
@@ -205,7 +204,7 @@ export class EtcdTransport {
       const read = () => readMemberId(url, this.#http, { timeoutMs: CONNECT_MS, signal: this.#closed.signal });
       connection.pageId ??= await shared(this.#pageIds, url, timing, read);
     }
-    this.#refuseStranger(address, connection);
+    this.#verifyIdentity(address, connection);
     return connection;
   }
 
@@ -232,13 +231,16 @@ export class EtcdTransport {
     if (this.endpoints.includes(url)) this.#origin ??= { url, clusterId: header.cluster_id };
   }
 
-  #refuseStranger(address: Address, connection: Connection): void {
-    const problem = this.#findStranger(address, connection);
+  #verifyIdentity(address: Address, connection: Connection): void {
+    if (connection.header !== null && connection.header.cluster_id !== this.#origin?.clusterId) {
+      const message = `${address.url}: it belongs to another cluster than ${this.#origin?.url}`;
+      throw new EtcdCallError(message, { wasSent: false, problem: 'other-cluster' });
+    }
+    const problem = this.#findMismatch(address, connection);
     if (problem !== null) throw new EtcdCallError(`${address.url}: ${problem}`, { wasSent: false });
   }
 
-  #findStranger({ url, memberId }: Address, { header, pageId }: Connection): string | null {
-    if (header !== null && header.cluster_id !== this.#origin?.clusterId) return `${OTHER_CLUSTER} than ${this.#origin?.url}`;
+  #findMismatch({ url, memberId }: Address, { header, pageId }: Connection): string | null {
     if (this.endpoints.includes(url)) return null;
     const id = header === null ? pageId : toHex(header.member_id);
     if (id === null) return 'it tells its id only after a login, and serves neither /debug/vars nor /metrics';

@@ -1,11 +1,13 @@
 /** Finds out whether the cluster takes writes. These are symptoms: they count whether or not a cause is known. Pure. */
+
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
+import { listAwaited } from '../node-texts.ts';
 import { isLocal, recoverFromLostDisks, startNodes } from './remedies.ts';
-import { findNamedLeader, isReporting, listAwaited, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
+import { findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
 
 const CAUSES: readonly FindingKind[] = [
   'halted',
@@ -23,13 +25,21 @@ const CAUSES: readonly FindingKind[] = [
 ];
 
 type Symptom = Pick<Finding, 'kind' | 'text'> &
-  Partial<Pick<Finding, 'nodes' | 'evidence' | 'remedy'>> & {
+  Partial<Pick<Finding, 'clause' | 'nodes' | 'evidence' | 'remedy'>> & {
     readonly lastResort?: readonly RemedyStep[];
     /** Steps that no other finding has. */
     readonly firstSteps?: readonly RemedyStep[];
     /** Kinds of findings that cannot be the cause. */
     readonly ignores?: readonly FindingKind[];
   };
+
+type Wording = Pick<Finding, 'text' | 'clause'>;
+
+const writesAre = (state: 'stopped' | 'stalled', clause: string): Wording => ({
+  text: `Writes are ${state}: ${clause}.`,
+  clause,
+});
+const no = (rest: string): Wording => ({ text: `No ${rest}.`, clause: `no ${rest}` });
 
 /** Returns why writes fail, with the remedies of its likely causes among `others`, which are ranked; null if nothing says so. */
 export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): Finding | null {
@@ -78,44 +88,43 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
   if (unknown.length > 0 && reporting.length === 0)
     return { kind: 'no-contact', text: 'No node can be asked, so it is unknown whether the cluster serves.' };
   if (nodes.every(({ state }) => state === 'down')) {
-    const text = 'No node is running: no reads, no writes.';
+    const wording = no('node is running: no reads, no writes');
     if (cluster.faults.length > 0 || (isLocal(cluster) && !nodes.every(({ isStopped }) => isStopped === true)))
-      return { kind: 'quorum', text };
+      return { kind: 'quorum', ...wording };
     return {
       kind: 'quorum',
-      text,
+      ...wording,
       remedy: [isLocal(cluster) ? runCommand('start', '--detach') : startNodes(cluster, links.all)],
     };
   }
   const reach = maxVotersReachableByLeader(links);
   if (reach + unknown.length < quorum) {
-    const text = `Writes are stopped: ${reach} of ${voters.length} nodes connected, ${quorum} needed.`;
+    const wording = writesAre('stopped', `${reach} of ${voters.length} nodes connected, ${quorum} needed`);
     const mayBeBack = nodes.filter(({ id, state }) => voters.includes(id) && state !== 'down').length + unknown.length;
     const recover = mayBeBack < quorum ? recoverFromLostDisks(cluster) : [];
     const lastResort = recover.map((step) => ({ ...step, when: 'if their disks are lost for good' }));
-    return { kind: 'quorum', text, lastResort, ignores: ['slow-disk', 'disk-full'] };
+    return { kind: 'quorum', ...wording, lastResort, ignores: ['slow-disk', 'disk-full'] };
   }
   const named = findNamedLeader(cluster);
   if (named === null) return findWhyLeaderless(cluster, quorum, unknown);
   const status = reporting.find(({ id }) => id === named)?.status;
   if (status === undefined) return null;
   const own = countReachableVotes(named, links);
-  if (own + unknown.length < quorum && voters.includes(named))
-    return {
-      kind: 'no-commit',
-      nodes: [named],
-      text: `${named} leads but reaches only ${own} of ${voters.length} nodes: a new leader will be elected.`,
-    };
+  if (own + unknown.length < quorum && voters.includes(named)) {
+    const clause = `${named} leads but reaches only ${own} of ${voters.length} nodes: a new leader will be elected`;
+    return { kind: 'no-commit', nodes: [named], text: `${clause}.`, clause };
+  }
   const waitMs = status.commitWaitMs ?? 0;
   if (waitMs < MAX_WAIT_MS) return null;
   const evidence = [`Entry ${status.commitIndex + 1} has waited ${Math.floor(waitMs / 1_000)} s for the disks of a majority.`];
-  return { kind: 'no-commit', nodes: [named], text: `Writes are stalled: ${named} leads, but commits nothing.`, evidence };
+  return { kind: 'no-commit', nodes: [named], ...writesAre('stalled', `${named} leads, but commits nothing`), evidence };
 }
 
 /** A node with an empty disk may wait for a former member, of which no other finding knows. */
 function endWait(cluster: ClusterStatus, unknown: readonly string[]): Pick<Symptom, 'firstSteps' | 'lastResort'> {
   const reporting = cluster.nodes.filter(isReporting);
-  const former = [...new Set(reporting.flatMap(listAwaited))].filter((id) => !cluster.nodes.some((node) => node.id === id));
+  const awaited = new Set(reporting.flatMap(({ status }) => listAwaited(status)));
+  const former = [...awaited].filter((id) => !cluster.nodes.some((node) => node.id === id));
   const firstSteps = former.map((id) => byHand(`start the former member ${id} from its old folder, until a leader is elected`));
   const canRecover = unknown.length === 0 && reporting.some(({ status }) => status.lastIndex > 0);
   const recover = canRecover ? recoverFromLostDisks(cluster) : [];
@@ -133,27 +142,27 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   const hasHalted = allReport && reporting.some(({ status }) => status.lastIndex > 0);
   if (waitsFor !== undefined && allReport && !hasHalted) {
     const firstSteps = [{ ...byHand('restore a backup'), when: 'if the cluster is not new' }];
-    return { kind, text: `No leader: ${waitsFor}.`, evidence: ['No node has any data.'], firstSteps };
+    return { kind, ...no(`leader: ${waitsFor}`), evidence: ['No node has any data.'], firstSteps };
   }
   if (waitsFor !== undefined && (whole >= quorum || !hasHalted))
-    return { kind, text: `No leader: ${waitsFor}.`, ...endWait(cluster, unknown) };
+    return { kind, ...no(`leader: ${waitsFor}`), ...endWait(cluster, unknown) };
   if (whole < quorum) {
-    const text = `Writes are stopped: ${list(damaged)} lost entries, and ${formatCountWithNoun(whole, 'undamaged log')} cannot elect a leader.`;
+    const cause = `${list(damaged)} lost entries, and ${formatCountWithNoun(whole, 'undamaged log')} cannot elect a leader`;
     const evidence = waitsFor === undefined ? [] : [`${waitsFor}.`];
-    return { kind, nodes: damaged, text, evidence, remedy: recoverFromLostDisks(cluster) };
+    return { kind, nodes: damaged, ...writesAre('stopped', cause), evidence, remedy: recoverFromLostDisks(cluster) };
   }
   if (unknown.length > 0)
     return {
       kind,
-      text: `No leader is known to ${list(reporting.map(({ id }) => id))}; ${list(unknown)} cannot be asked.`,
+      ...no(`leader is known to ${list(reporting.map(({ id }) => id))}; ${list(unknown)} cannot be asked`),
       ignores: ['slow-disk', 'disk-full'],
     };
-  const standing = reporting
+  const candidates = reporting
     .filter(({ status }) => status.role === 'candidate' || status.role === 'pre-candidate')
     .map(({ id, status }) => `${id} for T${status.term + (status.role === 'pre-candidate' ? 1 : 0)}`);
-  const text =
-    standing.length === 0
-      ? 'No leader: an election starts at the next election timeout.'
-      : `No leader. Election in progress: ${list(standing)}.`;
-  return { kind, text, ignores: ['node-down'] };
+  const wording =
+    candidates.length === 0
+      ? { text: 'No leader: an election starts at the next election timeout.', clause: 'no leader, election starts soon' }
+      : { text: `No leader. Election in progress: ${list(candidates)}.`, clause: 'no leader, election in progress' };
+  return { kind, ...wording, ignores: ['node-down'] };
 }

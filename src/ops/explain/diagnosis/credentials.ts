@@ -1,9 +1,11 @@
 /** Finds connections that fail for a certificate, a token or a refusal, and the nodes that are to blame. Pure. */
+
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { type ConnectFailureCause, classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { isRefusedFailure } from '../node-texts.ts';
 import { blameNodes } from './blame.ts';
 import { CERTIFICATE_FILES, isEtcd, isLocal, onMachines, renewCertificates, replaceFiles } from './remedies.ts';
 import { isReporting } from './reports.ts';
@@ -47,7 +49,7 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
   const ofPeers = nodes.filter(isReporting).flatMap(({ id, status }) =>
     status.links.flatMap(({ failure, peer, refusal }): FailedConnection[] => {
       // A refusal is remembered until a connection opens, so a newer failure of another kind replaces it.
-      const isRefused = refusal !== undefined && (failure === undefined || failure.includes('HTTP 403'));
+      const isRefused = refusal !== undefined && (failure === undefined || isRefusedFailure(failure));
       const reason = isRefused ? refusal : failure;
       if (reason === undefined || !nodes.some((node) => node.id === peer)) return [];
       const cause = classifyConnectFailure(reason);

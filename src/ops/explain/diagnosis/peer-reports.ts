@@ -3,7 +3,7 @@ import { sameUrl } from '../../../base/same-url.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { withoutTlsHint } from './failed-path.ts';
+import { withoutTlsHint } from '../node-texts.ts';
 import { hostOf, isLocal, onMachines } from './remedies.ts';
 import { isReporting, reportOn } from './reports.ts';
 

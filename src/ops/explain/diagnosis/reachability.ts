@@ -1,4 +1,5 @@
 /** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. Pure. */
+
 import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isPeerSilent } from '../../../store/replica/status.ts';
@@ -6,8 +7,9 @@ import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
+import { exitCause, isSilentFailure, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
 import { type Blamed, blameNodes } from './blame.ts';
-import { checkPath, isSilentFailure, withoutTlsHint } from './failed-path.ts';
+import { checkPath } from './failed-path.ts';
 import { addressOf, isEtcd, isLocal, onMachines, startNodes } from './remedies.ts';
 import { isReporting, observeConnectivity, reportOn } from './reports.ts';
 
@@ -38,17 +40,19 @@ function judgeNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   if (state === 'paused') {
     const inspect = onMachines(cluster, [id], `look at the process and the disk of ${id}`);
     if (silence !== undefined) return { ...down, text: `${id} does not answer: ${silence}.`, remedy: [inspect] };
-    return { ...down, text: `${id} is paused.`, remedy: [runCommand('resume', id)] };
+    return { ...down, text: `${id} is paused.`, nodeState: 'paused', remedy: [runCommand('resume', id)] };
   }
   const cause = exitReason ?? silence;
   const remedy = [...repairsBeforeStart(id, exitReason ?? ''), startNodes(cluster, [id])];
-  return { ...down, text: `${id} is down${cause === undefined ? '' : `: ${cause.replace(/\.$/, '')}`}.`, remedy };
+  const nodeState = cause === undefined ? 'down' : `down: ${cause.replace(/\.$/, '')}`;
+  return { ...down, text: `${id} is ${nodeState}.`, nodeState, remedy };
 }
 
 function repairsBeforeStart(id: string, exitReason: string): readonly RemedyStep[] {
-  if (/\b(?:EROFS|EACCES|EPERM)\b/.test(exitReason)) return [byHand(`make the data folder of ${id} writable`)];
-  if (/\b(?:ENOSPC|EDQUOT)\b/.test(exitReason)) return [byHand(`free space on the disk of ${id}`)];
-  if (/\bEADDRINUSE\b/.test(exitReason)) return [byHand(`end the program that uses the port of ${id}`)];
+  const cause = exitCause(exitReason);
+  if (cause === 'read-only') return [byHand(`make the data folder of ${id} writable`)];
+  if (cause === 'disk-full') return [byHand(`free space on the disk of ${id}`)];
+  if (cause === 'port-in-use') return [byHand(`end the program that uses the port of ${id}`)];
   return [];
 }
 
@@ -70,8 +74,7 @@ function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, un
 function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[] {
   const link = reportOn(node, peer.id);
   if (link === undefined) return [];
-  if (link.failure?.startsWith(`${peer.id} does not serve`) === true)
-    return [`${node.id} reaches only a process of ${peer.id} that has halted, such as an old copy.`];
+  if (reachesHaltedPeer(link)) return [`${node.id} reaches only a process of ${peer.id} that has halted, such as an old copy.`];
   const facts = [
     ...(isPeerSilent(link) ? [`has not heard from ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
     ...(link.connected

@@ -16,10 +16,6 @@ export function findNamedLeader({ leader, nodes, term }: ClusterStatus): NodeId 
   return leader ?? nodes.find(({ id, unknown }) => unknown !== undefined && named.includes(id))?.id ?? null;
 }
 
-/** The nodes whose answer a node with an empty disk waits for. */
-export const listAwaited = ({ status }: ReportingNode): readonly string[] =>
-  /waits for (.+) to answer$/.exec(status.waitsFor ?? '')?.[1]?.split(', ') ?? [];
-
 /** A disk that has not answered for this long counts as stalled, and a leader that has not committed as stuck. */
 export const MAX_WAIT_MS = 2_000;
 

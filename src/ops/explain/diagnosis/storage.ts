@@ -8,8 +8,9 @@ import { isDetached, isUp, listVoters } from '../connectivity.ts';
 import { describeFillProgress } from '../fill-progress.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
+import { listAwaited, shortageKind } from '../node-texts.ts';
 import { onMachines, startNodes } from './remedies.ts';
-import { isDiskStalled, isReporting, listAwaited, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
+import { isDiskStalled, isReporting, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
 const SLOW_SYNC_MS = 10;
@@ -91,7 +92,7 @@ function findShortage(cluster: ClusterStatus, nodes: readonly ReportingNode[]): 
   const first = refusing.find(({ id }) => id === cluster.leader) ?? refusing[0] ?? short[0];
   if (first === undefined) return [];
   const ids = (refusing.length > 0 ? refusing : short).map(({ id }) => id);
-  const isQuota = first.detail.includes('quota');
+  const isQuota = shortageKind(first) === 'quota';
   const limit = isQuota ? 'quota' : 'memory limit';
   const reached =
     first.id === cluster.leader
@@ -150,7 +151,9 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
 }
 
 function reachAwaited(cluster: ClusterStatus, node: ReportingNode): readonly RemedyStep[] {
-  const down = cluster.nodes.filter(({ id, state }) => state === 'down' && listAwaited(node).includes(id)).map(({ id }) => id);
+  const down = cluster.nodes
+    .filter(({ id, state }) => state === 'down' && listAwaited(node.status).includes(id))
+    .map(({ id }) => id);
   return down.flatMap((id) => [
     startNodes(cluster, [id]),
     { ...runCommand('member', 'remove', id), when: `if ${id} is gone for good` },

@@ -29,15 +29,18 @@ const ADVICE: readonly FindingKind[] = [
 
 export const isAdvice = ({ kind, severity }: Finding): boolean => severity !== 'error' && ADVICE.includes(kind);
 
-export function summarizeHealth(
-  cluster: ClusterStatus,
-  findings: readonly Finding[],
-  formatRemedy: (steps: readonly RemedyStep[]) => string,
-): HealthSummary {
+type RemedyFormat = (steps: readonly RemedyStep[]) => string;
+
+/** The remedy without its alternatives. */
+export function describeNextStep({ remedy }: Finding, formatRemedy: RemedyFormat): string {
+  return `Next: ${formatRemedy(remedy.filter(({ when }) => when === undefined))}`;
+}
+
+export function summarizeHealth(cluster: ClusterStatus, findings: readonly Finding[], formatRemedy: RemedyFormat): HealthSummary {
   if (cluster.nodes.length === 0) return { severity: 'warn', texts: ['No node is known yet.'] };
   const [first, second] = findings.filter((finding) => !isAdvice(finding));
   if (first?.severity === 'error') {
-    const next = `Next: ${formatRemedy(first.remedy.filter(({ when }) => when === undefined))}`;
+    const next = describeNextStep(first, formatRemedy);
     return {
       severity: 'error',
       texts: [`${describeFinding(first)} ${next}`, `${first.text} ${next}`, describeFinding(first), first.text],

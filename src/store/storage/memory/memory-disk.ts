@@ -193,7 +193,7 @@ export class CrashableMemoryDisk implements Disk {
   rename(from: string, to: string, done: ErrorFirstCallback): void {
     this.#step('rename', from, done, () => {
       const contents = this.#names.get(from);
-      if (contents === undefined) return done(new Error(`no file ${from}`));
+      if (contents === undefined) return done(new MissingFileError(from));
       this.#names.delete(from);
       this.#names.set(to, contents);
       this.#nameChanges.push({ dir: dirOf(to), removed: from, added: { path: to, contents } });
@@ -207,7 +207,7 @@ export class CrashableMemoryDisk implements Disk {
 
   unlink(path: string, done: ErrorFirstCallback): void {
     this.#step('unlink', path, done, () => {
-      if (!this.#names.delete(path)) return done(new Error(`no file ${path}`));
+      if (!this.#names.delete(path)) return done(new MissingFileError(path));
       this.#nameChanges.push({ dir: dirOf(path), removed: path, added: null });
       done(null);
     });
@@ -294,7 +294,7 @@ export class CrashableMemoryDisk implements Disk {
       (error) => error && done(error, null),
       () => {
         const contents = this.#names.get(path);
-        if (contents === undefined) done(new Error(`no file ${path}`), null);
+        if (contents === undefined) done(new MissingFileError(path), null);
         else done(null, found(contents));
       },
     );
@@ -320,7 +320,7 @@ export class CrashableMemoryDisk implements Disk {
 
   #contents(path: string): SimFileContents {
     const contents = this.#names.get(path);
-    if (contents === undefined) throw new Error(`no file ${path}`);
+    if (contents === undefined) throw new MissingFileError(path);
     return contents;
   }
 }
@@ -340,4 +340,10 @@ const dirOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
 export function createSimFileSystemError(code: string): Error {
   return Object.assign(new Error(`${code}: injected`), { code });
+}
+
+export class MissingFileError extends Error {
+  constructor(path: string) {
+    super(`no file ${path}`);
+  }
 }

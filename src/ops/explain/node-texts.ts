@@ -1,0 +1,54 @@
+/**
+ * Parses the facts that nodes report only as text. Nodes of older releases and recordings have the same texts, so the
+ * patterns here must keep matching them. Errors of the system are recognized by their codes. Pure.
+ */
+import type { MemberStatus } from '../../store/replica/status.ts';
+
+const NO_RESPONSE = /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
+
+/** Whether a connection failed because nothing came back, as opposed to a response that ended it. */
+export const isSilentFailure = (failure: string): boolean => NO_RESPONSE.test(failure);
+
+/** Whether a peer rejected the handshake. */
+export const isRefusedFailure = (failure: string): boolean => failure.includes('HTTP 403');
+
+/** Whether the link reaches a process of the peer that has halted. */
+export function reachesHaltedPeer({ failure, peer }: MemberStatus['links'][number]): boolean {
+  return failure?.startsWith(`${peer} does not serve`) === true;
+}
+
+/** Drops the hint about TLS, which does not apply to an address that the cluster itself uses. */
+export const withoutTlsHint = (failure: string): string => failure.replace(/: if it speaks (?:no )?TLS.*$/, '');
+
+/** The nodes whose response a node with an empty disk waits for. */
+export function listAwaited({ waitsFor = '' }: MemberStatus): readonly string[] {
+  return /waits for (.+) to answer$/.exec(waitsFor)?.[1]?.split(', ') ?? [];
+}
+
+export function shortageKind({ detail }: NonNullable<MemberStatus['shortage']>): 'quota' | 'memory' {
+  return detail.includes('quota') ? 'quota' : 'memory';
+}
+
+export function exitCause(exitReason: string): 'read-only' | 'disk-full' | 'port-in-use' | null {
+  if (/\b(?:EROFS|EACCES|EPERM)\b/.test(exitReason)) return 'read-only';
+  if (/\b(?:ENOSPC|EDQUOT)\b/.test(exitReason)) return 'disk-full';
+  return /\bEADDRINUSE\b/.test(exitReason) ? 'port-in-use' : null;
+}
+
+/** A command in the log. `from` is null if the key must be absent. */
+export type LoggedCommand =
+  | { readonly type: 'open-session' | 'other' }
+  | { readonly type: 'put'; readonly key: string; readonly value: string }
+  | { readonly type: 'delete'; readonly key: string }
+  | { readonly type: 'cas'; readonly key: string; readonly from: string | null; readonly value: string };
+
+/** Parses the text of `describeKvCommand`. A text that was cut is `other`. */
+export function parseLoggedCommand(text: string): LoggedCommand {
+  if (text === 'open session') return { type: 'open-session' };
+  const [, put, value = ''] = /^put (\S+) "(.*)"$/.exec(text) ?? [];
+  if (put !== undefined) return { type: 'put', key: put, value };
+  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
+  if (deleted !== undefined) return { type: 'delete', key: deleted };
+  const [, key, from = null, to = ''] = /^cas (\S+) (?:absent|"(.*)") -> "(.*)"$/.exec(text) ?? [];
+  return key === undefined ? { type: 'other' } : { type: 'cas', key, from, value: to };
+}
