@@ -1,23 +1,22 @@
 /** Parses the command line with commander, which also prints the help. The commands come from the registry. */
 
-import { fileURLToPath } from 'node:url';
 import { Command, CommanderError, Help, Option } from 'commander';
-import { packageFileUrl } from '../base/package-files.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { readProgramVersion } from '../base/text/program-version.ts';
+import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';
 import { argvName } from '../ops/commands/command.ts';
-import { type Flags, type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
+import { type Flags, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
 import { assertNotElsewhere, findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import type { CliIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
 import type { ParsedArgv } from './dispatch.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
+import { flagHelp, formatOverview, formatTopics, HELP_TOPICS, type HelpRow } from './help.ts';
 
 const SPECS = listAvailableCommands('argv', null);
 const GLOBALS = listFlags(GLOBAL_FLAGS);
-const EXAMPLES = ['start 5', 'put user:42 ann', 'get user:42', 'fault kill leader', 'status --json'];
 
 /** Resolves with the exit code, and never rejects. `isTranslated`: it was typed as for redis-cli or etcdctl. */
 export async function runCli(argv: readonly string[], io: CliIo, isTranslated = false): Promise<number> {
@@ -77,14 +76,11 @@ function parseArgv(argv: readonly string[], io: CliIo): ParsedArgv | null {
   const given: GivenFlag[] = [];
   let parsed: ParsedArgv | null = null;
   const program = new Command('raftkv-tui')
-    .description('A Raft-replicated key-value store with a terminal operations console.')
     .version(readProgramVersion(), '--version', 'print the version')
     .enablePositionalOptions()
     .exitOverride()
     .configureOutput({ writeOut: (text) => io.out.write(text), writeErr: () => {}, outputError: () => {} })
-    .configureHelp({ subcommandTerm: termOfCommand })
-    .addHelpText('after', () => `${examplesText(EXAMPLES)}\n\nManual: ${fileURLToPath(packageFileUrl('docs'))}`)
-    .helpCommand('help [command]', 'explain a command');
+    .configureHelp({ formatHelp });
   addFlags(program, {}, given);
   const add = (parent: Command, spec: CommandSpec): void => {
     const command = addCommand(parent, spec).action(() => {
@@ -97,15 +93,48 @@ function parseArgv(argv: readonly string[], io: CliIo): ParsedArgv | null {
   const named = findCommand(argv[0] ?? '', others);
   for (const spec of named === null ? others : [named]) add(program, spec);
   if (named === null) {
-    const fault = program.command('fault').helpGroup('faults').description('Inject faults, list them, heal them.');
+    const fault = program.command('fault').description('Inject faults, list them, heal them.');
     fault.addHelpText('after', examplesText(['fault kill leader --for 10s', 'fault partition n1,n2 / n3,n4,n5', 'fault heal']));
     fault.action(() => fault.outputHelp());
     addFlags(fault, {}, given);
     for (const spec of faults) add(fault, spec);
+    addFlags(addHelpCommand(program, io), {}, given);
   }
   if (argv.length === 0) program.outputHelp();
   else program.parse(argv, { from: 'user' });
   return parsed;
+}
+
+function formatHelp(command: Command, help: Help): string {
+  return command.parent === null ? formatOverview() : Help.prototype.formatHelp.call(help, command, help);
+}
+
+function addHelpCommand(program: Command, io: CliIo): Command {
+  return program
+    .command('help')
+    .description('Explain a command, or list the commands on a topic.')
+    .argument('[name...]', `a command, or a topic: ${[...HELP_TOPICS.keys()].join(', ')}`)
+    .option('--all', 'list all commands and global options')
+    .addHelpText('after', examplesText(['help put', 'help fault kill', 'help recovery', 'help --all']))
+    .action(([name, subcommand]: readonly string[], { all }: { readonly all?: true }) => {
+      if (all) io.out.write(formatTopics(HELP_TOPICS.values(), SPECS));
+      else if (name === undefined) program.outputHelp();
+      else printHelpOn(program, name, subcommand, io);
+    });
+}
+
+function printHelpOn(program: Command, name: string, subcommand: string | undefined, io: CliIo): void {
+  const find = (parent: Command | undefined, word: string | undefined): Command | undefined =>
+    parent?.commands.find((each) => [each.name(), ...each.aliases()].some((known) => known === word));
+  const topic = HELP_TOPICS.get(name);
+  const command = find(program, name) ?? find(find(program, 'fault'), name);
+  if (topic !== undefined) io.out.write(formatTopics([topic], SPECS));
+  else if (command !== undefined) (find(command, subcommand) ?? command).outputHelp();
+  else {
+    assertNotElsewhere(name, `help ${name}`);
+    const known = [...HELP_TOPICS.keys(), ...SPECS.filter(({ isHidden }) => isHidden !== true).map((spec) => spec.name)];
+    throw new UsageError(`unknown command or topic "${name}"`, { next: didYouMean(name, known) ?? 'see raftkv-tui help --all' });
+  }
 }
 
 function addCommand(parent: Command, spec: CommandSpec): Command {
@@ -114,29 +143,16 @@ function addCommand(parent: Command, spec: CommandSpec): Command {
     .command(name, { hidden: spec.isHidden === true })
     .description(spec.summary)
     .aliases([spec.name, ...spec.aliases].filter((alias) => alias !== name))
-    .helpGroup(spec.group)
     .allowExcessArguments(spec.params.some(({ isPhrase }) => isPhrase === true))
     .addHelpText('after', () => examplesText(argvExamples(spec)));
   for (const { term, summary } of spec.params.map(paramHelp)) command.argument(term, summary);
   return command;
 }
 
-interface HelpRow {
-  readonly term: string;
-  readonly summary: string;
-}
-
 export function paramHelp(param: CommandParamSpec): HelpRow {
   const word = param.rest === true ? `${param.name}...` : param.name;
   const isEnforced = param.required && param.replacedBy === undefined;
   return { term: isEnforced ? `<${word}>` : `[${word}]`, summary: param.summary + describeStandardInput(param) };
-}
-
-export function flagHelp({ name, short, kind, placeholder, choices, summary }: NamedFlag): HelpRow {
-  return {
-    term: `${short === undefined ? '' : `-${short}, `}--${name}${kind === null ? '' : ` <${placeholder ?? kind}>`}`,
-    summary: choices === undefined ? summary : `${choices.join(', ')}: ${summary}`,
-  };
 }
 
 function describeStandardInput({ kind, name }: CommandParamSpec): string {
@@ -177,12 +193,4 @@ export function argvExamples(spec: CommandSpec): readonly string[] {
 
 function examplesText(examples: readonly string[]): string {
   return `\nExamples:\n${examples.map((example) => `  raftkv-tui ${example}`).join('\n')}`;
-}
-
-/** Formats a command with its arguments for the list of all commands. Arguments that a flag can replace are shown as required. */
-function termOfCommand(command: Command): string {
-  const term = new Help().subcommandTerm(command);
-  const spec = SPECS.find(({ name }) => name === command.name());
-  const replaceable = spec?.params.filter(({ replacedBy }) => replacedBy !== undefined) ?? [];
-  return replaceable.reduce((shown, { name }) => shown.replace(`[${name}]`, `<${name}>`), term);
 }

@@ -5,22 +5,63 @@ import { describe, expect, it } from 'vitest';
 import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { completionEntries } from '../../src/cli/completion.ts';
+import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
+import { flagHelp } from '../../src/cli/help.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
+import { listFlags } from '../../src/ops/commands/flag.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
 import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 const visible = completionEntries().map((entry) => entry.path);
+const termsOf = (help: string): string[] => [...help.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, term = '']) => term);
 
 describe('help', () => {
-  it('is printed without arguments, and lists every command', async () => {
+  it('fits 80x24 above the next prompt, and begins with start', async () => {
     const run = await cli([]);
+    const lines = run.out.trimEnd().split('\n');
     expect(run.exit).toBe(0);
-    for (const path of visible.filter((each) => !each.includes(' '))) expect(run.out).toMatch(new RegExp(`^  ${path}\\b`, 'm'));
-    expect(run.out).not.toContain('guard');
-    expect(await cli(['--help'])).toEqual(run);
+    expect(lines.length).toBeLessThan(24);
+    expect(lines.filter((line) => line.length > 80 && !line.startsWith('Manual: '))).toEqual([]);
+    const listed = termsOf(run.out).map((term) => term.split(' ')[0]);
+    expect(listed[0]).toBe('start');
+    expect([...visible, 'help']).toEqual(expect.arrayContaining(listed));
+    for (const argv of [['--help'], ['-h'], ['help']]) expect(await cli(argv)).toEqual(run);
+  });
+
+  it('lists every command and global option once with --all, in 80 columns', async () => {
+    const { out } = await cli(['help', '--all']);
+    const flags = listFlags(GLOBAL_FLAGS).map((flag) => flagHelp(flag).term);
+    expect(termsOf(out).sort()).toEqual([...visible.filter((path) => path !== 'fault'), ...flags].sort());
+    expect(out.split('\n').filter((line) => line.length > 80)).toEqual([]);
+  });
+
+  it('divides that list into topics, which the overview names and which hide no command', async () => {
+    const topics = /^Topics: (.*)$/m.exec((await cli([])).out)?.[1]?.split(', ') ?? [];
+    const pages = await Promise.all(topics.map((topic) => cli(['help', topic])));
+    expect(pages.flatMap(({ out }) => termsOf(out))).toEqual(termsOf((await cli(['help', '--all'])).out));
+    for (const topic of topics) expect((await cli([topic, '--help'])).out).toContain('Topics: ');
+  });
+
+  it.each([
+    ['help put', 'put --help'],
+    ['help set', 'put --help'],
+    ['help put --json', 'put --help'],
+    ['help fault', 'fault --help'],
+    ['help fault kill', 'fault kill --help'],
+    ['help kill', 'fault kill --help'],
+  ])('answers %s like %s', async (line, same) => {
+    expect(await cli(line.split(' '))).toEqual(await cli(same.split(' ')));
+  });
+
+  it('says which commands and options apply only to etcd', async () => {
+    const rows = (await cli(['help', 'etcd'])).out.replace(/\n {3,}/g, ' ').split('\n');
+    const marked = termsOf(rows.filter((row) => row.includes('(etcd only')).join('\n')).map((term) => term.split(' ')[0]);
+    expect(marked.join(' ')).toBe(
+      'snapshot defragment disarm --engine --cert --key --user --password-file --insecure-skip-tls-verify',
+    );
   });
 
   it('explains the global flags that the examples of a command use, and no others', async () => {
@@ -104,6 +145,8 @@ describe('a remote cluster', () => {
 describe('invalid arguments', () => {
   it.each([
     [['gte', 'k'], /unknown command 'gte' \(did you mean get\?\)/],
+    [['help', 'recovry'], /unknown command or topic "recovry"\n {2}did you mean recovery/],
+    [['help', 'theme'], /theme works in the console/],
     [['del'], /del needs KEY/],
     [['retry'], /retry works in the shell/],
     [['theme', 'dark'], /theme works in the console/],

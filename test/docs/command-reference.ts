@@ -1,6 +1,7 @@
 /** The generated parts of docs/reference/commands.md. */
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
-import { argvExamples, flagHelp, paramHelp } from '../../src/cli/program.ts';
+import { flagHelp } from '../../src/cli/help.ts';
+import { argvExamples, paramHelp } from '../../src/cli/program.ts';
 import type { CommandSpec } from '../../src/ops/commands/command.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
 import { type Flags, listFlags } from '../../src/ops/commands/flag.ts';

@@ -310,7 +310,7 @@ export const PROGRAM_COMMANDS = [
     cluster: 'any',
     params: [param('<action>', 'save'), param('<file>', 'the file to write; - is standard output')],
     group: 'backup and recovery',
-    summary: "Save etcd's own snapshot, with leases, users and history, and verify its checksum. etcdutl restores it.",
+    summary: 'Save and verify a snapshot with leases, users and history (etcd only). Restore it with etcdutl.',
     examples: ['snapshot save etcd.db --endpoints host1:2379'],
     effect: 'reads',
   }),

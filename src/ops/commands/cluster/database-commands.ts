@@ -8,7 +8,7 @@ const defragment = defineCommand({
   name: 'defragment',
   aliases: ['defrag'],
   group: 'clusters',
-  summary: 'Shrink the database files, one node after the other, the leader last. A node does not respond while it runs.',
+  summary: 'Shrink the database files one node at a time, the leader last (etcd only). Each node is blocked during its turn.',
   params: [{ name: 'nodes', kind: 'node-set', summary: 'nodes: n2, n1,n3 or all', required: true }],
   examples: ['defragment all', 'defragment n2'],
   effect: 'changes',
@@ -22,7 +22,7 @@ const defragment = defineCommand({
 const disarm = defineCommand({
   name: 'disarm',
   group: 'clusters',
-  summary: 'Clear all alarms, such as NOSPACE, so that writes are accepted again.',
+  summary: 'Clear all alarms, such as NOSPACE, so that writes are accepted again (etcd only).',
   examples: ['disarm'],
   effect: 'changes',
   needs: 'alarms',
