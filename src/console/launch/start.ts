@@ -54,6 +54,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
     line.end();
     interrupt.done();
   }
+  if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
   if (detach) return summarise(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');

@@ -59,6 +59,7 @@ export interface StartedCluster {
   readonly launched: readonly string[];
   /** Nodes that do not run, with the reasons. The cluster serves nevertheless, since a majority runs. */
   readonly problems: readonly UnavailableNode[];
+  readonly warning?: string | undefined;
   readonly leader: string;
   readonly term: number;
   readonly tookMs: number;
@@ -131,10 +132,10 @@ export async function startCluster(
         file.nodes.map(({ id }) => id).filter((id) => launched.problems.every(({ node }) => node !== id)),
       ),
     ]);
-    const { leader, term, problems } = serving;
+    const { leader, term, problems, warning } = serving;
     onProgress({ type: 'leader', node: leader, term });
     const tookMs = performance.now() - startedAt;
-    return { dir, file, created: created !== null, launched: launched.launched, problems, leader, term, tookMs, hold };
+    return { dir, file, created: created !== null, launched: launched.launched, problems, warning, leader, term, tookMs, hold };
   } catch (error) {
     // The start of the cluster has failed. The launched nodes are stopped, since they cannot serve without a majority.
     await withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
-import { formatWithCommas } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { readLedger } from '../faults/ledger.ts';
@@ -23,6 +23,8 @@ const SETTLE_MS = 1_000;
 const CAMPAIGN_INTERVAL_MS = 250;
 /** Minimum number of unapplied log entries that is displayed while a cluster starts; smaller backlogs disappear too quickly. */
 const MIN_SHOWN_BACKLOG = 10_000;
+/** The usual limits of open files, 256 on macOS and 1,024 on Linux, allow more connections than this. */
+const FEW_CONNECTIONS = 64;
 
 export interface LeaderWaitOptions {
   /** The nodes that this start has launched and now waits for. Nodes that could not be launched are in `problems`. */
@@ -40,6 +42,7 @@ export interface ClusterLeaderInfo {
   readonly term: number;
   /** Nodes that do not run, with the reasons. The cluster serves nevertheless, since a majority runs. */
   readonly problems: readonly UnavailableNode[];
+  readonly warning?: string | undefined;
 }
 
 /**
@@ -63,7 +66,7 @@ export async function waitForLeader(dir: string, config: ClusterConfig, options:
       const leader = statuses.find(isServingLeader);
       if (leader !== undefined) settledAt = Math.min(settledAt, performance.now() + SETTLE_MS);
       if (leader !== undefined && (nodes.silent.length === 0 || performance.now() >= settledAt)) {
-        return { leader: leader.id, term: leader.term, problems: nodes.problems };
+        return { leader: leader.id, term: leader.term, problems: nodes.problems, warning: warnOfFewFiles(statuses) };
       }
       assertMajorityAvailable(config.name, config.nodes.length, nodes.problems);
       deadline.update(progress);
@@ -79,6 +82,16 @@ export async function waitForLeader(dir: string, config: ClusterConfig, options:
     client.close();
     admin.close();
   }
+}
+
+export function warnOfFewFiles(statuses: readonly Pick<MemberStatus, 'id' | 'connections'>[]): string | undefined {
+  const few = statuses.flatMap(({ id, connections }) =>
+    connections?.source === 'files' && connections.limit < FEW_CONNECTIONS ? { id, limit: connections.limit } : [],
+  );
+  if (few.length === 0) return undefined;
+  const allowed = formatCountWithNoun(Math.min(...few.map(({ limit }) => limit)), 'connection');
+  const nodes = few.map(({ id }) => id).join(', ');
+  return `The limit of open files allows only ${allowed} on ${nodes}. Raise it (ulimit -n 4096), then stop and start the cluster.`;
 }
 
 /** A deadline for the start of a cluster or node, which is extended whenever there is progress. */

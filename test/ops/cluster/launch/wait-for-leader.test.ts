@@ -6,6 +6,7 @@ import {
   isServingLeader,
   ProgressDeadline,
   progressFingerprint,
+  warnOfFewFiles,
 } from '../../../../src/ops/cluster/launch/wait-for-leader.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
@@ -105,4 +106,14 @@ describe('the first candidate of a fresh start', () => {
     expect(findBestElectionCandidate([one, { ...one, id: n2, role: 'pre-candidate' }], 3)).toBe('n1');
     expect(findBestElectionCandidate([follower('n1', 0, 0, 0)], 1)).toBe('n1');
   });
+});
+
+it('warns of nodes whose open files allow few connections, but not of a limit that was chosen', () => {
+  const node = (id: string, limit: number, source: 'files' | 'setting') => ({
+    id: asNodeId(id),
+    connections: { limit, source, used: 0, refused: 0, hasRefusedLately: false },
+  });
+  const fine = [node('n2', 80, 'files'), node('n3', 1, 'setting')];
+  expect(warnOfFewFiles(fine)).toBeUndefined();
+  expect(warnOfFewFiles([node('n1', 1, 'files'), ...fine])).toContain('allows only 1 connection on n1. Raise it');
 });
