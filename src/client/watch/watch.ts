@@ -14,7 +14,7 @@ export interface WatchHost {
   readonly kv: Pick<KvClient, 'get'>;
   readonly router: WatchRouter;
   readonly endpoints: () => readonly NodeEndpoint[];
-  readonly stretch: NodeConnectionPool['stretch'];
+  readonly pool: Pick<NodeConnectionPool, 'current' | 'pollMs' | 'stretch'>;
   /** A revision that includes every acknowledged write, and none that this client makes later. */
   readonly startRevision: (options: CallOptions) => Promise<number>;
 }
@@ -23,7 +23,7 @@ type Options = WatchOptions & { readonly deadlineMs: number };
 
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 500;
-/** Longer than a burst of calls: the nodes then have too many watches. */
+/** Longer than a burst of calls: the nodes then have too many watches. A crowd that fails over gets longer. */
 const MAX_OVERLOAD_MS = 10_000;
 /** A node without a leader accepts a watch, and ends it within 3 s. That does not interrupt an outage. */
 const LEADERLESS_MS = 5_000;
@@ -111,7 +111,10 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
       this.#checkTime(error);
       if (!signal.aborted) this.#options.onTrouble?.(error, this.#buffer.next - 1);
       turn += 1;
-      const pauseMs = Math.min(FIRST_PAUSE_MS + (performance.now() - this.#servedAt) / 2, this.#host.stretch(LONGEST_PAUSE_MS));
+      const pauseMs = Math.min(
+        FIRST_PAUSE_MS + (performance.now() - this.#servedAt) / 2,
+        this.#host.pool.stretch(LONGEST_PAUSE_MS),
+      );
       await pause(pauseMs * (0.5 + Math.random() / 2), signal);
     }
   }
@@ -165,6 +168,9 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     const mayPass = isTransient(error) && (this.#hasStarted || !isClientLimit(error));
     if (this.#refusal?.next !== next) this.#refusal = mayPass ? null : { error, next, tried: new Set() };
     if (this.#refusal === null) return;
+    // The refusal of the watch itself says more than that of a connection to another node.
+    const isOwnLimit = isClientLimit(error) && this.#host.pool.current(node) !== null;
+    if (isOwnLimit && isClientLimit(this.#refusal.error)) this.#refusal = { ...this.#refusal, error };
     const { error: refusal, tried } = this.#refusal;
     tried.add(node);
     if (this.#host.endpoints().every((each) => tried.has(each)) && !(await this.#skipUnchanged(refusal))) throw refusal;
@@ -187,7 +193,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     warnOfOutage(this.#host.kv, this.#options, now - this.#servedAt, error);
     if (error.kind !== 'OVERLOADED') return;
     this.#overloadedAt ??= now;
-    if (now - this.#overloadedAt >= MAX_OVERLOAD_MS) throw error;
+    if (now - this.#overloadedAt >= Math.max(MAX_OVERLOAD_MS, this.#host.pool.pollMs)) throw error;
   }
 }
 

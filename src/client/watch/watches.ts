@@ -35,7 +35,7 @@ export class Watches {
       kv,
       router: this.router,
       endpoints: () => finder.endpoints,
-      stretch: (ms) => pool.stretch(ms),
+      pool,
       startRevision: (options) => this.#start(options),
     };
   }

@@ -28,6 +28,7 @@ class Node {
   /** As nodes of 0.2.0: 64 watches a connection, and no progress for a quiet watch. */
   isOld = false;
   refusal: RpcError | null = null;
+  dialRefusal: RpcError | null = null;
   readonly watches = new KeyWatchRegistry({
     changes: () => this.machine.history,
     onChange: (listener) => {
@@ -70,6 +71,7 @@ class Node {
 
   async dial({ onNotification, onClose }: NodeDialOptions): Promise<NodeConnection> {
     if (this.isDown) throw new RpcError('NO_QUORUM', { detail: this.dialProblem });
+    if (this.dialRefusal !== null) throw this.dialRefusal;
     let watches = 0;
     const closers: (() => void)[] = [];
     const connection = {
@@ -190,6 +192,18 @@ describe('watching with a client', () => {
     await iterator.return?.();
     expect(world.watches).toBe(0);
   });
+
+  it.each(['n1', 'n2', 'n3'])(
+    'names the limit of watches, not that of connections on other nodes, from %s',
+    async (firstNode) => {
+      const world = fresh();
+      const full = (detail: string): RpcError => new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
+      world.node('n1').refusal = full('maxWatches');
+      for (const id of ['n2', 'n3']) world.node(id).dialRefusal = full('maxConnections');
+      const iterator = world.client.watch({ key: 'k', fromRevision: 1 }, { firstNode })[Symbol.asyncIterator]();
+      await expect(iterator.next()).rejects.toThrow('maxWatches');
+    },
+  );
 
   it('ends when the nodes come back with certificates of another authority', async () => {
     const world = fresh();
