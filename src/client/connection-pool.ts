@@ -99,6 +99,7 @@ export class NodeConnectionPool {
       token,
       ca,
       timeoutMs: this.stretch(dialTimeoutMs),
+      pollMs: () => this.pollMs,
       onNotification: (method, params) => {
         if (isInUse()) onNotification(endpoint, method, params);
       },

@@ -11,12 +11,12 @@ const NOTIFICATIONS = ['node.event', 'kv.event', 'trace.records'] as const;
 
 /** Opens a WebSocket connection to a node. Rejects with an RpcError if that fails; nothing was sent then. */
 export async function dialNode(request: NodeDialOptions): Promise<NodeConnection> {
-  const { url, token, ca, timeoutMs, onNotification, onClose } = request;
+  const { url, token, ca, timeoutMs, pollMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
   const { socket, clusterId, isAnnounced } = await dialWebSocket({ url, token, tls, timeoutMs }, (open) => ({
     ...connectionFeatures(open),
-    socket: new RpcSocket(open, { role: 'server', handlers, log: SILENT, onClose: () => onClose() }),
+    socket: new RpcSocket(open, { role: 'server', handlers, pollMs, log: SILENT, onClose: () => onClose() }),
   }));
   return new OpenConnection(socket, clusterId ?? (isAnnounced ? await askClusterId(socket, request) : undefined));
 }

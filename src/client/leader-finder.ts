@@ -181,9 +181,7 @@ export class LeaderFinder {
   async learnMembers(from: NodeEndpoint, connection: NodeConnection): Promise<void> {
     const now = performance.now();
     this.#unreachable.delete(from);
-    // A client that makes no calls must hear of moves too. The timer is not renewed once no connection is open.
-    clearTimeout(this.#idleTimer);
-    if (!this.#pool.closed) this.#idleTimer = setTimeout(() => this.refreshMembers(), this.#learnEveryMs).unref();
+    this.#refreshLater();
     if (this.#endpoints.every(({ id }) => id !== null) && now - this.#learnedAt <= this.#learnEveryMs) return;
     this.#learnedAt = now;
     try {
@@ -191,6 +189,7 @@ export class LeaderFinder {
       from.id = self;
       // It falls slowly: right after a failover, the clients of the old leader have not reached the others yet.
       this.#pool.pollMs = Math.min(Math.max(pollMs, this.#pool.pollMs / 2), LIMITS.maxPollMs);
+      this.#refreshLater();
       this.#dropFormer(members);
       for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
       for (const member of members) this.#learnMember(member, from);
@@ -198,6 +197,12 @@ export class LeaderFinder {
       // A failed request for the member list is harmless: leader hints and surveys also find the leader, as long as one of the
       // given nodes responds.
     }
+  }
+
+  /** A client that makes no calls must hear of moves too. The timer is not renewed once no connection is open. */
+  #refreshLater(): void {
+    clearTimeout(this.#idleTimer);
+    if (!this.#pool.closed) this.#idleTimer = setTimeout(() => this.refreshMembers(), this.#learnEveryMs).unref();
   }
 
   /** Drops unused, learned endpoints that are not in the member list, so that there is room for new members. */

@@ -8,6 +8,7 @@ import type { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { ClientLimit } from './client-limit.ts';
 import type { AccessToken } from './handshake.ts';
+import { noteClientWork } from './long-turn.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';
 
 export class ConnectionTable {
@@ -28,11 +29,16 @@ export class ConnectionTable {
     this.#log = log;
   }
 
+  /** The least time between the pings and background calls of an idle connection. It bounds their total rate. */
+  readonly pollMs = (): number => Math.min(this.limit.used * LIMITS.pollPerConnectionMs, LIMITS.maxPollMs);
+
   /** Adds a socket that was just accepted. It is closed unless it is admitted within `loginMs`, which begin again if `isInUse`. */
   add(socket: Duplex, loginMs: number, isInUse?: () => boolean): void {
     const timer: NodeJS.Timeout = setTimeout(() => (isInUse?.() ? timer.refresh() : socket.destroy()), loginMs);
     this.#pending.set(socket, timer);
+    socket.on('end', noteClientWork);
     socket.once('close', () => {
+      noteClientWork();
       this.#removePending(socket);
       if (this.#counted.delete(socket)) this.limit.used -= 1;
     });

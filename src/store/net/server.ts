@@ -22,6 +22,7 @@ import {
   type PeerRoute,
 } from './handshake.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
+import { noteClientWork } from './long-turn.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import {
   CLUSTER_HEADER,
@@ -219,7 +220,7 @@ export class NodeWebSocketServer {
 
   #arrived(socket: Socket): void {
     // Errors of an unauthenticated socket are ignored: the other end has reset the connection.
-    socket.on('error', () => {});
+    socket.on('error', noteClientWork);
     if (this.#closing) {
       socket.destroy();
       return;
@@ -232,6 +233,7 @@ export class NodeWebSocketServer {
   }
 
   async #answerPlain(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    noteClientWork();
     const access = this.#handshake.judgePage(request);
     if (!access.ok) return sendHttpPage(response, createTextHttpPage(access.status, `${access.hint}\n`));
     const { pathname } = new URL(request.url ?? '/', 'http://node');
@@ -247,7 +249,8 @@ export class NodeWebSocketServer {
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     // Ignores errors of the socket during the handshake, until the WebSocket adds its own listener. Under TLS, this socket is not
     // the accepted one, which already has a listener.
-    socket.on('error', () => {});
+    socket.on('error', noteClientWork);
+    noteClientWork();
     const verdict = this.#handshake.judge(request);
     const peer = verdict.ok && verdict.identity.role === 'peer' && !this.#closing ? verdict.identity : null;
     const refusal = peer && this.#options.judgeDisk?.(peer.node, peer.route);
@@ -278,6 +281,7 @@ export class NodeWebSocketServer {
     }
     (role === 'peer' ? this.#peers : this.#clients).handleUpgrade(request, socket, head, (webSocket) => {
       this.#pending.delete(address);
+      if (role !== 'peer') socket.on('data', noteClientWork).on('end', noteClientWork);
       rememberConnectionFeatures(webSocket, socket, request.headers);
       this.#admit(webSocket, verdict.identity, request.headers.authorization);
     });

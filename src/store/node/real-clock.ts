@@ -5,11 +5,21 @@ import type { ReplicaClock } from '../replica/ports.ts';
 
 /** Callbacks that wait for the next turn of the event loop. One setImmediate runs them all, unless they take long. */
 let due: (() => void)[] = [];
+let lastRunAt = 0;
+let hasReadAgain = false;
 
 /** Each stage of a large write takes tens of milliseconds. After one, timers and sockets are served before the next. */
 function runDue(): void {
+  const now = performance.now();
+  // What peers sent during a long turn may be unread. The replica must see it before it checks its timeouts.
+  hasReadAgain = !hasReadAgain && now - lastRunAt > LIMITS.heartbeatMs;
+  if (hasReadAgain) {
+    setImmediate(runDue);
+    return;
+  }
+  lastRunAt = now;
   const callbacks = due;
-  const until = performance.now() + LIMITS.turnMs;
+  const until = now + LIMITS.turnMs;
   due = [];
   for (const [at, run] of callbacks.entries()) {
     if (at > 0 && performance.now() > until) {

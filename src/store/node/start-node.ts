@@ -9,13 +9,13 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import { readProgramVersion } from '../../base/text/program-version.ts';
 import { pause } from '../../base/wait.ts';
-import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
 import { historyLimitsFor } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { LeaderForwarder } from '../net/api/forwarder.ts';
 import { ReadPacer } from '../net/api/read-pacer.ts';
 import { KeyWatchRegistry } from '../net/api/watches.ts';
 import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
+import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
 import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
@@ -50,6 +50,7 @@ import { OpenFileMonitor } from './open-files.ts';
 import { PeerMembership } from './peer-membership.ts';
 import { NodeEventPublisher } from './publisher.ts';
 import { createQuietLogger } from './quiet-log.ts';
+import { createRaftTransport } from './raft-transport.ts';
 import { systemClock } from './real-clock.ts';
 import { collectMemberStatus, type NodeFailures, ReplicaService, type ReplicaServiceOptions } from './service.ts';
 import { createNodeHttpStatusPages } from './status-pages.ts';
@@ -175,6 +176,7 @@ class NodeParts implements RunningNode {
   readonly #hooks: PartsOptions;
   readonly #guard: DiskGuard;
   readonly #peers: PeerTransport;
+  readonly #transport: HeartbeatRepeater;
   readonly #replica: KvReplica;
   readonly #growth: StorageGrowthGuard;
   readonly #publisher: NodeEventPublisher;
@@ -221,6 +223,7 @@ class NodeParts implements RunningNode {
     if (outdatedDisk !== undefined) this.#failures.outdatedDisk = outdatedDisk;
     this.#guard = new DiskGuard({ loaded, opened, log, replica: () => this.#replica, transport: () => this.#peers, onRefill });
     this.#peers = this.#createPeers(random);
+    this.#transport = this.#createTransport();
     this.#membership = new PeerMembership(loaded, this.#peers, log);
     this.#growth = createGrowthGuard(config, memory, log);
     this.#replica = this.#createReplica(random, recovered);
@@ -300,6 +303,7 @@ class NodeParts implements RunningNode {
             callerName: name,
             handlers: this.#handlers,
             admission,
+            pollMs: this.#limits.connections.pollMs,
             log: this.#wireLog,
             onBug: this.#onBug,
           });
@@ -308,6 +312,7 @@ class NodeParts implements RunningNode {
     });
     if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, { admission, pages });
     this.#peers.start();
+    this.#transport.start();
     void this.#metrics.load().then((metrics) => this.#opened.observeSyncs((ms) => metrics.observeSync(ms)));
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
     // opening it.
@@ -359,6 +364,7 @@ class NodeParts implements RunningNode {
   }
 
   async stop(whileLocked?: () => Promise<void>): Promise<void> {
+    this.#transport.stop();
     this.#guard.stop();
     this.#credentials.stop();
     this.#addresses.stop();
@@ -389,8 +395,8 @@ class NodeParts implements RunningNode {
 
   #createHandlers(): ReadonlyMap<string, RpcHandler> {
     const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
-    const countConnections = (): number => this.#limits.connections.limit.used;
-    return this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, countConnections, trace: this.#trace }));
+    const { pollMs } = this.#limits.connections;
+    return this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, pollMs, trace: this.#trace }));
   }
 
   #createStatusReader(parts: ReplicaServiceOptions): () => MemberStatus {
@@ -482,10 +488,9 @@ class NodeParts implements RunningNode {
     });
   }
 
-  #createTransport(): FaultyRaftTransport {
-    const transport = new FaultyRaftTransport(this.#peers, this.#opened.faults.links, systemClock);
-    transport.onDrop = (message) => this.#trace.tracer.dropped(message, 'link-fault');
-    return transport;
+  #createTransport(): HeartbeatRepeater {
+    const parts = { config: this.#loaded.config, links: this.#opened.faults.links, trace: this.#trace };
+    return createRaftTransport(this.#peers, { ...parts, replica: () => this.#replica });
   }
 
   #createReplica(random: RandomSource, recovered: RecoveredNodeState): KvReplica {
@@ -509,7 +514,7 @@ class NodeParts implements RunningNode {
           : frequentSnapshotPolicy(config.snapshotEntries),
       ...(historyChanges === undefined ? {} : { historyLimits: historyLimitsFor(historyChanges) }),
       refusesGrowth: (dataBytes) => this.#growth.refuses(dataBytes),
-      transport: this.#createTransport(),
+      transport: this.#transport,
       tracer: this.#trace.tracer,
       incarnation: randomInt(MAX_INCARNATION),
       isNewCluster: this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartMark(this.#loaded.dataDir)),

@@ -24,3 +24,22 @@ it.each([
   });
   expect(seen).toEqual(order);
 });
+
+it('reads the sockets once more before the first callback after a long turn', async () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(10 * LIMITS.heartbeatMs);
+  onTestFinished(() => now.mockRestore());
+  const seen: string[] = [];
+  await new Promise<void>((resolve) => {
+    systemClock.soon(() => {
+      seen.push('callback');
+      resolve();
+    });
+    setImmediate(() => {
+      seen.push('end of the long turn');
+      now.mockReturnValue(20 * LIMITS.heartbeatMs);
+      setImmediate(() => seen.push('end of the next turn'));
+    });
+  });
+  await new Promise(setImmediate);
+  expect(seen).toEqual(['end of the long turn', 'callback', 'end of the next turn']);
+});

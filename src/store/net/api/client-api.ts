@@ -42,8 +42,8 @@ export interface PublicHandlerOptions {
   readonly trace?: TraceService;
   /** Default: the node reports none. */
   readonly credentials?: () => readonly CredentialFingerprint[];
-  /** How many clients are connected. Default: clients poll at their own pace. */
-  readonly countConnections?: () => number;
+  /** The least time between a client's background calls. Default: clients poll at their own pace. */
+  readonly pollMs?: () => number;
   /** Default: a registry of its own. */
   readonly watches?: KeyWatchRegistry;
 }
@@ -214,7 +214,7 @@ const DEFAULT_SEPARATORS = '/:.';
 type NodeMethodName = 'kv.usage' | 'node.status' | 'node.log' | 'node.subscribe' | 'cluster.members' | 'rpc.discover';
 
 function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Methods, NodeMethodName> {
-  const { clusterId, countConnections, self, service } = options;
+  const { clusterId, pollMs, self, service } = options;
   const subscriptions = new Subscriptions(service);
   return {
     // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
@@ -230,7 +230,7 @@ function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Method
       self,
       clusterId,
       members: [...service.members()],
-      pollMs: countConnections && countConnections() * LIMITS.pollPerConnectionMs,
+      pollMs: pollMs?.(),
     }),
     'rpc.discover': (_, connection) => pace(connection, getOpenRpcDocument),
   };

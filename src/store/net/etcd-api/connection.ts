@@ -23,7 +23,7 @@ export const MAX_LOGIN_BYTES = 8_192;
 
 const NO_FRAME = Buffer.alloc(0);
 /** The store's own client repeats a call that admission control refuses. etcd's clients do not, so it queues again here. */
-const MAX_WAIT_MS = 2_000;
+const MAX_WAIT_MS = LIMITS.requestDeadlineMs;
 
 export class EtcdConnection {
   readonly socket: Socket;

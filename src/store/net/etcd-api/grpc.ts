@@ -6,6 +6,7 @@ import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Strea
 import type { Socket } from 'node:net';
 import { LIMITS } from '../../../base/limits.ts';
 import { grpcMethod, METHOD_NAMES, type MethodName, type RequestOf } from '../../etcd-proto/services.ts';
+import { noteClientWork } from '../long-turn.ts';
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { etcdError, ownError } from './errors.ts';
@@ -48,9 +49,10 @@ export class GrpcServer {
   serve(socket: Socket, connection: EtcdConnection, onCall: () => void): void {
     const session = performServerHandshake(socket, SESSION_OPTIONS);
     const open = { pending: 0, longLived: 0, allowed: 0 };
-    session.on('error', ignore);
+    session.on('error', ignore).on('ping', noteClientWork).on('goaway', noteClientWork);
     session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
-      stream.on('error', ignore);
+      noteClientWork();
+      stream.on('error', ignore).on('close', noteClientWork);
       onCall();
       const call = new GrpcCall(stream, headers);
       const method = METHOD_BY_PATH.get(headers[':path'] ?? '');

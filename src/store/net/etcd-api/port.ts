@@ -7,6 +7,7 @@ import type { EtcdApiStatus } from '../../replica/status.ts';
 import type { ConnectionTable } from '../connection-table.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
 import type { HttpPageHandler } from '../http-pages.ts';
+import { noteClientWork } from '../long-turn.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
 import { backlogFor, type TlsCredentials } from '../server.ts';
 import { isLoopbackHost } from '../ws-limits.ts';
@@ -68,6 +69,7 @@ export class EtcdPort {
     };
     const gateway: GatewayParts = { api, authenticator, pages, node };
     this.#http.on('request', (request, response) => {
+      noteClientWork();
       const connection = this.#connections.get(peerOf(request.socket));
       if (connection === undefined) response.destroy();
       else void serveGateway(gateway, connection, request, response);
@@ -125,7 +127,7 @@ export class EtcdPort {
     const connection = new EtcdConnection(socket, rules, admission, connections);
     this.#connections.get(peer)?.socket.destroy();
     this.#connections.set(peer, connection);
-    socket.on('error', () => {});
+    socket.on('error', noteClientWork);
     socket.once('close', () => {
       if (this.#connections.get(peer) === connection) this.#connections.delete(peer);
     });
@@ -145,12 +147,13 @@ export class EtcdPort {
   }
 
   #secured(socket: TLSSocket): void {
-    socket.on('error', () => {});
+    socket.on('error', noteClientWork);
     this.#connections.get(peerOf(socket))?.secured(socket);
     this.#serve(socket, socket.alpnProtocol === 'h2');
   }
 
   #serve(socket: Socket, isGrpc: boolean): void {
+    noteClientWork();
     const peer = peerOf(socket);
     const connection = this.#connections.get(peer);
     if (connection === undefined) socket.destroy();

@@ -4,6 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../wire/raft-frames.ts';
+import { onClientWork } from '../long-turn.ts';
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-writer.ts';
 import { ConnectionLivenessMonitor, type ConnectionLivenessOptions } from '../rpc/liveness.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -41,7 +42,7 @@ export class PeerSocket {
     this.#socket = socket;
     this.#options = options;
     // One acknowledgement can free a follower's whole window, which takes too long to send in one turn.
-    this.#writer = new WebSocketFrameWriter(socket, LIMITS.turnBytes);
+    this.#writer = new WebSocketFrameWriter(socket, LIMITS.turnBytes, true);
     socket.on('message', (data, isBinary) => {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());
@@ -50,6 +51,7 @@ export class PeerSocket {
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
     socket.on('close', () => {
       this.#liveness.stop();
+      stopPinging();
       options.onClose(this.#whyAborted ?? 'the connection was closed');
     });
     socket.on('ping', (data) => {
@@ -65,6 +67,7 @@ export class PeerSocket {
       pingText: options.pingText,
       onRoundTrip: options.onRoundTrip,
     });
+    const stopPinging = onClientWork(this.#liveness.pingIfLate);
   }
 
   get isOpen(): boolean {

@@ -7,6 +7,7 @@
 import { asMillis } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { ReplicaClock } from '../../replica/ports.ts';
+import { noteClientWork } from '../long-turn.ts';
 import { ConnectionQueue, type ConnectionQueueCallbacks } from './connection-queue.ts';
 import { flushQueuedWebSocketFrames } from './frame-writer.ts';
 
@@ -112,6 +113,7 @@ export class CallAdmissionController {
   }
 
   enqueue(queue: ConnectionQueue): void {
+    noteClientWork();
     this.#waiting.push(queue);
     this.#scheduleTurn();
     this.#armRefusals();
@@ -128,6 +130,7 @@ export class CallAdmissionController {
   }
 
   ended(calls: number): void {
+    noteClientWork();
     this.#calls -= calls;
     this.#ended += calls;
     if (this.#waiting.length > 0) this.#scheduleTurn();

@@ -3,6 +3,7 @@
  * few frames as the other end allows, because system calls and frames cost more than most RPC calls.
  */
 import type { WebSocket } from 'ws';
+import { noteClientWork } from '../long-turn.ts';
 import { type ConnectionFeatures, connectionFeatures } from './connection-features.ts';
 
 /** A text has no more JSON tokens than UTF-16 units, so a batch of this size is within any release's token limit. */
@@ -15,26 +16,31 @@ interface Batch {
 }
 
 /** Connections with unsent frames, which are sent at the end of the current turn of the event loop. */
-let waiting: WebSocketFrameWriter[] = [];
+const waiting = { peers: [] as WebSocketFrameWriter[], clients: [] as WebSocketFrameWriter[] };
 
 /** Sends the written frames of all connections at once, instead of at the end of the current turn of the event loop. */
 export function flushQueuedWebSocketFrames(): void {
-  const writers = waiting;
-  waiting = [];
-  for (const writer of writers) writer.flush();
+  // Peers come first, since thousands of clients may wait.
+  for (const writer of waiting.peers.splice(0)) writer.flush();
+  for (const writer of waiting.clients.splice(0)) {
+    writer.flush();
+    noteClientWork();
+  }
 }
 
 export class WebSocketFrameWriter {
   readonly #socket: WebSocket;
   readonly #features: ConnectionFeatures;
   readonly #turnUnits: number;
+  readonly #queue: WebSocketFrameWriter[];
   #batches: Batch[] = [];
   #units = 0;
 
   /** Once a flush has sent `turnUnits`, the remaining frames wait for the next turn of the event loop. */
-  constructor(socket: WebSocket, turnUnits: number = Number.POSITIVE_INFINITY) {
+  constructor(socket: WebSocket, turnUnits: number = Number.POSITIVE_INFINITY, isPeer = false) {
     this.#socket = socket;
     this.#turnUnits = turnUnits;
+    this.#queue = isPeer ? waiting.peers : waiting.clients;
     this.#features = connectionFeatures(socket);
   }
 
@@ -51,7 +57,7 @@ export class WebSocketFrameWriter {
   write(text: string, joins = false): void {
     // Schedules the sending of all written frames. `nextTick` runs after all promises that are already settled, so the responses
     // of a whole turn are sent together.
-    if (this.#batches.length === 0 && waiting.push(this) === 1)
+    if (this.#batches.length === 0 && this.#queue.push(this) === 1)
       queueMicrotask(() => process.nextTick(flushQueuedWebSocketFrames));
     this.#units += text.length;
     const last = this.#batches.at(-1);

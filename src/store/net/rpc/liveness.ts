@@ -3,7 +3,7 @@ import type { WebSocket } from 'ws';
 
 /** Number of unanswered pings after which a connection counts as dead. */
 const MISSES = 2;
-/** Maximum number of pings that the other end may send in one ping interval. More are treated as a flood. */
+/** Maximum number of pings that the other end may send in `everyMs`. More are treated as a flood. */
 const PINGS_PER_ROUND = 256;
 /** Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298 §2). */
 const WEIGHT = 1 / 8;
@@ -11,6 +11,8 @@ const CUT_POLL_MS = 50;
 
 export interface ConnectionLivenessOptions {
   readonly everyMs: number;
+  /** Lengthens the interval, if it returns more than `everyMs`. */
+  readonly leastMs?: (() => number) | undefined;
   /** Whether to ping in each interval, to measure the round trip. Otherwise only after an interval of silence. */
   readonly measures: boolean;
   /** While reading is paused, pongs cannot arrive, so silence does not prove that the connection is dead. */
@@ -26,12 +28,14 @@ export interface ConnectionLivenessOptions {
 export class ConnectionLivenessMonitor {
   readonly #socket: WebSocket;
   readonly #options: ConnectionLivenessOptions;
-  readonly #timer: NodeJS.Timeout;
+  #timer: NodeJS.Timeout | undefined;
+  #roundMs = 0;
   #heard = true;
   /** Number of pings that the other end has not answered since it was last heard from. */
   #asked = 0;
   #pings = 0;
   #sentAt: number | null = null;
+  #pingedAt = 0;
   #rttMs: number | null = null;
   #heldPing: NodeJS.Timeout | undefined;
 
@@ -40,8 +44,7 @@ export class ConnectionLivenessMonitor {
     this.#options = options;
     socket.on('pong', () => this.#pong());
     socket.on('ping', () => this.#pinged());
-    this.#timer = setInterval(() => this.#round(), options.everyMs);
-    this.#timer.unref();
+    this.#arm();
     this.#ping();
   }
 
@@ -55,12 +58,28 @@ export class ConnectionLivenessMonitor {
     this.#heard = true;
   }
 
+  /** In a long turn of the event loop, this end answers no pings. Its own pings then show the other end that it is alive. */
+  readonly pingIfLate = (busyMs: number): void => {
+    const { everyMs } = this.#options;
+    if (busyMs >= everyMs / 2 && performance.now() - this.#pingedAt >= everyMs) this.#ping();
+  };
+
   stop(): void {
     clearInterval(this.#timer);
     clearTimeout(this.#heldPing);
   }
 
+  #arm(): void {
+    const { everyMs, leastMs } = this.#options;
+    const roundMs = Math.max(1, Math.ceil((leastMs?.() ?? 0) / everyMs)) * everyMs;
+    if (roundMs === this.#roundMs) return;
+    this.#roundMs = roundMs;
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => this.#round(), roundMs).unref();
+  }
+
   #round(): void {
+    this.#arm();
     this.#pings = 0;
     if (this.#options.paused()) return;
     if (this.#heard) this.#asked = 0;
@@ -82,7 +101,8 @@ export class ConnectionLivenessMonitor {
       this.#heldPing = setTimeout(() => this.#ping(), CUT_POLL_MS).unref();
       return;
     }
-    this.#sentAt ??= performance.now();
+    this.#pingedAt = performance.now();
+    this.#sentAt ??= this.#pingedAt;
     this.#socket.ping(this.#options.pingText?.());
   }
 
@@ -98,6 +118,6 @@ export class ConnectionLivenessMonitor {
   #pinged(): void {
     this.#heard = true;
     this.#pings += 1;
-    if (this.#pings > PINGS_PER_ROUND) this.#options.onDead('a flood of pings');
+    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('a flood of pings');
   }
 }

@@ -40,6 +40,8 @@ export interface RpcSocketOptions {
   readonly limits?: Partial<RpcConnectionLimits>;
   /** Admission control shared by all client connections. Without it, only the connection's own limits apply. */
   readonly admission?: CallAdmissionController;
+  /** The least time between pings, which grows on a crowded node. */
+  readonly pollMs?: (() => number) | undefined;
   readonly log: NetworkLogger;
   readonly onClose?: (code: number, reason: string) => void;
   /** Called if a handler threw anything but an RpcError. The caller has received only INTERNAL and an incident id. */

@@ -63,6 +63,7 @@ export class RpcSocket {
     });
     this.#liveness = new ConnectionLivenessMonitor(socket, {
       everyMs: this.#limits.pingMs,
+      leastMs: options.pollMs,
       measures: false,
       paused: () => socket.isPaused,
       onDead: (why) => this.#abort(why),

@@ -22,7 +22,7 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
   void connection.admit(0, () => slow.promise);
   void note(connection.admit(0, async () => 'early'));
   void note(connection.admitMessage(async () => 'message'));
-  await vi.advanceTimersByTimeAsync(2_500);
+  await vi.advanceTimersByTimeAsync(5_500);
   void note(connection.admit(0, async () => 'late'));
   await vi.advanceTimersByTimeAsync(1_000);
   expect(outcomes).toEqual(['etcdserver: too many requests']);

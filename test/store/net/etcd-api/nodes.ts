@@ -71,9 +71,13 @@ export class EtcdNodes {
     return client;
   }
 
+  urlOf(at: number): string {
+    return `ws://127.0.0.1:${this.#nodes.get(at)?.port}/`;
+  }
+
   /** A call of the store's own protocol. */
   async own(at: number, method: string, params: object): Promise<unknown> {
-    const url = `ws://127.0.0.1:${this.#nodes.get(at)?.port}/`;
+    const url = this.urlOf(at);
     const socket = await connectRpcSocket({ url, token: tokenOf('admin') }, { handlers: new Map(), log: () => {} });
     return socket.request(method, params).finally(() => socket.terminate());
   }

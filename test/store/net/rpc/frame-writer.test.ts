@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { WebSocket } from 'ws';
+import { onClientWork } from '../../../../src/store/net/long-turn.ts';
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../../../../src/store/net/rpc/frame-writer.ts';
 
 it('sends frames beyond the size of a turn in later turns, in order, and counts them as buffered', async () => {
@@ -14,4 +15,20 @@ it('sends frames beyond the size of a turn in later turns, in order, and counts 
   expect(sent).toEqual(['aa', 'bbb', 'ccccc']);
   await new Promise(setImmediate);
   expect([sent.slice(3), writer.bufferedBytes]).toEqual([['d', 'e'], 0]);
+});
+
+it('sends to peers first, also in the middle of sending to many clients', () => {
+  const sent: string[] = [];
+  const socket = { readyState: 1, OPEN: 1, bufferedAmount: 0, send: (text: string) => void sent.push(text) } as WebSocket;
+  const peer = new WebSocketFrameWriter(socket, Number.POSITIVE_INFINITY, true);
+  for (const text of ['a', 'b', 'c']) new WebSocketFrameWriter(socket).write(text);
+  peer.write('append');
+  const stop = onClientWork(() => {
+    if (sent.at(-1) !== 'b') return;
+    peer.write('heartbeat');
+    flushQueuedWebSocketFrames();
+  });
+  flushQueuedWebSocketFrames();
+  stop();
+  expect(sent).toEqual(['append', 'a', 'b', 'heartbeat', 'c']);
 });

@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { performance } from 'node:perf_hooks';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { WebSocket } from 'ws';
 import { ConnectionLivenessMonitor } from '../../../../src/store/net/rpc/liveness.ts';
 
@@ -13,16 +14,16 @@ afterEach(() => {
 });
 
 /** A connection whose other end never answers, and the number of pings that it was sent. */
-function watched(measures: boolean) {
+function watched(measures: boolean, leastMs?: () => number) {
   const socket = Object.assign(new EventEmitter(), { readyState: 1, OPEN: 1, ping: vi.fn() });
   const onDead = vi.fn();
-  const options = { everyMs: EVERY_MS, measures, paused: () => false, onDead };
+  const options = { everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead };
   const liveness = new ConnectionLivenessMonitor(socket as unknown as WebSocket, options);
   const round = (): number => {
     vi.advanceTimersByTime(EVERY_MS);
     return socket.ping.mock.calls.length;
   };
-  return { liveness, onDead, round };
+  return { liveness, onDead, round, socket };
 }
 
 describe('a sign of life', () => {
@@ -47,4 +48,27 @@ describe('a sign of life', () => {
     expect(onDead).toHaveBeenCalledOnce();
     liveness.stop();
   });
+});
+
+it('pings less often while the node is crowded', () => {
+  let leastMs = 3 * EVERY_MS;
+  const { liveness, round } = watched(true, () => leastMs);
+  expect([round(), round(), round()]).toEqual([1, 1, 2]);
+  leastMs = 0;
+  liveness.heard();
+  expect([round(), round(), round(), round()]).toEqual([2, 2, 3, 4]);
+  liveness.stop();
+});
+
+it('pings from within a long turn, in which no timer runs and no ping is answered', () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const { liveness, socket } = watched(true);
+  const pingsAt = (busyMs: number): number => {
+    now.mockReturnValue(busyMs);
+    liveness.pingIfLate(busyMs);
+    return socket.ping.mock.calls.length;
+  };
+  expect([0.9, 1, 1.9, 2].map((rounds) => pingsAt(rounds * EVERY_MS))).toEqual([1, 2, 2, 3]);
+  liveness.stop();
 });

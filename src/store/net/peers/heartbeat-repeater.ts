@@ -1,0 +1,68 @@
+/**
+ * Keeps a node that is busy with clients in touch with its peers. During a long turn of the event loop (../long-turn.ts), a
+ * leader repeats its last append request without the entries, and a follower its last append reply. Otherwise the followers would
+ * elect another leader, or the leader would step down. Raft tolerates late duplicates, so they affect only the timeouts: they
+ * acknowledge no new entry, confirm no new read and extend no lease. A node that hangs serves no client and repeats nothing.
+ */
+import type { NodeId } from '../../../base/brand.ts';
+import type { AppendReply, AppendRequest, RaftMessage, RaftStatus } from '../../raft/messages.ts';
+import type { RaftTransport, ReplicaClock } from '../../replica/ports.ts';
+import { onClientWork } from '../long-turn.ts';
+
+export interface HeartbeatRepeaterOptions {
+  readonly clock: Pick<ReplicaClock, 'now'>;
+  readonly heartbeatMs: number;
+  readonly electionMs: number;
+  /** Null if the node has left the cluster. */
+  readonly status: () => Pick<RaftStatus, 'role' | 'term' | 'leader'> | null;
+}
+
+/** A node whose own loop sends nothing for this many election timeouts should be replaced, however busy it is. */
+const MAX_AGE_TIMEOUTS = 20;
+
+export class HeartbeatRepeater implements RaftTransport {
+  readonly #inner: RaftTransport;
+  readonly #options: HeartbeatRepeaterOptions;
+  readonly #last = new Map<NodeId, { readonly message: AppendRequest | AppendReply; readonly sentAt: number }>();
+  #repeatedAt = Number.NEGATIVE_INFINITY;
+  #stopListening = (): void => {};
+
+  constructor(inner: RaftTransport, options: HeartbeatRepeaterOptions) {
+    this.#inner = inner;
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#stopListening = onClientWork(this.repeatIfLate);
+  }
+
+  stop(): void {
+    this.#stopListening();
+  }
+
+  send(message: RaftMessage): void {
+    if (message.type === 'append-request' || message.type === 'append-reply')
+      this.#last.set(message.to, { message, sentAt: this.#options.clock.now() });
+    this.#inner.send(message);
+  }
+
+  flush(): void {
+    this.#inner.flush?.();
+  }
+
+  /** `busyMs` is how long the current turn has lasted. */
+  readonly repeatIfLate = (busyMs: number): void => {
+    const { clock, electionMs, heartbeatMs } = this.#options;
+    if (busyMs < heartbeatMs) return;
+    const now = clock.now();
+    if (now - this.#repeatedAt < heartbeatMs) return;
+    this.#repeatedAt = now;
+    const status = this.#options.status();
+    for (const [peer, { message, sentAt }] of this.#last) {
+      if (message.term !== status?.term || now - sentAt > MAX_AGE_TIMEOUTS * electionMs) this.#last.delete(peer);
+      else if (message.type === 'append-request' && status.role === 'leader') this.#inner.send({ ...message, entries: [] });
+      else if (message.type === 'append-reply' && status.leader === peer) this.#inner.send(message);
+    }
+    this.flush();
+  };
+}
