@@ -161,7 +161,7 @@ describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
     expect(await other.json('import', backup)).toMatchObject({ imported: 0, complete: false });
   });
 
-  it('takes over the keys of this store, as docs/operate/deploy.md says', async () => {
+  it('takes over the keys of this store, as docs/operate/backup.md says', async () => {
     const etcd = await etcdWith();
     const backup = join(etcd.dir, 'store.backup');
     await run('start', '1', '--detach');

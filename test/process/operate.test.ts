@@ -1,22 +1,16 @@
-/** The commands of docs/operate/deploy.md for a cluster over several machines, run as they are printed there. */
-import { readFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+/** The commands of docs/operate for a cluster over several machines, run as they are printed there. */
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { commandsUnder } from './guide-commands.ts';
 import { freshHome } from './in-home.ts';
 import { Machines } from './machines.ts';
 
 const home = freshHome();
-const PAGE = resolve(import.meta.dirname, '../../docs/operate/deploy.md');
-
-async function commandsUnder(title: string): Promise<readonly string[]> {
-  const section = (await readFile(PAGE, 'utf8')).split(`\n## ${title}\n`)[1]?.split('\n## ')[0] ?? '';
-  return [...section.matchAll(/```sh\n(.*?)```/gs)].flatMap(([, block = '']) => block.trim().split('\n'));
-}
 
 it('sets up three machines, changes members, upgrades, and replaces a machine, tokens and certificates', async () => {
   const machines = await Machines.create(join(home.path, '.machines'), 5);
   home.atEnd(() => machines.stopAll());
-  const [init = '', node = '', put = '', status = '', ...none] = await commandsUnder('A cluster over three machines');
+  const [init = '', node = '', put = '', status = '', ...none] = await commandsUnder('deploy', 'Set up three machines');
   expect(none).toEqual([]);
   await machines.run(init);
   for (const id of ['n1', 'n2', 'n3']) machines.start(id, node.replaceAll('n1', id));
@@ -24,7 +18,11 @@ it('sets up three machines, changes members, upgrades, and replaces a machine, t
   expect(await machines.run(status)).toMatch(/^prod {2}3\/3 up .* leads {2}version \d\S+$/m);
   expect(await machines.run(put)).toBe('OK\n');
 
-  const [add = '', remove = '', list = '', move = '', ...rest] = await commandsUnder('Add, remove and move nodes');
+  const [add = '', remove = '', list = '', move = '', ...rest] = [
+    ...(await commandsUnder('members', 'Add a node')),
+    ...(await commandsUnder('members', 'Remove a node')),
+    ...(await commandsUnder('members', 'Move a node')),
+  ];
   expect(rest).toEqual([]);
   expect(await machines.run(add)).toContain('prod/n4');
   machines.start('n4');
@@ -38,7 +36,7 @@ it('sets up three machines, changes members, upgrades, and replaces a machine, t
   await machines.untilVoters('n2', 'n3', 'n4');
   expect(await machines.run(list)).toContain(machines.addressed('n2      voter  up     0.3.0    wss://host5:7000/'));
 
-  const [canStop = '', versions = '', ...more] = await commandsUnder('Upgrade');
+  const [canStop = '', versions = '', ...more] = await commandsUnder('upgrades', 'Upgrade one node at a time');
   expect(more).toEqual([]);
   for (const id of ['n2', 'n3', 'n4']) {
     await machines.run(canStop.replace('n2', id));
@@ -49,11 +47,14 @@ it('sets up three machines, changes members, upgrades, and replaces a machine, t
   expect(await machines.run(versions)).toContain('VERSION');
 
   await machines.kill('n3');
-  const [ask = ''] = await commandsUnder('Stop a node safely');
+  const [ask = ''] = await commandsUnder('members', 'Stop a node safely');
   expect(await machines.run(`${ask} || echo "exit $?"`)).toMatch(/^Do not stop n2.*exit 1$/ms);
   for (const title of ['Replace a dead machine', "Keep the operator's folder current"])
-    for (const line of await commandsUnder(title)) await machines.run(line);
-  const [give = '', sync = '', ...revokeAndRenew] = await commandsUnder('Tokens and certificates');
+    for (const line of await commandsUnder('members', title)) await machines.run(line);
+  const [give = '', sync = '', ...revokeAndRenew] = [
+    ...(await commandsUnder('security', 'Give an application its own token')),
+    ...(await commandsUnder('security', 'Renew the certificates')),
+  ];
   expect(await machines.run(`${give} && ${sync} && cat prod/n5/client.token`)).toMatch(/^[0-9a-f]{64} billing$/m);
   expect(await machines.run(`${revokeAndRenew.join(' && ')} && cat prod/n5/client.token`)).not.toContain('billing');
   machines.start('n5');

@@ -1,7 +1,6 @@
 /** Backup, restore and recovery with real nodes, as an operator types it. */
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -10,6 +9,7 @@ import { RaftKvClient } from '../../src/cli/client-library.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
 import { readRangePages } from '../../src/client/range-pages.ts';
+import { commandsUnder } from './guide-commands.ts';
 import { testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -96,13 +96,6 @@ describe('a backup of a cluster that is written to', () => {
   });
 });
 
-const PAGE = resolve(import.meta.dirname, '../../docs/operate/deploy.md');
-
-async function commandsUnder(title: string): Promise<readonly string[]> {
-  const section = (await readFile(PAGE, 'utf8')).split(`\n## ${title}\n`)[1]?.split('\n## ')[0] ?? '';
-  return [...section.matchAll(/```sh\n(.*?)```/gs)].flatMap(([, block = '']) => block.trim().split('\n'));
-}
-
 /** A command of the manual, typed in the folder `cwd`. */
 async function type(command: string, cwd = cluster.home): Promise<string> {
   const env = { ...process.env, RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home, XDG_STATE_HOME: cluster.home };
@@ -117,7 +110,8 @@ describe('a cluster that has lost two of three disks', () => {
     cluster = await testCluster();
     const original = await cluster.client();
     for (let i = 0; i < 50; i += 1) await original.put(`k${i}`, `${i}`);
-    const [backup = '', verify = '', restore = '', start = '', ...none] = await commandsUnder('Back up and restore');
+    const [, backup = '', verify = ''] = await commandsUnder('backup', 'Take a backup');
+    const [restore = '', start = '', ...none] = await commandsUnder('backup', 'Restore a backup');
     expect(none).toEqual([]);
     for (const [command, result] of [
       [backup, /^saved 50 keys at revision 50 /],
@@ -133,7 +127,7 @@ describe('a cluster that has lost two of three disks', () => {
     const before = await contentOf(client);
     await until(async () => ((await client.status(asNodeId('n3'))).keys === before.length ? true : null));
     client.close();
-    const commands = await commandsUnder('Recover after losing a majority of the disks');
+    const commands = await commandsUnder('backup', 'Recover after losing a majority');
     const [stop = '', inspect = '', recover = '', recoverOne = '', startOne = '', ...more] = commands;
     expect([startOne, more]).toEqual(['raftkv-tui node --config n2/node.json', []]);
     await type(stop);

@@ -1,4 +1,4 @@
-/** Seeded requests of etcd's API over few keys and leases, so that they meet. They avoid the differences in docs/etcd/serve.md. */
+/** Seeded requests of etcd's API over few keys and leases, so that they meet. They avoid the differences in docs/reference/etcd-api.md. */
 import type { RandomSource } from '../../src/base/random.ts';
 import type * as etcd from '../../src/store/etcd-proto/generated/messages.ts';
 import type { Init } from '../../src/store/etcd-proto/schema.ts';

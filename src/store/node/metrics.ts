@@ -1,6 +1,6 @@
 /**
  * The metrics of one node in the Prometheus format. Names are etcd's where the meaning is the same, and all others begin with
- * `raftkv_`. docs/operate/monitoring.md lists them.
+ * `raftkv_`. docs/reference/monitoring.md lists them.
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { RpcError } from '../../base/errors.ts';

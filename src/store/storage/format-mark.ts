@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { StorageError } from './storage-error.ts';
 
 export const FORMAT_FILE = 'format.json';
-/** The newest format that this release reads; see the table in docs/architecture.md. */
+/** The newest format that this release reads; see the table in docs/internals/formats.md. */
 const STORED_FORMAT = 4;
 
 /** Returns why this release must not open a directory with this mark; null if it may. */

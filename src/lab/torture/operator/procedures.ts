@@ -1,4 +1,4 @@
-/** The procedures of docs/operate/deploy.md. Each begins and ends with three running voters. */
+/** The procedures of the guides in docs/operate. Each begins and ends with three running voters. */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { createAccessToken } from '../../../ops/cluster/files/directory.ts';
