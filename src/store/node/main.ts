@@ -2,11 +2,12 @@ import { InvariantViolation } from '../../base/assert.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { loadNodeConfig, NodeConfigError } from './load-config.ts';
 import { createNodeLogger, ignoreStreamErrors } from './node-log.ts';
+import type { NodeStartConfirmations } from './node-parts.ts';
 import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './ready-descriptor.ts';
-import { type NodeStartConfirmations, type RunningNode, startNodeInThisProcess } from './start-node.ts';
+import { type RunningNode, startNodeInThisProcess } from './start-node.ts';
 import { notifySystemd } from './systemd.ts';
 
-/** Exit codes of a node process, after sysexits.h. The command `start` describes them in words. */
+/** Exit codes of a node process, after sysexits.h. The command `start` describes them as text. */
 const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;
 
 /** Runs one node in the foreground until SIGTERM or SIGINT; resolves with the exit code. */
@@ -19,7 +20,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   const fatal = (error: Error): void => {
     const bug = error instanceof InvariantViolation || error.name === 'TypeError';
     log('error', 'fatal', { error: error.message, stack: error.stack });
-    // Exits at once, without closing anything: a node must acknowledge nothing more after a disk error or a bug.
+    // Exits immediately, without closing anything: a node must acknowledge nothing more after a disk error or a bug.
     process.exit(bug ? EXIT.bug : EXIT.disk);
   };
   process.on('unhandledRejection', (reason) => fatal(toError(reason)));
@@ -28,7 +29,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     process.once(signal, () => {
       log('info', 'stopping', { signal });
       notifySystemd('stopping', log);
-      // If the signal arrives while the node is still reading its store, the process ends at once, since the node has
+      // If the signal arrives while the node is still reading its store, the process ends immediately, since the node has
       // acknowledged nothing.
       if (node === null) return stopped.resolve(EXIT.ok);
       node.stop().then(() => stopped.resolve(EXIT.ok), fatal);

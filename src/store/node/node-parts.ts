@@ -1,0 +1,481 @@
+/** Connects the parts of a running node: the replica, the ports and the links to peers. Stops them in the reverse order. */
+
+import { randomInt } from 'node:crypto';
+import { InvariantViolation } from '../../base/assert.ts';
+import { asMillis, asNodeId, type Millis, type NodeId } from '../../base/brand.ts';
+import { defined } from '../../base/defined.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { createSeededRandom, type RandomSource } from '../../base/random.ts';
+import { readProgramVersion } from '../../base/text/program-version.ts';
+import { pause } from '../../base/wait.ts';
+import { historyLimitsFor } from '../kv/history.ts';
+import { createPublicRpcHandlers } from '../net/api/client-api.ts';
+import { LeaderForwarder } from '../net/api/forwarder.ts';
+import { ReadPacer } from '../net/api/read-pacer.ts';
+import { KeyWatchRegistry } from '../net/api/watches.ts';
+import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
+import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
+import { PeerTransport } from '../net/peers/peer-transport.ts';
+import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
+import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
+import { RpcSocket } from '../net/rpc/rpc-socket.ts';
+import { type NodeWebSocketServer, startWebSocketServer } from '../net/server.ts';
+import { describeStateDivergence } from '../replica/divergence.ts';
+import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
+import type { RecoveredNodeState } from '../replica/ports.ts';
+import { KvReplica } from '../replica/replica.ts';
+import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
+import type { MemberStatus } from '../replica/status.ts';
+import { StorageError } from '../storage/storage-error.ts';
+import { AddressKeeper } from './address-keeper.ts';
+import { type ClientLimits, createClientLimits, createGrowthGuard } from './capacity.ts';
+import { clusterSettingsOf, initialMembership } from './config.ts';
+import { NodeCredentials } from './credentials.ts';
+import { readDivergenceFile } from './data/divergence-file.ts';
+import { encodeFeatures, readFeatures } from './data/features-file.ts';
+import { hasFirstStartMark } from './data/first-start-mark.ts';
+import { closeNodeStorage, type NodeStorageHandles, type RecoveredNodeStorage } from './data/open-disk.ts';
+import { isNodeStateEmpty } from './data/recovered-state.ts';
+import { DiskGuard } from './disk-guard.ts';
+import { PublishedFaults } from './faults/published-faults.ts';
+import { EventLoopDelayMonitor } from './health.ts';
+import { LazyMetrics } from './lazy-metrics.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
+import type { MemoryLimitMonitor } from './memory-limits.ts';
+import type { NodeLogger } from './node-log.ts';
+import { OpenFileMonitor } from './open-files.ts';
+import { PeerMembership } from './peer-membership.ts';
+import { NodeEventPublisher } from './publisher.ts';
+import { createRaftTransport } from './raft-transport.ts';
+import { systemClock } from './real-clock.ts';
+import { MAX_ERROR_LENGTH, ReplicaReporter } from './replica-reporter.ts';
+import { collectMemberStatus, type NodeFailures, ReplicaService, type ReplicaServiceOptions } from './service.ts';
+import { createNodeHttpStatusPages } from './status-pages.ts';
+import { createTraceClock } from './trace/trace-clock.ts';
+import { TracePublisher } from './trace/trace-publisher.ts';
+
+/** Upper bound of the random number that identifies one start of the node; `randomInt` allows no wider range. */
+const MAX_INCARNATION = 2 ** 48 - 1;
+
+/** How long a node with a failed disk looks for lost files before it exits. */
+const LAST_CHECK_MS = 1_000;
+
+/** What an operator has confirmed for this start of the node. Default: nothing. */
+export interface NodeStartConfirmations {
+  /** The node starts with the undamaged part of its log, although no other node has the rest. */
+  readonly acceptLoss?: boolean;
+  /** The operator confirms that the cluster is new, so an empty data directory does not mean that data was lost. */
+  readonly isNewCluster?: boolean;
+}
+
+export interface NodeStartOptions extends NodeStartConfirmations {
+  readonly onFatal: (error: Error) => void;
+  /** Called with the term each time this node has become leader and can answer linearizable reads. */
+  readonly onServing?: ((term: number) => void) | null;
+}
+
+export interface PartsOptions extends NodeStartOptions, Pick<MemberStatus, 'outdatedDisk'> {
+  readonly onRefill: () => void;
+}
+
+export class NodeParts {
+  readonly id: NodeId;
+  readonly #loaded: LoadedNodeConfig;
+  readonly #credentials: NodeCredentials;
+  readonly #opened: NodeStorageHandles;
+  readonly #log: NodeLogger;
+  readonly #hooks: PartsOptions;
+  readonly #guard: DiskGuard;
+  readonly #peers: PeerTransport;
+  readonly #transport: HeartbeatRepeater;
+  readonly #replica: KvReplica;
+  readonly #growth: StorageGrowthGuard;
+  readonly #publisher: NodeEventPublisher;
+  readonly #trace: TracePublisher;
+  readonly #loop = new EventLoopDelayMonitor();
+  readonly #openFiles: OpenFileMonitor;
+  readonly #limits: ClientLimits;
+  readonly #faults: PublishedFaults;
+  readonly #forwarder: LeaderForwarder;
+  readonly #handlers: ReadonlyMap<string, RpcHandler>;
+  readonly #membership: PeerMembership;
+  readonly #addresses: AddressKeeper;
+  /** What both protocols share. */
+  readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder'> & {
+    readonly admin: ReplicaService;
+    readonly watches: KeyWatchRegistry;
+  };
+  #server: NodeWebSocketServer | null = null;
+  #etcd: EtcdPort | null = null;
+  readonly #readStatus: () => MemberStatus;
+  readonly #metrics = new LazyMetrics(() => this.#readStatus());
+  readonly #reporter: ReplicaReporter;
+  #reloadFailure: string | undefined;
+  #hasCampaigned = false;
+
+  constructor(
+    loaded: LoadedNodeConfig,
+    { opened, recovered, memory }: RecoveredNodeStorage & { readonly memory: MemoryLimitMonitor },
+    log: NodeLogger,
+    hooks: PartsOptions,
+    startedAt: Millis,
+  ) {
+    const { config } = loaded;
+    const random = createSeededRandom(randomInt(2 ** 32));
+    this.id = asNodeId(config.id);
+    this.#loaded = loaded;
+    this.#opened = opened;
+    this.#log = log;
+    this.#hooks = hooks;
+    this.#credentials = new NodeCredentials(loaded, log);
+    this.#openFiles = new OpenFileMonitor(log);
+    this.#limits = createClientLimits(config, this.#wireLog);
+    this.#trace = new TracePublisher(this.id, createTraceClock());
+    this.#reporter = new ReplicaReporter({ id: this.id, dataDir: loaded.dataDir, opened, log, metrics: this.#metrics });
+    const { onRefill } = hooks;
+    this.#guard = new DiskGuard({ loaded, opened, log, replica: () => this.#replica, transport: () => this.#peers, onRefill });
+    this.#peers = this.#createPeers(random);
+    this.#transport = this.#createTransport();
+    this.#membership = new PeerMembership(loaded, this.#peers, log);
+    this.#growth = createGrowthGuard(config, memory, log);
+    this.#replica = this.#createReplica(random, recovered);
+    this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
+    const parts: ReplicaServiceOptions = {
+      id: this.id,
+      cluster: config.clusterName,
+      version: readProgramVersion(),
+      dataDir: loaded.dataDir,
+      replica: this.#replica,
+      logStore: opened.logStore,
+      links: () => this.#peers.links(),
+      urlOf: (peer) => this.#peers.urlOf(peer),
+      loop: this.#loop,
+      clock: opened.faults.clock,
+      growth: this.#growth,
+      startedAt,
+      certificateEndsAt: () => this.#credentials.certificateEndsAt,
+      failures: () => this.#failures(),
+    };
+    this.#readStatus = this.#createStatusReader(parts);
+    this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
+    this.#forwarder = this.#createForwarder();
+    this.#faults = new PublishedFaults({
+      enabled: config.faults?.enabled === true,
+      injector: opened.faults,
+      publisher: this.#publisher,
+      log,
+    });
+    const service = new ReplicaService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
+    const shared = {
+      pace: new ReadPacer().run,
+      watches: new KeyWatchRegistry(service, this.#limits.watches),
+      forwarder: this.#forwarder,
+    };
+    this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
+    this.#handlers = this.#createHandlers();
+  }
+
+  get port(): number {
+    return this.#server?.port ?? 0;
+  }
+
+  async open(): Promise<void> {
+    const { accessTokens, config, tls } = this.#loaded;
+    this.readFaultPlan();
+    await this.#guard.start();
+    const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, systemClock);
+    const pages = createNodeHttpStatusPages({
+      version: readProgramVersion(),
+      status: this.#readStatus,
+      metrics: () => this.#metrics.load(),
+      openMetrics: config.openMetrics === true,
+    });
+    this.#server = await startWebSocketServer({
+      ...config.listen,
+      tls,
+      self: this.id,
+      clusterId: config.clusterId,
+      ...this.#membership.serverOptions(this.#replica.members.addresses),
+      memberList: () => this.#replica.memberList,
+      decidesAlone: () => this.#replica.peerView.decidesAlone,
+      onPeerMembers: (peer, list) => this.#replica.onPeerMembers(peer, list),
+      judgeDisk: (peer, route) => this.#guard.judge(peer, route),
+      leases: config.leaseReads === true,
+      tokens: accessTokens,
+      connections: this.#limits.connections,
+      onAccept: () => admission.accepted(),
+      log: this.#wireLog,
+      pages,
+      onConnection: (socket, identity) => {
+        if (identity.role === 'peer') this.#peers.accept(identity.node, socket, identity.route);
+        else {
+          const { name, role } = identity;
+          new RpcSocket(socket, {
+            role,
+            callerName: name,
+            handlers: this.#handlers,
+            admission,
+            pollMs: this.#limits.connections.pollMs,
+            log: this.#wireLog,
+            onBug: this.#onBug,
+          });
+        }
+      },
+    });
+    if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, { admission, pages });
+    this.#peers.start();
+    this.#transport.start();
+    void this.#metrics.load().then((metrics) => this.#opened.observeSyncs((ms) => metrics.observeSync(ms)));
+    // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
+    // opening it.
+    this.#reportServing();
+  }
+
+  async #openEtcdPort(
+    { port, url, noLogin = false }: NonNullable<LoadedNodeConfig['config']['etcdApi']>,
+    { authenticator }: NodeWebSocketServer,
+    shared: Pick<EtcdPortOptions, 'admission' | 'pages'>,
+  ): Promise<void> {
+    const { config, configuredMembers = config.members, etcdTls: tls = this.#loaded.tls } = this.#loaded;
+    const { hostname } = new URL(configuredMembers.find(({ id }) => id === this.id)?.url ?? '');
+    const { EtcdPort } = await import('../net/etcd-api/port.ts');
+    const etcd = new EtcdPort({
+      ...this.#api,
+      host: config.listen.host,
+      port,
+      tls,
+      needsLogin: !noLogin,
+      authenticator,
+      ...shared,
+      url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
+      connections: this.#limits.connections,
+      maxStreams: this.#limits.connections.limit.limit + this.#limits.watches.limit,
+      term: () => this.#replica.term,
+      measure: this.#metrics.measureCall,
+      log: this.#wireLog,
+      onBug: this.#onBug,
+    });
+    await etcd.listen();
+    this.#etcd = etcd;
+  }
+
+  noteReloadFailure({ message }: Error): void {
+    this.#reloadFailure = message.slice(0, MAX_ERROR_LENGTH);
+  }
+
+  readFaultPlan(): void {
+    const { planFile } = this.#loaded;
+    if (planFile !== null) this.#faults.readPlan(planFile);
+  }
+
+  replaceCredentials(loaded: LoadedNodeConfig): void {
+    this.#credentials.replace(loaded);
+    this.#reloadFailure = undefined;
+    this.#server?.replaceCredentials(loaded.accessTokens, loaded.tls);
+    this.#etcd?.replaceCredentials(loaded.etcdTls ?? loaded.tls);
+  }
+
+  async stop(whileLocked?: () => Promise<void>): Promise<void> {
+    this.#transport.stop();
+    this.#guard.stop();
+    this.#credentials.stop();
+    this.#addresses.stop();
+    this.#replica.stop();
+    this.#publisher.stop();
+    this.#trace.stop();
+    this.#loop.stop();
+    this.#openFiles.stop();
+    this.#forwarder.close();
+    this.#peers.close();
+    await Promise.all([this.#server?.close(), this.#etcd?.close()]);
+    await this.#membership.close();
+    await closeNodeStorage(this.#opened, whileLocked);
+  }
+
+  /** An unexpected error in a handler affects only its own call, but a violated invariant stops the node. */
+  readonly #onBug = (error: unknown): void => {
+    if (error instanceof InvariantViolation) this.#hooks.onFatal(error);
+  };
+
+  readonly #wireLog = (
+    level: 'debug' | 'info' | 'warn' | 'error',
+    message: string,
+    detail?: Readonly<Record<string, unknown>>,
+  ): void => {
+    if (level !== 'debug') this.#log(level, message, detail);
+  };
+
+  #failures(): NodeFailures {
+    return defined({
+      outdatedDisk: this.#hooks.outdatedDisk,
+      reloadFailure: this.#reloadFailure,
+      snapshotFailure: this.#reporter.snapshotFailure,
+      isOutOfFiles: this.#openFiles.isExhausted || undefined,
+    });
+  }
+
+  #createHandlers(): ReadonlyMap<string, RpcHandler> {
+    const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
+    const { pollMs } = this.#limits.connections;
+    return this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, pollMs, trace: this.#trace }));
+  }
+
+  #createStatusReader(parts: ReplicaServiceOptions): () => MemberStatus {
+    const settings = clusterSettingsOf(this.#loaded.config);
+    return () => ({
+      ...collectMemberStatus(parts),
+      settings,
+      connections: this.#limits.connections.limit.status(),
+      watches: this.#limits.watches.status(),
+      ...(this.#etcd && { etcdApi: this.#etcd.status() }),
+    });
+  }
+
+  #createForwarder(): LeaderForwarder {
+    const credentials = this.#credentials;
+    return new LeaderForwarder({
+      self: this.id,
+      get token() {
+        return credentials.current.tokens.client;
+      },
+      get peerToken() {
+        return credentials.current.tokens.peer;
+      },
+      get tls() {
+        const { tls } = credentials.current;
+        return tls && { ca: tls.ca };
+      },
+      fate: (from, to) => this.#opened.faults.links.fate(from, to),
+      log: this.#wireLog,
+    });
+  }
+
+  #createPeers(random: RandomSource): PeerTransport {
+    const { config, configuredMembers = config.members } = this.#loaded;
+    const configuredUrl = (node: string): string | undefined => configuredMembers.find(({ id }) => id === node)?.url;
+    const credentials = this.#credentials;
+    return new PeerTransport({
+      self: this.id,
+      clusterId: config.clusterId,
+      leases: config.leaseReads === true,
+      get token() {
+        return credentials.current.tokens.peer;
+      },
+      peers: config.members
+        .filter(({ id }) => id !== config.id)
+        .map(({ id, url }) => ({ id: asNodeId(id), url: configuredUrl(id) ?? url })),
+      ownUrls: () => {
+        const recorded = this.#replica.members.recordedUrl(this.id);
+        return recorded === undefined ? [] : [configuredUrl(this.id) ?? recorded, recorded];
+      },
+      onLocated: (node, url) => this.#addresses.located(node, url),
+      get tls() {
+        return credentials.current.tls;
+      },
+      disks: this.#guard,
+      random: random.fork('peers'),
+      log: this.#wireLog,
+      onMessage: (message) => this.#replica.receive(message),
+      onDrop: (message) => this.#trace.tracer.dropped(message, 'no-connection'),
+      memberList: () => this.#replica.memberList,
+      onPeerMembers: (peer, list) => this.#replica.onPeerMembers(peer, list),
+      onPeerOpen: (peer) => this.#replica.peerOpened(peer),
+      onReached: (peers) => this.#beginCluster(peers),
+      onPeerClosed: (peer) => this.#replica.peerClosed(peer),
+      isCut: (peer) => this.#opened.faults.links.isCut(peer),
+      onRoundTrip: (peer, ms) => this.#metrics.loaded?.observeRoundTrip(peer, ms),
+      isOutOfFiles: () => this.#openFiles.isExhausted,
+      onDialFailed: (peer) => this.#metrics.loaded?.countPeerFailure(peer),
+    });
+  }
+
+  /** Lets the first member of a new cluster campaign as soon as it is connected to a majority. */
+  #beginCluster(reached: number): void {
+    const { members } = this.#loaded.config;
+    if (
+      this.#hasCampaigned ||
+      this.#hooks.isNewCluster !== true ||
+      members[0]?.id !== this.id ||
+      1 + reached <= members.length / 2
+    )
+      return;
+    this.#hasCampaigned = true;
+    this.#replica.campaign();
+  }
+
+  /** Calls `onServing` once a linearizable read succeeds: the leader has then committed an entry of its own term. */
+  #reportServing(): void {
+    const { onServing = null } = this.#hooks;
+    const { role, term } = this.#replica.coreStatus();
+    if (onServing === null || this.#server === null || role !== 'leader') return;
+    const deadline = asMillis(this.#opened.faults.clock.now() + LIMITS.requestDeadlineMs);
+    this.#replica.read(deadline, ({ ok }) => {
+      if (ok) onServing(term);
+    });
+  }
+
+  #createTransport(): HeartbeatRepeater {
+    const parts = { config: this.#loaded.config, links: this.#opened.faults.links, trace: this.#trace };
+    return createRaftTransport(this.#peers, { ...parts, replica: () => this.#replica });
+  }
+
+  #createReplica(random: RandomSource, recovered: RecoveredNodeState): KvReplica {
+    const { config } = this.#loaded;
+    const divergence = readDivergenceFile(this.#loaded.dataDir);
+    if (divergence !== null) this.#log('error', describeStateDivergence(this.id, divergence), { ...divergence });
+    const { electionMs = LIMITS.electionMs, historyChanges = config.etcdApi && LIMITS.etcdHistoryChanges } = config;
+    const voters = config.members.map(({ id }) => asNodeId(id));
+    return new KvReplica({
+      id: this.id,
+      configuration: initialMembership(config),
+      version: readProgramVersion(),
+      recovered,
+      clock: this.#opened.faults.clock,
+      random: random.fork('raft'),
+      logStore: this.#opened.logStore,
+      snapshots: this.#opened.snapshots,
+      snapshotPolicy:
+        config.snapshotEntries === undefined
+          ? staggeredSnapshotPolicy(voters.indexOf(this.id), voters.length)
+          : frequentSnapshotPolicy(config.snapshotEntries),
+      ...(historyChanges === undefined ? {} : { historyLimits: historyLimitsFor(historyChanges) }),
+      refusesGrowth: (dataBytes) => this.#growth.refuses(dataBytes),
+      transport: this.#transport,
+      tracer: this.#trace.tracer,
+      incarnation: randomInt(MAX_INCARNATION),
+      isNewCluster: this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartMark(this.#loaded.dataDir)),
+      heartbeatMs: config.heartbeatMs ?? LIMITS.heartbeatMs,
+      electionMs,
+      ...(config.leaseReads === true ? { leaseMs: electionMs * LIMITS.leaseShare } : {}),
+      divergence,
+      knownFeatures: readFeatures(this.#loaded.dataDir),
+      onFeatures: (known) => this.#opened.features.set(encodeFeatures(known)),
+      onMembers: (members, isCommitted) => this.#membership.follow(members, isCommitted, this.#server),
+      onDivergence: (divergence) => this.#reporter.onDivergence(divergence),
+      onChange: () => this.#publisher.changed(),
+      onEvent: (event) => {
+        this.#publisher.raft(event);
+        this.#reporter.onEvent(event);
+        if (event.type === 'role' && event.role === 'leader') this.#reportServing();
+      },
+      onTrouble: (error) => this.#reporter.onSnapshotFailed(error),
+      onHistoryLost: (error) => this.#reporter.onHistoryLost(error),
+      halted: this.#opened.ownDisk.halt,
+      onHalt: (halt) => {
+        this.#guard.halted(halt);
+        this.#publisher.changed();
+      },
+      onFatal: (error) => void this.#onReplicaFailed(error),
+    });
+  }
+
+  /** The replica has stopped. If its files are gone, the process stays, since it has the only copy of the data. */
+  async #onReplicaFailed(error: Error): Promise<void> {
+    if (error instanceof StorageError) {
+      // The first check may have begun before the files were removed.
+      await Promise.race([this.#guard.checkFiles().then(() => this.#guard.checkFiles()), pause(LAST_CHECK_MS)]);
+      if (this.#guard.isHalted) return;
+    }
+    this.#hooks.onFatal(error);
+  }
+}
