@@ -1,7 +1,7 @@
 /**
  * A queue of byte records outside of V8's heap, so the garbage collector does not visit them. Records are added at the end and removed from
  * the front. Each page holds records from its beginning, and a table of their offsets that grows from its end. Free pages are
- * reused. A record that is larger than a page gets a page of its own, which is released with it. Whole pages are
+ * reused. A record that is larger than a page gets its own page, which is released with it. Whole pages are
  * SharedArrayBuffers, though only one thread uses them: V8 does not start a garbage collection because of those.
  */
 import { assert } from './assert.ts';
@@ -60,7 +60,7 @@ export class PackedRecordQueue {
   /** Returns the location of a record in the queue by its position; 0 is the oldest record. */
   spot(index: number): PackedRecordLocation {
     const number = this.#from + index;
-    const page = this.#near(number) ?? this.#search(number);
+    const page = this.#nearbyPage(number) ?? this.#search(number);
     assert(page !== undefined && index >= 0 && number < this.#next, 'a record is in a page', () => index);
     const { bytes, view, first } = page;
     return { bytes, view, at: view.getUint32(bytes.length - PLACE_BYTES * (number - first + 1), true) };
@@ -89,7 +89,7 @@ export class PackedRecordQueue {
     }
   }
 
-  #near(number: number): Page | null {
+  #nearbyPage(number: number): Page | null {
     for (let at = this.#lastPage; at < Math.min(this.#lastPage + 2, this.#pages.length); at += 1) {
       const page = this.#pages[at];
       if (page === undefined || number < page.first || number >= page.first + page.count) continue;

@@ -1,4 +1,4 @@
-/** Node fires longer timers at once. */
+/** Node fires longer timers immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** A timer for any duration, Infinity included. Returns the function that cancels it. */

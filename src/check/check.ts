@@ -25,7 +25,7 @@ export interface Counterexample {
 export interface LinearizabilityReport {
   readonly verdict: LinearizabilityVerdict;
   readonly violations: readonly ConsistencyViolation[];
-  /** Null if the history passes, the search was given up, or the violation lies in revisions or in a stale read. */
+  /** Null if the history passes, the search was given up, or the violation is in revisions or in a stale read. */
   readonly culprit: Counterexample | null;
   readonly groups: number;
   readonly givenUp: readonly (readonly string[])[];
@@ -180,7 +180,7 @@ export class LinearizabilityChecker {
 
   #recordViolation(group: KeyGroup, order: PartialLinearization): void {
     this.#culprit = { group, order };
-    this.#violations.unshift(noOrder(group, order));
+    this.#violations.unshift(orderViolation(group, order));
     this.#done = true;
   }
 }
@@ -203,7 +203,7 @@ function longestOrder(group: KeyGroup, found: PartialLinearization): PartialLine
   return other.placed.length >= found.placed.length ? other : found;
 }
 
-function noOrder({ keys, operations }: KeyGroup, { placed, blocked, state }: PartialLinearization): ConsistencyViolation {
+function orderViolation({ keys, operations }: KeyGroup, { placed, blocked, state }: PartialLinearization): ConsistencyViolation {
   const culprit = blocked === null ? undefined : operations[blocked];
   const far = `the longest order has ${placed.length} of ${operations.length} operations`;
   const then = culprit === undefined ? '' : `; then ${formatModelState(state)}, and ${describeOperation(culprit)} must come next`;

@@ -85,7 +85,7 @@ function memoizeRanges(
 }
 
 /** What operations observed of one key. A null value means absent; `partly` means less than the exact value. */
-interface Seen {
+interface ObservedValues {
   readonly values: Set<string | null>;
   partly: boolean;
 }
@@ -102,7 +102,7 @@ function dropUnobservedWrites(
 ): RecordedOperation[] {
   const unknown = operations.some(({ outcome }) => outcome === 'unknown');
   if (!unknown) return [...operations];
-  const seen = new Map<string, Seen>(keys.map((key) => [key, { values: new Set(), partly: false }]));
+  const seen = new Map<string, ObservedValues>(keys.map((key) => [key, { values: new Set(), partly: false }]));
   const touched = new Map<string, readonly string[]>();
   for (const operation of operations) {
     if (operation.op === 'range') scanRange(operation, memoizeRanges(touched, keys, operation.range), seen);
@@ -120,7 +120,7 @@ function dropUnobservedWrites(
   });
 }
 
-function observe(operation: SingleKeyOperation, seen: Seen | undefined): void {
+function observe(operation: SingleKeyOperation, seen: ObservedValues | undefined): void {
   if (seen === undefined) return;
   if (operation.op === 'get' && operation.result !== null) seen.values.add(operation.result.value);
   if (operation.op === 'delete' && operation.result !== null) {
@@ -135,7 +135,7 @@ function observe(operation: SingleKeyOperation, seen: Seen | undefined): void {
 }
 
 /** A comparison proves a value only if it tests for equality and the transaction succeeded. */
-function scanTransaction(operation: RecordedOperation & { op: 'txn' }, seen: ReadonlyMap<string, Seen>): void {
+function scanTransaction(operation: RecordedOperation & { op: 'txn' }, seen: ReadonlyMap<string, ObservedValues>): void {
   const { compare, result } = operation;
   for (const { equal, key, value } of compare) {
     const of = seen.get(key);
@@ -156,7 +156,7 @@ function scanTransaction(operation: RecordedOperation & { op: 'txn' }, seen: Rea
 function scanRange(
   operation: RecordedOperation & { op: 'range' },
   keys: readonly string[],
-  seen: ReadonlyMap<string, Seen>,
+  seen: ReadonlyMap<string, ObservedValues>,
 ): void {
   const { range, result } = operation;
   if (result === null) return;

@@ -68,7 +68,7 @@ export type RecordedCall =
       readonly result: { readonly swapped: boolean; readonly current?: string | null } | null;
     }
   | { readonly op: 'range'; readonly range: RecordedRangeQuery; readonly result: RecordedRangeResult | null }
-  /** A transaction carries out the steps of `success` if all comparisons hold, else those of `failure`, all at one instant. */
+  /** A transaction executes the steps of `success` if all comparisons hold, else those of `failure`, all at one instant. */
   | {
       readonly op: 'txn';
       readonly compare: readonly RecordedComparison[];
@@ -119,7 +119,7 @@ export function encodeRecordedOperation(operation: RecordedOperation): string {
     process,
     call,
     return: operation.return,
-    ...asked(operation),
+    ...requestOf(operation),
     outcome,
     ...('result' in operation && operation.result !== null ? { result: operation.result } : {}),
     ...(revision === null ? {} : { revision }),
@@ -127,7 +127,7 @@ export function encodeRecordedOperation(operation: RecordedOperation): string {
   });
 }
 
-function asked(operation: RecordedOperation): object {
+function requestOf(operation: RecordedOperation): object {
   const { op } = operation;
   switch (op) {
     case 'put':

@@ -4,7 +4,7 @@
  * depth-first search (1993) with Lowe's cache of configurations (2017), over calls and returns in a doubly linked list.
  *
  * Three optimizations reduce the number of orders:
- * - A read that matches the current state is placed at once and never reconsidered: it changes nothing, so any valid
+ * - A read that matches the current state is placed immediately and never reconsidered: it changes nothing, so any valid
  *   order with a later place for it stays valid.
  * - A value is not overwritten while another operation must still observe it and no write can restore it.
  * - An operation of unknown outcome, which has no return, is placed only right before an operation that could observe

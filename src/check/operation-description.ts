@@ -1,4 +1,4 @@
-/** Describes recorded client operations in words. The result contains unescaped keys and values: escape it before display. */
+/** Describes recorded client operations as text. The result contains unescaped keys and values: escape it before display. */
 import type { RecordedOperation, RecordedRangeQuery, RecordedRangeResult, RecordedStep, RecordedStepResult } from './history.ts';
 
 const LONGEST_VALUE = 40;
@@ -52,13 +52,13 @@ function describeRequest(operation: RecordedOperation): string {
         ({ equal, key, value }) => `${formatModelValue(key)} ${equal ? 'is' : 'is not'} ${formatModelValue(value)}`,
       );
       const condition = conditions.length === 0 ? '' : `if ${conditions.join(' and ')} then `;
-      const otherwise = failure.length === 0 ? '' : ` else ${stepsWords(failure)}`;
-      return `txn ${condition}${stepsWords(success)}${otherwise}`;
+      const otherwise = failure.length === 0 ? '' : ` else ${describeSteps(failure)}`;
+      return `txn ${condition}${describeSteps(success)}${otherwise}`;
     }
   }
 }
 
-const stepsWords = (steps: readonly RecordedStep[]): string => `[${steps.map((step) => describeStep(step)).join('; ')}]`;
+const describeSteps = (steps: readonly RecordedStep[]): string => `[${steps.map((step) => describeStep(step)).join('; ')}]`;
 
 function describeStep(step: RecordedStep): string {
   if (step.op !== 'put') return `${step.op} ${formatModelValue(step.key)}`;

@@ -1,5 +1,5 @@
 /**
- * The sequential rules by which the checker judges single-key operations. They share no code with the store, so that one bug
+ * The sequential rules by which the checker verifies single-key operations. They share no code with the store, so that one bug
  * cannot hide in both.
  */
 import type { KeyGroup } from './groups.ts';

@@ -20,7 +20,7 @@ export interface RecordedOperationResponse {
   readonly revision?: number;
 }
 
-interface Open {
+interface OpenCall {
   readonly name: string;
   readonly process: string;
   readonly call: number;
@@ -45,9 +45,9 @@ const WHOLE_RANGE: RecordedRangeQuery = {
  */
 export class OperationRecorder {
   readonly #sink: (operation: RecordedOperation) => void;
-  readonly #open = new Map<number, Open>();
+  readonly #open = new Map<number, OpenCall>();
   /** Number of unknown outcomes per client process. After each, the process continues under a new name in the history. */
-  readonly #renamed = new Map<string, number>();
+  readonly #generations = new Map<string, number>();
   #calls = 0;
 
   constructor(sink: (operation: RecordedOperation) => void) {
@@ -56,15 +56,15 @@ export class OperationRecorder {
 
   /** Records that a client process calls an operation. Returns the number to pass to `ok`, `failed` or `unknown`. */
   call(process: string, now: number, request: RecordedOperationRequest, options: { readonly stale?: boolean } = {}): number {
-    const renamed = this.#renamed.get(process) ?? 0;
+    const renamed = this.#generations.get(process) ?? 0;
     const name = renamed === 0 ? process : `${process}.${renamed}`;
     this.#calls += 1;
     this.#open.set(this.#calls, { name, process, call: now, request, stale: options.stale === true });
     return this.#calls;
   }
 
-  ok(call: number, now: number, answer: RecordedOperationResponse = {}): void {
-    this.#close(call, now, 'ok', answer);
+  ok(call: number, now: number, response: RecordedOperationResponse = {}): void {
+    this.#close(call, now, 'ok', response);
   }
 
   /** Records that an operation certainly did not happen and never will. If in doubt, record it as `unknown`. */
@@ -84,40 +84,44 @@ export class OperationRecorder {
     call: number,
     now: number | null,
     outcome: RecordedOperation['outcome'],
-    answer: RecordedOperationResponse | null,
+    response: RecordedOperationResponse | null,
   ): void {
     const open = this.#open.get(call);
     assert(open !== undefined, 'an operation returns once, after its call');
     this.#open.delete(call);
-    if (outcome === 'unknown') this.#renamed.set(open.process, (this.#renamed.get(open.process) ?? 0) + 1);
+    if (outcome === 'unknown') this.#generations.set(open.process, (this.#generations.get(open.process) ?? 0) + 1);
     const { name: process, stale } = open;
-    const revision = answer?.revision ?? null;
-    this.#sink({ process, call: open.call, return: now, outcome, revision, stale, ...completed(open.request, answer) });
+    const revision = response?.revision ?? null;
+    this.#sink({ process, call: open.call, return: now, outcome, revision, stale, ...withResult(open.request, response) });
   }
 }
 
-function completed(request: RecordedOperationRequest, answer: RecordedOperationResponse | null) {
+function withResult(request: RecordedOperationRequest, response: RecordedOperationResponse | null) {
   switch (request.op) {
     case 'put':
       return request;
     case 'get':
-      return { op: 'get', key: request.key, result: answer && { value: answer.value ?? null } } as const;
+      return { op: 'get', key: request.key, result: response && { value: response.value ?? null } } as const;
     case 'delete':
-      return { op: 'delete', key: request.key, result: answer && { deleted: answer.deleted ?? null } } as const;
+      return { op: 'delete', key: request.key, result: response && { deleted: response.deleted ?? null } } as const;
     case 'cas':
-      return { ...request, result: answer && swap(answer) };
+      return { ...request, result: response && casResult(response) };
     case 'range':
-      return { op: 'range', range: { ...WHOLE_RANGE, ...request.range }, result: answer && (answer.range ?? NOTHING) } as const;
+      return {
+        op: 'range',
+        range: { ...WHOLE_RANGE, ...request.range },
+        result: response && (response.range ?? EMPTY_RANGE),
+      } as const;
     case 'revoke':
-      return { ...request, result: answer && { deleted: answer.ended ?? null } };
+      return { ...request, result: response && { deleted: response.ended ?? null } };
     case 'txn':
-      return { ...request, result: answer && (answer.transaction ?? { succeeded: true, results: [] }) };
+      return { ...request, result: response && (response.transaction ?? { succeeded: true, results: [] }) };
   }
 }
 
-const NOTHING: RecordedRangeResult = { kvs: [], count: null, more: null };
+const EMPTY_RANGE: RecordedRangeResult = { kvs: [], count: null, more: null };
 
-function swap({ swapped = false, current }: RecordedOperationResponse): {
+function casResult({ swapped = false, current }: RecordedOperationResponse): {
   readonly swapped: boolean;
   readonly current?: string | null;
 } {

@@ -40,10 +40,10 @@ export interface TimelineLayout {
  */
 export function layoutTimeline(report: LinearizabilityReport, maxColumns: number, maxBars: number): TimelineLayout {
   const violating = violatingOperations(report);
-  const places = placesOf(report);
+  const places = positionsOf(report);
   const keys = keysOf(violating);
-  const concerned = (operation: RecordedOperation): boolean => keys === null || concerns(operation, keys);
-  const others = [...leftOver(report, violating), ...[...places.keys()].reverse()].filter(concerned);
+  const concerned = (operation: RecordedOperation): boolean => keys === null || touchesKeys(operation, keys);
+  const others = [...unordered(report, violating), ...[...places.keys()].reverse()].filter(concerned);
   const wanted = [...new Set([...violating, ...others])];
   const shown: RecordedOperation[] = [];
   for (const operation of wanted) {
@@ -63,9 +63,9 @@ export function layoutTimeline(report: LinearizabilityReport, maxColumns: number
   }));
   return {
     lanes: lanes.names,
-    bars: bars.sort(byPlace),
+    bars: bars.sort(byPosition),
     columns: columns.count,
-    hidden: Math.max(0, total(report, concerned) - shown.length),
+    hidden: Math.max(0, countShown(report, concerned) - shown.length),
     state: (report.culprit?.order.state ?? []).filter(([key]) => keys?.has(key) !== false),
   };
 }
@@ -76,7 +76,7 @@ function keysOf(violating: readonly RecordedOperation[]): ReadonlySet<string> | 
   return keys.length === violating.length ? new Set(keys) : null;
 }
 
-function concerns(operation: RecordedOperation, keys: ReadonlySet<string>): boolean {
+function touchesKeys(operation: RecordedOperation, keys: ReadonlySet<string>): boolean {
   if (operation.op !== 'range') return keysTouchedByOperation(operation, new Map()).some((key) => keys.has(key));
   return [...keys].some((key) => isKeyInRecordedRange(key, operation.range));
 }
@@ -90,7 +90,7 @@ function violatingOperations({ violations, culprit }: LinearizabilityReport): re
   return [...new Set([operation, ...(rule?.operations ?? [])])];
 }
 
-function placesOf({ culprit }: LinearizabilityReport): ReadonlyMap<RecordedOperation, number> {
+function positionsOf({ culprit }: LinearizabilityReport): ReadonlyMap<RecordedOperation, number> {
   const placed = culprit?.order.placed ?? [];
   return new Map(
     placed.flatMap((at, index) => {
@@ -101,7 +101,7 @@ function placesOf({ culprit }: LinearizabilityReport): ReadonlyMap<RecordedOpera
 }
 
 /** Successful operations that are not in the longest valid order and overlap the operations of the contradiction in time. */
-function leftOver({ culprit }: LinearizabilityReport, violating: readonly RecordedOperation[]): readonly RecordedOperation[] {
+function unordered({ culprit }: LinearizabilityReport, violating: readonly RecordedOperation[]): readonly RecordedOperation[] {
   if (culprit === null) return [];
   const placed = new Set(culprit.order.placed);
   const from = Math.min(...violating.map(({ call }) => call));
@@ -112,11 +112,14 @@ function leftOver({ culprit }: LinearizabilityReport, violating: readonly Record
   );
 }
 
-function total({ culprit, violations }: LinearizabilityReport, concerned: (operation: RecordedOperation) => boolean): number {
+function countShown(
+  { culprit, violations }: LinearizabilityReport,
+  concerned: (operation: RecordedOperation) => boolean,
+): number {
   return culprit === null ? (violations[0]?.operations.length ?? 0) : culprit.group.operations.filter(concerned).length;
 }
 
-function byPlace(a: TimelineBar, b: TimelineBar): number {
+function byPosition(a: TimelineBar, b: TimelineBar): number {
   if (a.place !== null || b.place !== null) return (a.place ?? Number.MAX_VALUE) - (b.place ?? Number.MAX_VALUE);
   return Number(b.isViolating) - Number(a.isViolating) || a.operation.call - b.operation.call;
 }

@@ -70,7 +70,7 @@ export function keysTouchedByOperation(operation: RecordedOperation, leases: Key
   return [...new Set([...compare, ...success, ...failure].map(({ key }) => key))];
 }
 
-/** Whether a recorded operation changed the store; null if the response does not tell. */
+/** Whether a recorded operation changed the store; null if the response does not show it. */
 export function hasOperationChangedStore(operation: RecordedOperation): boolean | null {
   switch (operation.op) {
     case 'range':

@@ -21,9 +21,9 @@ export class UnlinearizedOperations {
     const seen = Array.from({ length: operations }, (_, at) => model.valuesSeen(at));
     const written = Array.from({ length: operations }, (_, at) => model.valuesWritten(at));
     this.#seen = Int32Array.from(seen.flat());
-    this.#seenFrom = placesOf(seen);
+    this.#seenFrom = positionsOf(seen);
     this.#written = Int32Array.from(written.flat());
-    this.#writtenFrom = placesOf(written);
+    this.#writtenFrom = positionsOf(written);
     this.#viewers = new Int32Array(model.values);
     this.#writers = new Int32Array(model.values);
     for (let at = 0; at < operations; at += 1) this.unplace(at);
@@ -60,7 +60,7 @@ export class UnlinearizedOperations {
 }
 
 /** Start index of each list in the concatenation of all lists, followed by the total length. */
-function placesOf(lists: readonly (readonly number[])[]): Int32Array {
+function positionsOf(lists: readonly (readonly number[])[]): Int32Array {
   let from = 0;
   return Int32Array.from([...lists, []], (values) => {
     from += values.length;

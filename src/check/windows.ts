@@ -81,33 +81,33 @@ function windowOf(operations: readonly Answered[]): readonly RecordedOperation[]
   const changed = new Set<string>();
   for (const operation of ofKeys.toSorted(byState)) {
     if (changed.has(operation.key)) continue;
-    const seen = seenBy(operation);
+    const seen = observedValue(operation);
     const isOpen = !initial.has(operation.key) || initial.get(operation.key) === SOME_VALUE;
     if (seen !== undefined && isOpen) initial.set(operation.key, seen);
     if (isChange(operation)) changed.add(operation.key);
   }
   const before = [...initial].flatMap(([key, value]): RecordedOperation[] =>
-    value === null ? [] : [written(key, value, begin)],
+    value === null ? [] : [initialWrite(key, value, begin)],
   );
   return [...before, ...ofKeys];
 }
 
-function written(key: string, value: string, begin: number): RecordedOperation {
+function initialWrite(key: string, value: string, begin: number): RecordedOperation {
   const nothing = { outcome: 'ok', revision: null, stale: false } as const;
   return { process: INITIAL_STATE_PROCESS, op: 'put', key, value, call: begin - 2, return: begin - 1, ...nothing };
 }
 
 /** Sorts by the revision that an operation observed. Reads come before the write that replaced that state. */
 function byState(a: OfKey, b: OfKey): number {
-  return stateSeen(a) - stateSeen(b) || Number(isChange(a)) - Number(isChange(b));
+  return observedState(a) - observedState(b) || Number(isChange(a)) - Number(isChange(b));
 }
 
-const stateSeen = (operation: OfKey): number => operation.revision - (isChange(operation) ? 1 : 0);
+const observedState = (operation: OfKey): number => operation.revision - (isChange(operation) ? 1 : 0);
 
 const isChange = (operation: RecordedOperation): boolean => operation.op !== 'range' && writtenValue(operation) !== undefined;
 
 /** The key's value before the operation, as the response proves it; undefined if it proves none. */
-function seenBy(operation: OfKey): string | null | undefined {
+function observedValue(operation: OfKey): string | null | undefined {
   switch (operation.op) {
     case 'put':
       return undefined;

@@ -15,7 +15,7 @@ const LAUNCHER = 'RAFTKV_LAUNCHER_PID';
 
 /** Null if all arguments are UTF-8, or if the system does not reveal their bytes. */
 export function invalidUtf8ArgumentError(): UsageError | null {
-  const broken = brokenArgument(process.env);
+  const broken = findInvalidArgument(process.env);
   if (broken === null) return null;
   return new UsageError(`the argument "${broken}" is not UTF-8`, {
     next: 'encode it as UTF-8, as iconv does; put KEY - reads a value of any bytes from standard input',
@@ -23,19 +23,19 @@ export function invalidUtf8ArgumentError(): UsageError | null {
 }
 
 /** The first command-line argument that is not valid UTF-8, with its invalid bytes as escapes; null if there is none. */
-function brokenArgument(env: Readonly<Record<string, string | undefined>>): string | null {
+function findInvalidArgument(env: Readonly<Record<string, string | undefined>>): string | null {
   const owner = env[LAUNCHER] === String(process.ppid) ? String(process.ppid) : 'self';
   const line = readProcFile(`${owner}/cmdline`);
   for (let from = 0; from < line.length; ) {
     const end = line.indexOf(0, from);
     const bytes = line.subarray(from, end < 0 ? line.length : end);
-    if (!isUtf8(bytes)) return visible(bytes);
+    if (!isUtf8(bytes)) return escapeBytes(bytes);
     from += bytes.length + 1;
   }
   return null;
 }
 
-function visible(bytes: Buffer): string {
+function escapeBytes(bytes: Buffer): string {
   return bytes
     .toString('latin1')
     .replace(/[^\x20-\x7e]/g, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);

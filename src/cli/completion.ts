@@ -21,7 +21,11 @@ const VALUE_FLAGS = listFlags(GLOBAL_FLAGS)
   .filter(({ kind }) => kind !== null)
   .flatMap(({ name, short }) => (short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]));
 
-const PRINTERS: Readonly<Record<string, (entries: readonly Entry[]) => string>> = { bash, zsh, fish };
+const PRINTERS: Readonly<Record<string, (entries: readonly Entry[]) => string>> = {
+  bash: bashScript,
+  zsh: zshScript,
+  fish: fishScript,
+};
 
 export async function runCompletionCommand({ io, args }: CliCommandInvocation): Promise<number> {
   const shell = args[0] ?? '';
@@ -39,7 +43,7 @@ export function completionEntries(): readonly Entry[] {
   ];
 }
 
-function bash(entries: readonly Entry[]): string {
+function bashScript(entries: readonly Entry[]): string {
   const cases = entries.map(({ path, flags }) => `    ${JSON.stringify(path)}) flags="${[...flags, ...GLOBALS].join(' ')}" ;;`);
   return `# raftkv-tui completion for bash
 _raftkv_tui() {
@@ -54,9 +58,9 @@ _raftkv_tui() {
   path="\${words[0]:-}"
   [[ $path == fault && \${#words[@]} -gt 1 ]] && path="fault \${words[1]}"
   if [[ \${#words[@]} -eq 0 && -z $skip && $cur != -* ]]; then
-    COMPREPLY=($(compgen -W "${topLevel(entries).join(' ')}" -- "$cur"))
+    COMPREPLY=($(compgen -W "${commandNames(entries).join(' ')}" -- "$cur"))
   elif [[ $path == fault && $cur != -* ]]; then
-    COMPREPLY=($(compgen -W "${faults(entries).join(' ')}" -- "$cur"))
+    COMPREPLY=($(compgen -W "${faultNames(entries).join(' ')}" -- "$cur"))
   elif [[ $cur == -* ]]; then
     case "$path" in
 ${cases.join('\n')}
@@ -71,7 +75,7 @@ complete -F _raftkv_tui raftkv-tui
 `;
 }
 
-function zsh(entries: readonly Entry[]): string {
+function zshScript(entries: readonly Entry[]): string {
   const describe = (entry: Entry): string =>
     `    ${quoted(`${entry.path.replace(/^fault /, '')}:${entry.summary.replace(/:/g, ' -')}`)}`;
   const top = entries.filter((entry) => !entry.path.includes(' '));
@@ -101,7 +105,7 @@ compdef _raftkv_tui raftkv-tui
 `;
 }
 
-function fish(entries: readonly Entry[]): string {
+function fishScript(entries: readonly Entry[]): string {
   const lines = entries.flatMap(({ path, summary, flags }) => {
     const [first = '', second] = path.split(' ');
     const where = second === undefined ? '__fish_use_subcommand' : `__fish_seen_subcommand_from ${first}`;
@@ -115,11 +119,11 @@ function fish(entries: readonly Entry[]): string {
   return `# raftkv-tui completion for fish\n${[...lines, ...globals].join('\n')}\n`;
 }
 
-function topLevel(entries: readonly Entry[]): readonly string[] {
+function commandNames(entries: readonly Entry[]): readonly string[] {
   return entries.map((entry) => entry.path).filter((path) => !path.includes(' '));
 }
 
-function faults(entries: readonly Entry[]): readonly string[] {
+function faultNames(entries: readonly Entry[]): readonly string[] {
   return entries.flatMap(({ path }) => (path.startsWith('fault ') ? [path.slice(6)] : []));
 }
 

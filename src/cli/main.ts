@@ -13,7 +13,7 @@ const CACHE_DIR = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'
 await exit(await run(process.argv.slice(2)));
 
 async function run(argv: readonly string[]): Promise<number> {
-  // Ignores failed writes to standard error: an error event without a listener would end the process.
+  // Ignores failed writes to standard error: an error event without a listener would crash the process.
   process.stderr.on('error', () => {});
   const [command, flag, file, last] = argv;
   const isNewCluster = last === '--new-cluster';
@@ -23,7 +23,7 @@ async function run(argv: readonly string[]): Promise<number> {
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is no error.
+    // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is not an error.
     if (error.code === 'EPIPE') process.exit(0);
     process.stderr.write(`raftkv-tui: cannot write standard output: ${error.message}\n`);
     process.exit(1);

@@ -1,5 +1,5 @@
 /**
- * Runs a one-shot command, such as `get`, from a bundle of its own (build/one-shot.mjs). Loading and compiling code takes most of
+ * Runs a one-shot command, such as `get`, from its own bundle (build/one-shot.mjs). Loading and compiling code takes most of
  * such a command's time, so the bundle has few scripts, and their compiled code is kept between runs. Node's own compile cache
  * would keep only the top level. This one is written after the command, and so has every function that has run.
  */

@@ -58,7 +58,7 @@ export async function runOneShot(
         interrupt.done();
         return runExternalProgram(command, options);
       },
-      ...(canPromptUser(io) && { confirm: (lines, consequence) => asked(io, lines, consequence) }),
+      ...(canPromptUser(io) && { confirm: (lines, consequence) => askToConfirm(io, lines, consequence) }),
     };
     const prepared = prepareCommand(spec, args, context);
     const question = canPromptUser(io) && !globals.yes ? await prepared.question('argv') : null;
@@ -98,7 +98,7 @@ function clusterFlagsOf({ caFile, etcd, named, tokenFile, urls }: GlobalCliOptio
   return etcd?.skipsVerification === true ? [...words, '--insecure-skip-tls-verify'] : words;
 }
 
-function asked(io: CliIo, lines: readonly string[], consequence: ActionConsequence): Promise<boolean> {
+function askToConfirm(io: CliIo, lines: readonly string[], consequence: ActionConsequence): Promise<boolean> {
   io.err.write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
   return confirm(io, consequence, '');
 }

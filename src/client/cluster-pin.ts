@@ -61,10 +61,10 @@ export class ClusterPin {
 
   /** Takes the cluster of the first connection, unless another endpoint contradicts. */
   async #choose(first: string, clusterId: string): Promise<void> {
-    const answers = [{ url: first, clusterId }];
+    const responses = [{ url: first, clusterId }];
     const ask = async (url: string): Promise<void> => {
       const connection = await this.#options.probe(url);
-      if (connection.clusterId !== undefined) answers.push({ url, clusterId: connection.clusterId });
+      if (connection.clusterId !== undefined) responses.push({ url, clusterId: connection.clusterId });
       this.#setAside(url, connection);
     };
     await new Promise<void>((resolve) => {
@@ -74,7 +74,7 @@ export class ClusterPin {
         resolve();
       });
     });
-    const mix = describeClusterMix(answers);
+    const mix = describeClusterMix(responses);
     if (mix !== null) throw refuse(`${mix} Stop the nodes of the old one, or give only the endpoints of the right one.`);
     this.#id = clusterId;
   }

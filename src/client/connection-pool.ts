@@ -52,7 +52,7 @@ export class NodeConnectionPool {
 
   /** Concurrent callers share one attempt. Rejects with an RpcError of definite outcome, since nothing was sent. */
   connect(endpoint: NodeEndpoint): Promise<NodeConnection> {
-    if (this.#closed) return Promise.reject(closedClient());
+    if (this.#closed) return Promise.reject(closedError());
     const { refusal } = this.#pin;
     if (refusal !== null) return Promise.reject(refusal);
     const current = this.current(endpoint);
@@ -118,7 +118,7 @@ export class NodeConnectionPool {
     }
     if (this.#closed) {
       connection.close();
-      throw closedClient();
+      throw closedError();
     }
     if (!connection.open) return connection;
     isAdmitted = true;
@@ -128,6 +128,6 @@ export class NodeConnectionPool {
   }
 }
 
-function closedClient(): RpcError {
+function closedError(): RpcError {
   return new RpcError('NO_QUORUM', { detail: 'the client is closed' });
 }

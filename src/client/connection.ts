@@ -7,7 +7,7 @@ export interface NodeConnection {
   readonly clusterId?: string | undefined;
   /**
    * Sends one request to the connected node. Rejects with the node's RpcError, or with UNKNOWN_OUTCOME if the connection closed
-   * or `timeoutMs` passed before a response: the request may have been carried out.
+   * or `timeoutMs` passed before a response: the request may have been executed.
    */
   request(method: string, params: object, timeoutMs: number): Promise<unknown>;
   close(): void;

@@ -71,7 +71,7 @@ export function checkDuration(name: string, ms: number): number {
   throw invalidInput(`${name} must be a number of milliseconds, not '${ms}'`);
 }
 
-/** Calls `run` when `signal` aborts, or at once if it has. Returns the function that stops listening. */
+/** Calls `run` when `signal` aborts, or immediately if it has. Returns the function that stops listening. */
 export function onAbort(signal: AbortSignal | undefined, run: () => void): () => void {
   const all = signal ? listenersOf(signal).add(run) : null;
   if (signal?.aborted) run();

@@ -176,10 +176,10 @@ export class KvClient {
     return this.#backend.retryUnknown?.(options) ?? null;
   }
 
-  /** Executes a transaction: compares keys, then carries out one of two lists of steps. All its changes have one revision. */
+  /** Executes a transaction: compares keys, then executes one of two lists of steps. All its changes have one revision. */
   async transaction(request: TransactionRequest, options: WriteOptions = {}): Promise<TransactionResult> {
-    const answer = await this.call('kv.txn', encodeTransaction(request), options);
-    return decodeTransactionResult(request, answer);
+    const response = await this.call('kv.txn', encodeTransaction(request), options);
+    return decodeTransactionResult(request, response);
   }
 
   /** Deletes all keys of the range in one revision. Fails if there are more than the store can delete at once (10,000). */
@@ -212,8 +212,8 @@ export class KvClient {
    * has ended.
    */
   async keepLeasesAlive(leases: readonly number[], options: CallOptions = {}): Promise<readonly (number | null)[]> {
-    const answer = await this.call('lease.keepAlive', { leases: [...leases] }, options);
-    return answer.leases.map(({ ttlMs }) => ttlMs);
+    const response = await this.call('lease.keepAlive', { leases: [...leases] }, options);
+    return response.leases.map(({ ttlMs }) => ttlMs);
   }
 
   /**

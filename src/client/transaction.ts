@@ -35,7 +35,7 @@ export type TransactionStep =
   | { readonly get: string }
   | { readonly range: Partial<RangeQuery> };
 
-/** A transaction. `success` is carried out if all conditions hold, `failure` otherwise; all changes have one revision. */
+/** A transaction. `success` is executed if all conditions hold, `failure` otherwise; all changes have one revision. */
 export interface TransactionRequest {
   readonly compare?: readonly (KeyCondition & { readonly key: string })[];
   readonly success?: readonly TransactionStep[];

@@ -7,7 +7,7 @@ import { escapeForTerminal } from '../safe.ts';
  * Characters that every terminal draws in one cell: ASCII and the glyphs of this program, including Braille. Most text
  * consists of them and needs no costly measuring.
  */
-const SINGLES = singles(
+const SINGLES = widthTable(
   [0x20, 0x7e],
   [0xb7, 0xb7],
   [0x2016, 0x2016],
@@ -27,7 +27,7 @@ const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: '
 const UNITS_PER_CELL = 16;
 
 /** A table with a 1 for each code unit in the ranges. A loop over it is faster than a regular expression. */
-function singles(...ranges: readonly (readonly [number, number])[]): Uint8Array {
+function widthTable(...ranges: readonly (readonly [number, number])[]): Uint8Array {
   const table = new Uint8Array(0x2900);
   for (const [first, last] of ranges) table.fill(1, first, last + 1);
   return table;

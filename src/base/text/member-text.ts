@@ -1,4 +1,4 @@
-/** Describes configurations and their changes in words, for logs and events on screen. */
+/** Describes configurations and their changes as text, for logs and events on screen. */
 
 type MemberLists = Readonly<Record<'voters' | 'outgoing' | 'learners', readonly string[]>>;
 

@@ -1,4 +1,4 @@
-/** The locks and election campaigns of one client. Each is a claim (claim.ts) with a lease of its own. */
+/** The locks and election campaigns of one client. Each is a claim (claim.ts) with its own lease. */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { setLongTimeout } from '../../base/wait.ts';
 import { checkCalls } from '../check-calls.ts';
@@ -62,7 +62,7 @@ export class OwnedName {
     return this.#lease.signal;
   }
 
-  /** The next claim in the queue owns the name at once. */
+  /** The next claim in the queue owns the name immediately. */
   async release(): Promise<void> {
     await this.#lease.revoke();
   }

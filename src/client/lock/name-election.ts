@@ -15,7 +15,7 @@ export interface ElectionWinner {
   readonly token: number;
 }
 
-interface Reading {
+interface LeaderRead {
   readonly leader: ElectionWinner | null;
   readonly key: string | null;
   readonly revision: number;
@@ -55,7 +55,7 @@ export class NameElection {
   }
 
   /** Reads again when the leader may have changed. Null after an abort. */
-  async #next(last: Reading, options: WatchOptions): Promise<Reading | null> {
+  async #next(last: LeaderRead, options: WatchOptions): Promise<LeaderRead | null> {
     const { maxOutageMs = Number.POSITIVE_INFINITY, signal } = options;
     /** Since when an answer is due. Null while a watch that has started limits the outage itself. */
     let since: number | null = performance.now();
@@ -84,7 +84,7 @@ export class NameElection {
   }
 
   /** False if the watch ends first. */
-  async #untilChange({ key, revision }: Reading, options: WatchOptions): Promise<boolean> {
+  async #untilChange({ key, revision }: LeaderRead, options: WatchOptions): Promise<boolean> {
     const keys = key === null ? { prefix: `${this.name}/` } : { key };
     for await (const { kv } of this.#kv.watch({ ...keys, fromRevision: revision + 1 }, options)) {
       if (key !== null || (kv !== null && isClaimOn(this.name, kv))) return true;
@@ -92,7 +92,7 @@ export class NameElection {
     return false;
   }
 
-  async #read(options: CallOptions): Promise<Reading> {
+  async #read(options: CallOptions): Promise<LeaderRead> {
     const { claims, revision } = await listClaims(this.#kv, this.name, options);
     const [first] = claims;
     if (first === undefined) return { leader: null, key: null, revision };

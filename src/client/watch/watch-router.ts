@@ -21,7 +21,7 @@ const WATCHES_PER_CONNECTION = 64;
 const ACCEPT_MS = 2_000;
 
 /** One connection to `node`. The pool holds one for each endpoint object, so further lanes use copies of it. */
-interface Lane {
+interface NodeWatches {
   readonly node: NodeEndpoint;
   readonly endpoint: NodeEndpoint;
   readonly listeners: Map<number, WatchListener>;
@@ -31,7 +31,7 @@ export const nameOf = (node: NodeEndpoint): string => node.id ?? node.url;
 
 export class WatchRouter {
   readonly #pool: NodeConnectionPool;
-  readonly #lanes = new Map<NodeEndpoint, Lane>();
+  readonly #lanes = new Map<NodeEndpoint, NodeWatches>();
   #lastId = 0;
 
   constructor(pool: NodeConnectionPool) {
@@ -46,10 +46,10 @@ export class WatchRouter {
   open(node: NodeEndpoint, params: WatchParams, listener: WatchListener): () => void {
     this.#lastId += 1;
     const id = this.#lastId;
-    const lane = this.#laneTo(node);
+    const lane = this.#watchesOn(node);
     lane.listeners.set(id, listener);
     this.#request(lane, id, params).catch((error: unknown) =>
-      this.#end(lane, id, error instanceof RpcError ? error : lost(node, errorMessageOf(error))),
+      this.#end(lane, id, error instanceof RpcError ? error : lostError(node, errorMessageOf(error))),
     );
     return () => this.#end(lane, id, null);
   }
@@ -72,26 +72,26 @@ export class WatchRouter {
     for (const lane of [...this.#lanes.values()]) if (lane.node === node) this.#endAll(lane, reason);
   }
 
-  #laneTo(node: NodeEndpoint): Lane {
+  #watchesOn(node: NodeEndpoint): NodeWatches {
     for (const lane of this.#lanes.values()) if (lane.node === node && lane.listeners.size < WATCHES_PER_CONNECTION) return lane;
-    const lane: Lane = { node, endpoint: this.#lanes.has(node) ? { ...node } : node, listeners: new Map() };
+    const lane: NodeWatches = { node, endpoint: this.#lanes.has(node) ? { ...node } : node, listeners: new Map() };
     this.#lanes.set(lane.endpoint, lane);
     return lane;
   }
 
-  async #request(lane: Lane, id: number, params: WatchParams): Promise<void> {
+  async #request(lane: NodeWatches, id: number, params: WatchParams): Promise<void> {
     const connection = await this.#pool.connect(lane.endpoint);
     if (!lane.listeners.has(id)) return this.#closeIfSpare(lane);
-    const answer = await connection.request('kv.watch', { ...params, watch: id }, this.#pool.stretch(ACCEPT_MS));
-    const { revision } = parseRpcResult('kv.watch', answer);
+    const response = await connection.request('kv.watch', { ...params, watch: id }, this.#pool.stretch(ACCEPT_MS));
+    const { revision } = parseRpcResult('kv.watch', response);
     lane.listeners.get(id)?.onAccept(revision);
   }
 
-  #endAll(lane: Lane, reason: string): void {
-    for (const id of [...lane.listeners.keys()]) this.#end(lane, id, lost(lane.node, reason));
+  #endAll(lane: NodeWatches, reason: string): void {
+    for (const id of [...lane.listeners.keys()]) this.#end(lane, id, lostError(lane.node, reason));
   }
 
-  #end(lane: Lane, id: number, error: RpcError | null): void {
+  #end(lane: NodeWatches, id: number, error: RpcError | null): void {
     const listener = lane.listeners.get(id);
     if (listener === undefined) return;
     lane.listeners.delete(id);
@@ -102,7 +102,7 @@ export class WatchRouter {
     listener.onEnd(error);
   }
 
-  #closeIfSpare({ endpoint, listeners, node }: Lane): void {
+  #closeIfSpare({ endpoint, listeners, node }: NodeWatches): void {
     if (listeners.size === 0 && endpoint !== node) this.#pool.current(endpoint)?.close();
   }
 }
@@ -114,6 +114,6 @@ function unwatch(connection: NodeConnection | null, watch: number): void {
   });
 }
 
-function lost(node: NodeEndpoint, reason: string): RpcError {
+function lostError(node: NodeEndpoint, reason: string): RpcError {
   return new RpcError('NO_QUORUM', { detail: `${nameOf(node)}: ${reason}` });
 }

@@ -133,7 +133,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     const cancel = this.#host.router.open(node, params, {
       onAccept: (revision) => {
         isAccepted = true;
-        this.#started(node, revision);
+        this.#onStarted(node, revision);
         leaveIfFull();
       },
       onNotice: (notice) => {
@@ -150,7 +150,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     return error;
   }
 
-  #started(node: NodeEndpoint, revision: number): void {
+  #onStarted(node: NodeEndpoint, revision: number): void {
     this.#hasStarted = true;
     this.#overloadedAt = null;
     // A node that is behind accepts a revision which the others have compacted, and may never deliver it.
@@ -164,7 +164,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
 
   async #checkRefusal(node: NodeEndpoint, error: RpcError): Promise<void> {
     const { next } = this.#buffer;
-    // A new watch learns at once that the nodes are full. One that has started waits for room.
+    // A new watch learns immediately that the nodes are full. One that has started waits for room.
     const mayPass = isTransient(error) && (this.#hasStarted || !isClientLimit(error));
     if (this.#refusal?.next !== next) this.#refusal = mayPass ? null : { error, next, tried: new Set() };
     if (this.#refusal === null) return;
@@ -189,7 +189,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   #checkTime(error: RpcError): void {
     const { deadlineMs, maxOutageMs = Number.POSITIVE_INFINITY } = this.#options;
     const now = performance.now();
-    if (now - this.#servedAt >= (this.#hasStarted ? maxOutageMs : deadlineMs)) throw this.#refusal?.error ?? definite(error);
+    if (now - this.#servedAt >= (this.#hasStarted ? maxOutageMs : deadlineMs)) throw this.#refusal?.error ?? asDefinite(error);
     warnOfOutage(this.#host.kv, this.#options, now - this.#servedAt, error);
     if (error.kind !== 'OVERLOADED') return;
     this.#overloadedAt ??= now;
@@ -198,6 +198,6 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
 }
 
 /** A watch changes nothing, also when its request got no response. */
-function definite(error: RpcError): RpcError {
+function asDefinite(error: RpcError): RpcError {
   return error.outcome === 'definite' ? error : new RpcError('NO_QUORUM', { detail: 'no node accepted the watch in time' });
 }

@@ -68,7 +68,7 @@ export class ExactlyOnceWriter {
   async #awaitTurn(turn: Promise<void>, { deadline, hasOwnDeadline }: WriteCall): Promise<void> {
     for (;;) {
       const hasTurn = (await deadline.within(turn)) !== TIMED_OUT;
-      // A long queue that moves is no failure of the cluster.
+      // A long queue that moves is not a failure of the cluster.
       if (!hasOwnDeadline) deadline.countFrom(this.#order.advancedAt);
       if (deadline.remainingMs === 0) throw this.#neverSent(deadline, 'It waited for earlier writes to the same key.');
       if (hasTurn) return;
@@ -151,8 +151,8 @@ export class ExactlyOnceWriter {
     again: boolean,
     onFull?: () => void,
   ): Promise<RpcMethodResult<M>> {
-    const answer = await this.#caller.run({ method, params, deadline, changes: true, to: 'leader', again, onFull });
-    return parseRpcResult(method, answer);
+    const response = await this.#caller.run({ method, params, deadline, changes: true, to: 'leader', again, onFull });
+    return parseRpcResult(method, response);
   }
 
   async #openSession(): Promise<number> {
@@ -186,7 +186,7 @@ interface RetryableUnknownWrite {
 
 /**
  * Holds a client's write of unknown outcome for a retry. Its sequence number stays open, so the store keeps the response. After
- * release, the write cannot be retried: the store may have forgotten the response.
+ * release, the write cannot be retried: the store may have evicted the response.
  */
 class UnknownOutcomeWriteHolder {
   #held: RetryableUnknownWrite | null = null;

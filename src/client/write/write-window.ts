@@ -4,7 +4,7 @@ import { LIMITS } from '../../base/limits.ts';
 const MAX_UNITS = LIMITS.inflightPerConnectionBytes / 2;
 
 interface Place {
-  /** Null if the write may be sent at once. */
+  /** Null if the write may be sent immediately. */
   readonly turn: Promise<void> | null;
   /** Frees the place. Further calls do nothing. */
   readonly leave: () => void;

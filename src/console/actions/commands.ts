@@ -144,11 +144,11 @@ export function askToQuit(state: State): State {
   const unsaved = `your run is not saved; to keep it, answer n and press ${keyFor(state.keymap, 'save-recording')}`;
   if (state.debug?.isUnsaved) return show(state, 'confirm', { question: 'quit', detail: unsaved, expected: null, yes });
   if (torture === null ? !state.ownsNodes : torture.end !== null) return emit(state, yes);
-  const detail = torture === null ? whatStops(state) : 'all faults end, the nodes stop, and the report is printed';
+  const detail = torture === null ? describeQuit(state) : 'all faults end, the nodes stop, and the report is printed';
   return show(state, 'confirm', { question: torture === null ? 'quit' : 'end the run', detail, expected: null, yes });
 }
 
-function whatStops({ status, capabilities, lesson, keymap }: State): string {
+function describeQuit({ status, capabilities, lesson, keymap }: State): string {
   const count = status.nodes.length;
   if (!capabilities.has('detach'))
     return lesson === null ? 'the nodes stop' : 'the nodes stop; your place in the lesson is saved';

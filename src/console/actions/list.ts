@@ -22,7 +22,7 @@ export function moveBy({ cursor, count, select }: List, rows: number): State {
 
 const pageOf = (state: State, list: List): number => Math.max(1, list.page ?? bodyRows(state.size) - 2);
 
-/** Moves by the user's keys, and by those with a name of their own, such as the arrows. Null for other keys. */
+/** Moves by the user's keys, and by those with their own name, such as the arrows. Null for other keys. */
 export function moveByKey(state: State, list: List, name: string): State | null {
   const isChosen = (action: string): boolean => state.keymap.some((each) => each.action === action && each.keys.includes(name));
   const move = MOVES.find(({ action }) => isChosen(action)) ?? MOVES.find(({ keys }) => name.length > 1 && keys.includes(name));
@@ -31,7 +31,7 @@ export function moveByKey(state: State, list: List, name: string): State | null 
 
 type ListOf = (state: State) => List | undefined;
 
-function mover({ by, ...binding }: (typeof MOVES)[number], listOf: ListOf): Binding {
+function moveBinding({ by, ...binding }: (typeof MOVES)[number], listOf: ListOf): Binding {
   const run = (state: State): State => {
     const list = listOf(state);
     return list === undefined ? state : moveBy(list, by(pageOf(state, list)));
@@ -41,19 +41,19 @@ function mover({ by, ...binding }: (typeof MOVES)[number], listOf: ListOf): Bind
 
 const viewList: ListOf = (state) => viewOf(state).list?.(state);
 
-export const UP_DOWN = MOVES.slice(0, 2).map((move) => mover(move, viewList));
+export const UP_DOWN = MOVES.slice(0, 2).map((move) => moveBinding(move, viewList));
 
 /** The keys for the ends of a list and for its pages. */
-export const jumps = (listOf = viewList): readonly Binding[] => MOVES.slice(2).map((move) => mover(move, listOf));
+export const jumps = (listOf = viewList): readonly Binding[] => MOVES.slice(2).map((move) => moveBinding(move, listOf));
 
 export const MOVE_KEYS: readonly Binding[] = [...UP_DOWN, ...jumps()];
 
 export const sideways = (listOf: ListOf): readonly Binding[] => [
-  mover(
+  moveBinding(
     { action: 'left', keys: ['h', 'left'], summary: 'Move left: to an older entry, or to another link or lane.', by: () => -1 },
     listOf,
   ),
-  mover(
+  moveBinding(
     { action: 'right', keys: ['l', 'right'], summary: 'Move right: to a newer entry, or to another link or lane.', by: () => 1 },
     listOf,
   ),

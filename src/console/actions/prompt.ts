@@ -41,7 +41,7 @@ export const askPreview = (state: State, line: string): State =>
 
 export function typeKey(state: State, { prompt, set, submit, leave }: PromptField, key: LineEditorInputEvent): State {
   const { text, cursor } = prompt.line;
-  const { state: line, effect } = edited(state, prompt, key);
+  const { state: line, effect } = applyKey(state, prompt, key);
   if (effect === 'submit') return submit(text);
   if (effect === 'end-of-input') return leave();
   if (effect === 'complete') return emit(state, { type: 'complete', line: text, cursor });
@@ -51,7 +51,7 @@ export function typeKey(state: State, { prompt, set, submit, leave }: PromptFiel
 }
 
 /** At the end of the line, the right arrow accepts the suggestion from the history. */
-function edited(state: State, { line }: Prompt, key: LineEditorInputEvent): LineEditorResult {
+function applyKey(state: State, { line }: Prompt, key: LineEditorInputEvent): LineEditorResult {
   const name = keyName(key);
   const atEnd = line.search === null && line.cursor === line.text.length;
   if (atEnd && (name === 'right' || name === 'ctrl-e' || name === 'end')) {
@@ -79,13 +79,13 @@ export function updatePrompt(state: State, { prompt, set }: PromptField, message
   } = message;
   const [only, second] = candidates;
   if (only === undefined) return state;
-  const put = second === undefined ? `${only.text} ` : sharedBeginning(candidates, line.slice(from, to));
+  const put = second === undefined ? `${only.text} ` : commonPrefix(candidates, line.slice(from, to));
   const text = line.slice(0, from) + put + line.slice(to);
   const completed = replaceEditorText(prompt.line, text, from + put.length);
   return askPreview(set({ line: completed, candidates: second === undefined ? [] : candidates, preview: null }), text);
 }
 
-function sharedBeginning(candidates: readonly CompletionCandidate[], typedPart: string): string {
+function commonPrefix(candidates: readonly CompletionCandidate[], typedPart: string): string {
   let shared = candidates[0]?.text ?? '';
   for (const { text } of candidates) {
     while (!text.startsWith(shared)) shared = shared.slice(0, -1);

@@ -69,7 +69,7 @@ export function styledRow(...pieces: readonly (string | Span | readonly [string,
   });
 }
 
-/** Makes the spans of a row clickable, except those that have a target of their own. */
+/** Makes the spans of a row clickable, except those that have their own target. */
 export function clickable(line: Row, target: ClickTarget): Row {
   return line.map((span) => (span.target === undefined ? { ...span, target } : span));
 }

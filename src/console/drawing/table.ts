@@ -30,7 +30,7 @@ export function rightColumn<T>(title: string, keep: number, cell: Column<T>['cel
 
 export const DIM: Options = { style: 'dim' };
 
-/** `false` stands for a column that is not needed. */
+/** `false` represents a column that is not needed. */
 export type Columns<T> = readonly (Column<T> | false)[];
 
 /** Draws the header, and then one row for each item. With a `cursor`, the first column marks that item. */
@@ -68,12 +68,12 @@ export function table<T>(
   return Array.from({ length: items.length + 1 }, (_, y) =>
     kept.flatMap(({ cells, align }, x) => [
       ...(x === 0 ? [] : [span('  ')]),
-      ...aligned(cells[y] ?? [], widths[x] ?? 0, align, glyphs),
+      ...alignCell(cells[y] ?? [], widths[x] ?? 0, align, glyphs),
     ]),
   );
 }
 
-function aligned(cell: Row, width: number, align: 'left' | 'right', glyphs: Glyphs): Row {
+function alignCell(cell: Row, width: number, align: 'left' | 'right', glyphs: Glyphs): Row {
   const missing = width - rowWidth(cell);
   if (align === 'right' && missing > 0) return [span(' '.repeat(missing)), ...cell];
   return fitRow(cell, width, glyphs.ellipsis);

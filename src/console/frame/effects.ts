@@ -97,7 +97,7 @@ export class EffectRunner {
   #openGate(on: boolean): void {
     const { driver, state } = this.#world;
     if (on || !this.traffic.isRunning) driver.gate?.setOpen(on);
-    else later(() => void this.traffic.stop().then(() => driver.gate?.setOpen(state().writable)));
+    else defer(() => void this.traffic.stop().then(() => driver.gate?.setOpen(state().writable)));
   }
 
   cancel(): void {
@@ -171,13 +171,13 @@ export class EffectRunner {
   #remember(line: string): void {
     const { dispatch, history } = this.#world;
     history.add(line);
-    later(() => dispatch({ type: 'history', lines: history.lines }));
+    defer(() => dispatch({ type: 'history', lines: history.lines }));
   }
 
   #travel(move: TimeStep): void {
     const moment = this.#world.navigator.go(move);
     const { begins } = this.#world.navigator;
-    later(() => this.#world.dispatch({ type: 'moment', move, moment, begins }));
+    defer(() => this.#world.dispatch({ type: 'moment', move, moment, begins }));
   }
 
   async #save(file: string | null): Promise<void> {
@@ -209,7 +209,7 @@ export class EffectRunner {
       signal: this.#running.signal,
       console: this.#controls,
       output: this.#output,
-      ...(moment === null ? { lastFailure } : { wall: moment.wall, lastFailure: refusedBy(moment.wall, lastFailure) }),
+      ...(moment === null ? { lastFailure } : { wall: moment.wall, lastFailure: recentFailure(moment.wall, lastFailure) }),
       ...(present.debugger === undefined ? {} : { wall: state.wall }),
       ...(readOnly === null ? {} : { readOnly }),
     };
@@ -223,24 +223,24 @@ export class EffectRunner {
     const prepared = parseShellLineToCommand(line, context, 'console');
     const finish = (result: CommandResult, change: string | null = null): void =>
       this.#world.dispatch({ type: 'finished', id, line, result, where, change });
-    if (!prepared.ok) return later(() => finish(prepared.problem));
+    if (!prepared.ok) return defer(() => finish(prepared.problem));
     const { action, question, spec } = prepared.line;
     const consequence = effect.isConfirmed ? null : await question('prompt');
     if (consequence !== null) {
-      return later(() => this.#world.dispatch({ type: 'ask', id, line, action, consequence, where }));
+      return defer(() => this.#world.dispatch({ type: 'ask', id, line, action, consequence, where }));
     }
     const changes = prepared.line.effect !== 'reads' && spec?.group !== 'views';
-    if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#sayWhere(line);
-    const result = await this.#inOrder(action, () => runTypedLine(prepared.line, line, context));
+    if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
+    const result = await this.#serialize(action, () => runTypedLine(prepared.line, line, context));
     batcher.flush();
     finish(
       markAsPast(result, spec, moment),
-      changes ? shownCommand(line, this.#world.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
+      changes ? redactCommand(line, this.#world.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
     );
   }
 
   /** Healing waits for the faults that were asked for before it. */
-  async #inOrder(action: ClusterAction | null, run: () => Promise<CommandResult>): Promise<CommandResult> {
+  async #serialize(action: ClusterAction | null, run: () => Promise<CommandResult>): Promise<CommandResult> {
     if ((action?.type === 'heal' || action?.type === 'undo') && this.#injecting.size > 0)
       await Promise.allSettled(this.#injecting);
     const result = run();
@@ -248,14 +248,14 @@ export class EffectRunner {
     return result.finally(() => this.#injecting.delete(result));
   }
 
-  #sayWhere(line: string): void {
+  #reportTarget(line: string): void {
     const { state, dispatch } = this.#world;
     const text = `${line}: changes appear here and in the shell (${keyFor(state().keymap, 'view-shell')}). Ctrl-C stops it.`;
-    later(() => dispatch({ type: 'flash', text, severity: 'info' }));
+    defer(() => dispatch({ type: 'flash', text, severity: 'info' }));
   }
 
   async #act({ id, line, action, where }: Effect & { type: 'act' }): Promise<void> {
-    const result = await this.#inOrder(action, () => runAction(this.#world.driver, action)).catch((error: unknown) =>
+    const result = await this.#serialize(action, () => runAction(this.#world.driver, action)).catch((error: unknown) =>
       commandResultFromError(error, true),
     );
     this.#world.dispatch({ type: 'finished', id, line, result, where, change: line });
@@ -263,7 +263,7 @@ export class EffectRunner {
 
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {
     const notice = (text: string, severity: 'info' | 'warn'): void =>
-      later(() => this.#world.dispatch({ type: 'previewed', line, text, severity }));
+      defer(() => this.#world.dispatch({ type: 'previewed', line, text, severity }));
     const hint = remainingArgumentsHint(line, 'console');
     const prepared = line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor), 'console');
     if (prepared?.ok === true && prepared.line.consequence !== null) {
@@ -274,17 +274,17 @@ export class EffectRunner {
 }
 
 /** Returns the last failed command, which the command `why` explains, unless it failed after the displayed past moment. */
-function refusedBy(wall: number, failure: LastFailure | null): LastFailure | null {
+function recentFailure(wall: number, failure: LastFailure | null): LastFailure | null {
   return failure !== null && failure.time <= wall ? failure : null;
 }
 
 /** Runs a callback after the current dispatch: effects may run while the store is dispatching, and their messages must wait. */
-function later(run: () => void): void {
+function defer(run: () => void): void {
   queueMicrotask(run);
 }
 
 /** The event list is recorded, so it omits the value of a command that is secret, and all values on etcd. */
-function shownCommand(line: string, hidesValues: boolean): string {
+function redactCommand(line: string, hidesValues: boolean): string {
   const words = line.trim().split(/\s+/);
   const isSecret =
     /^\s/.test(line) || /\s--secret\b/.test(line) || (hidesValues && words.length > 2 && !/^(del|lease)$/.test(words[0] ?? ''));

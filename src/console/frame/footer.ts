@@ -17,22 +17,22 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   const [view, overlay] = [viewOf(state), overlayOf(state)];
   if (overlay !== undefined && state.overlay !== null) {
     const note = overlay.footer?.(state.overlay) ?? null;
-    if (note === null) return hints(overlay.hints(state, state.overlay), [], width, glyphs);
+    if (note === null) return renderHints(overlay.hints(state, state.overlay), [], width, glyphs);
     return textRow(
       ` ${sanitizeUntrustedText(note.text, width)}`,
       note.severity === 'info' ? 'dim' : NOTICE_STYLES[note.severity],
     );
   }
-  if (view.onKey !== undefined) return hints(view.hints?.(state, []) ?? [], [], width, glyphs);
+  if (view.onKey !== undefined) return renderHints(view.hints?.(state, []) ?? [], [], width, glyphs);
   const pinned = activeBindings(state).filter(({ isPinned }) => isPinned);
-  const usual = usualHints(state, view);
-  return hints([...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)], pinned.flatMap(hintOf), width, glyphs);
+  const usual = defaultHints(state, view);
+  return renderHints([...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)], pinned.flatMap(hintOf), width, glyphs);
 }
 
 const keysFor = ({ keymap }: State, ...actions: readonly string[]): string =>
   actions.map((each) => keyFor(keymap, each)).join(' ');
 
-function usualHints(state: State, { isLong }: View): readonly Hint[] {
+function defaultHints(state: State, { isLong }: View): readonly Hint[] {
   const offered = activeBindings(state).filter((each) => !each.isPinned && each.isOffered?.(state) !== false);
   const sorted = isLong ? offered : offered.toSorted((a, b) => Number(a.action === 'filter') - Number(b.action === 'filter'));
   const has = (action: string): boolean => offered.some((each) => each.action === action);
@@ -58,7 +58,7 @@ function hintOf({ hint, keys }: KeyBinding): readonly Hint[] {
   return hint === null || keys[0] === undefined ? [] : [[keyLabel(keys[0]), hint]];
 }
 
-function hints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, glyphs: Glyphs): Row {
+function renderHints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, glyphs: Glyphs): Row {
   const needs = ([key, text]: Hint): number => key.length + measureTextWidth(text) + 3;
   const drawn = ([key, text]: Hint): Row => [span(` ${key}`, 'key'), dim(` ${text} `)];
   let room = width - fixed.reduce((sum, hint) => sum + needs(hint), 0);

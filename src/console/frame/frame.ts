@@ -19,7 +19,7 @@ export function renderFrame(live: State, glyphs: Glyphs): Drawing {
   const { moment } = live;
   const state = moment === null ? withFreshNodes(live) : { ...live, now: moment.wall, wall: moment.wall };
   const { columns, rows } = state.size;
-  if (sizeClass(state.size) === 'tiny') return tooSmall(state, glyphs);
+  if (sizeClass(state.size) === 'tiny') return renderTooSmall(state, glyphs);
   const docks = renderDocks(state, glyphs);
   const body = renderBody(docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } }, glyphs);
   const status = renderStatusLine(state, columns, glyphs, live.wall);
@@ -57,7 +57,7 @@ function renderBody(state: State, glyphs: Glyphs): Drawing {
   };
 }
 
-function tooSmall(state: State, glyphs: Glyphs): Drawing {
+function renderTooSmall(state: State, glyphs: Glyphs): Drawing {
   const { columns, rows } = state.size;
   const size = `${MIN_SIZE.columns}x${MIN_SIZE.rows} needed, have ${columns}x${rows}; q quits`;
   const text = (state.overlay && overlayOf(state)?.tinyText?.(state.overlay)) ?? state.flash?.text ?? size;

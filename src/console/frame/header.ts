@@ -26,7 +26,7 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   const { status } = state;
   const name = span(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold');
   if (status.isReplaced) return spread([name], [span('REPLACED ', 'bad')], width, glyphs.ellipsis);
-  const label = state.debug === null ? liveness(state) : renderDebugLabel(state.debug);
+  const label = state.debug === null ? renderLiveness(state) : renderDebugLabel(state.debug);
   const faults = status.faults.length === 0 ? [] : [span(`${formatCountWithNoun(status.faults.length, 'fault')}  `, 'warn')];
   const broken = isBroken(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
   const stop = whyWritesStop(status);
@@ -95,7 +95,7 @@ function alarmPart(state: State): Row {
 }
 
 /** Returns the label in the console's header that says whether the displayed data are live, outdated or from the past. */
-function liveness({ status, now, moment, replay, writable }: State): Row {
+function renderLiveness({ status, now, moment, replay, writable }: State): Row {
   if (moment !== null) return [span(replay ? 'REPLAY ' : 'PAST ', 'warn')];
   const only: Row = writable ? [] : [span('read-only  ', 'warn')];
   const newest = Math.max(...status.nodes.map(({ seenAt }) => seenAt ?? Number.NEGATIVE_INFINITY));

@@ -25,7 +25,7 @@ export function takeKey(before: State, key: LineEditorInputEvent): State {
   if (name === 'ctrl-z') return emit(state, { type: 'suspend' });
   if (sizeClass(state.size) === 'tiny') return tinyKey(state, key);
   if (name === 'ctrl-c') return interrupt(state);
-  if (name === 'wheel-up' || name === 'wheel-down') return wheel(state, name === 'wheel-up' ? -1 : 1);
+  if (name === 'wheel-up' || name === 'wheel-down') return onWheel(state, name === 'wheel-up' ? -1 : 1);
   if (state.overlay !== null) return overlayKey(state, state.overlay, key);
   const typed = viewOf(state).onKey?.(state, key) ?? null;
   if (typed !== null) return typed;
@@ -62,7 +62,7 @@ function tinyKey(state: State, key: LineEditorInputEvent): State {
 }
 
 /** The wheel scrolls text and lists, and never acts as a key in a typed line. */
-function wheel(state: State, direction: 1 | -1): State {
+function onWheel(state: State, direction: 1 | -1): State {
   const scroll = (list: List | undefined, isLong: boolean): State | undefined =>
     list && moveBy(list, direction * (isLong ? WHEEL_ROWS : 1));
   const [overlay, view] = [overlayOf(state), viewOf(state)];

@@ -73,6 +73,6 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
 function momentText({ replay }: State, moment: Moment, wall: number): string {
   const { count, of } = moment.place;
   const where = `Showing ${formatClockTime(moment.wall)}`;
-  const place = `step ${formatWithCommas(count)} of ${formatWithCommas(of)}`;
-  return replay ? `${where}, ${place}` : `${where}, ${formatAge(wall - moment.wall)} ago, ${place}; Esc returns to live`;
+  const position = `step ${formatWithCommas(count)} of ${formatWithCommas(of)}`;
+  return replay ? `${where}, ${position}` : `${where}, ${formatAge(wall - moment.wall)} ago, ${position}; Esc returns to live`;
 }

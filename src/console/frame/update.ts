@@ -21,8 +21,8 @@ const NEWS: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'
 export function update(before: State, message: Message): Step {
   let state = apply('now' in message ? expireNotice({ ...before, now: message.now, wall: message.wall }) : before, message);
   for (const pane of registry.get(state).all) state = pane.update?.(state, message, before) ?? state;
-  const isNews = NEWS.includes(message.type) || state.view !== before.view || state.moment !== before.moment;
-  state = viewOf(state).load?.(state, isNews) ?? state;
+  const isNew = NEWS.includes(message.type) || state.view !== before.view || state.moment !== before.moment;
+  state = viewOf(state).load?.(state, isNew) ?? state;
   if (state.overlay !== null) state = overlayOf(state)?.load?.(state, state.overlay) ?? state;
   return takeEffects(state);
 }

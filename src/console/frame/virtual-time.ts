@@ -1,4 +1,4 @@
-/** What the rows around every view show in virtual time. */
+/** The header and footer in virtual time. */
 
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
@@ -26,8 +26,8 @@ export function withFreshNodes(state: State): State {
 }
 
 export function renderDebugLabel({ isRunning, speed, step, lastStep }: DebuggerStatus): Row {
-  const place = `step ${formatWithCommas(step)}${lastStep > step ? `/${formatWithCommas(lastStep)}` : ''}`;
-  return textRow(`${place} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `, isRunning ? 'good' : 'warn');
+  const position = `step ${formatWithCommas(step)}${lastStep > step ? `/${formatWithCommas(lastStep)}` : ''}`;
+  return textRow(`${position} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `, isRunning ? 'good' : 'warn');
 }
 
 export function debugHints(keymap: Keymap): readonly (readonly [string, string])[] {

@@ -21,20 +21,20 @@ const CONTROL_NAMES: Readonly<Record<number, string>> = { 13: 'enter', 10: 'ente
 
 /** Fast typing and unmarked pastes arrive as one event, so the text is split. Unknown keys, such as F-keys, are ignored. */
 export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEditorInputEvent[] {
-  if (key.return) return [named('enter')];
-  if (key.tab) return [named(key.shift ? 'shift-tab' : 'tab')];
+  if (key.return) return [namedKey('enter')];
+  if (key.tab) return [namedKey(key.shift ? 'shift-tab' : 'tab')];
   for (const [flag, name] of FLAGS) {
-    if (key[flag] === true) return [named(modified(name, key))];
+    if (key[flag] === true) return [namedKey(withModifiers(name, key))];
   }
   if (input === '') return [];
-  if (key.ctrl) return [named(input === ' ' ? 'ctrl-space' : `ctrl-${input.toLowerCase()}`)];
-  if (key.meta) return [named(`alt-${input.toLowerCase()}`)];
+  if (key.ctrl) return [namedKey(input === ' ' ? 'ctrl-space' : `ctrl-${input.toLowerCase()}`)];
+  if (key.meta) return [namedKey(`alt-${input.toLowerCase()}`)];
   return splitText(input);
 }
 
-const named = (name: string): LineEditorInputEvent => ({ type: 'key', name });
+const namedKey = (name: string): LineEditorInputEvent => ({ type: 'key', name });
 
-function modified(name: string, key: KeyFlags): string {
+function withModifiers(name: string, key: KeyFlags): string {
   if (key.ctrl && (name === 'left' || name === 'right')) return `ctrl-${name}`;
   if (key.meta && (name === 'backspace' || name === 'delete')) return 'alt-backspace';
   return name;
@@ -44,9 +44,9 @@ function splitText(input: string): readonly LineEditorInputEvent[] {
   return [...input].flatMap((character): readonly LineEditorInputEvent[] => {
     const code = character.codePointAt(0) ?? 0;
     const control = CONTROL_NAMES[code];
-    if (control !== undefined) return [named(control)];
-    if (code === 0x1b) return [named('escape')];
-    if (code < 0x20) return code === 0 ? [] : [named(`ctrl-${String.fromCharCode(code + 96)}`)];
+    if (control !== undefined) return [namedKey(control)];
+    if (code === 0x1b) return [namedKey('escape')];
+    if (code < 0x20) return code === 0 ? [] : [namedKey(`ctrl-${String.fromCharCode(code + 96)}`)];
     return [{ type: 'text', text: character }];
   });
 }

@@ -38,7 +38,7 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
   const word = args[0] ?? (await choose(invocation, progress, language));
   if (word === null) return 0;
   const exercise = findExercise(word);
-  if (exercise === undefined) return teach(invocation, findLesson(word), progress, language);
+  if (exercise === undefined) return runLesson(invocation, findLesson(word), progress, language);
   return (await import('./debug.ts')).runDebugCommand(invocation, exercise);
 }
 
@@ -73,7 +73,7 @@ async function choose(
   return answer === '' ? next.name : answer;
 }
 
-async function teach(
+async function runLesson(
   invocation: CliCommandInvocation<'learn'>,
   lesson: Lesson,
   progress: LessonProgressStore,
@@ -91,7 +91,7 @@ async function teach(
     io.err.write(
       bilingual(`starting ${formatCountWithNoun(lesson.nodes, 'node')}\n`, `正在启动 ${lesson.nodes} 个节点\n`)[language],
     );
-    const world = await worldFor(invocation, lesson, interrupt.signal);
+    const world = await openEnvironment(invocation, lesson, interrupt.signal);
     try {
       if (isPlain) {
         const { runPlainTextLesson } = await import('../../lab/commands/learn-plain.ts');
@@ -111,7 +111,7 @@ async function teach(
 }
 
 /** Starts a cluster for the lesson, or uses the existing one that --cluster names. */
-async function worldFor(
+async function openEnvironment(
   { io, globals }: CliCommandInvocation<'learn'>,
   lesson: Lesson,
   signal: AbortSignal,

@@ -70,7 +70,7 @@ function hasStatus(driver: ClusterDriver): boolean {
 export async function showClusterUntilExit(
   invocation: ConsoleInvocation,
   driver: ClusterDriver,
-  more: Special = {},
+  more: ModeOptions = {},
 ): Promise<number> {
   const { io, globals, flags } = invocation;
   const hasScreen = hasInteractiveTerminal(invocation) && !globals.json;
@@ -90,10 +90,10 @@ export async function showClusterUntilExit(
   }
 }
 
-type Special = Pick<ConsoleOptions, 'writable' | 'startsTraffic' | 'replay' | 'narration' | 'torture' | 'lessons' | 'timers'>;
+type ModeOptions = Pick<ConsoleOptions, 'writable' | 'startsTraffic' | 'replay' | 'narration' | 'torture' | 'lessons' | 'timers'>;
 
 /** Shows the console with lessons and scenarios. Heals the faults that these have injected before the cluster driver closes. */
-async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: Special): Promise<number> {
+async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: ModeOptions): Promise<number> {
   if (more.replay !== undefined) return runFullScreenConsole(invocation, driver, more);
   const scenarios = new ConsoleScenarioPlayer(driver);
   const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
@@ -110,7 +110,7 @@ async function showWithLessons(invocation: CliCommandInvocation, driver: Cluster
 export async function runFullScreenConsole(
   { io, globals, flags }: ConsoleInvocation,
   driver: ClusterDriver,
-  more: Special,
+  more: ModeOptions,
 ): Promise<number> {
   const settings = readUserSettings(io.env);
   if (io.input.isTTY) io.input.setRawMode(true);

@@ -16,7 +16,7 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   const file = args[0] ?? '';
   let metrics = NO_METRICS;
   let predictions = NO_PREDICTIONS;
-  const recording = await readable(file, (status, time) => {
+  const recording = await loadRecording(file, (status, time) => {
     metrics = addMetricsSample(metrics, status, time);
     predictions = updatePredictions(predictions, status, time);
   });
@@ -30,7 +30,7 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, predictions } });
 }
 
-async function readable(file: string, onStatus: (status: ClusterStatus, time: number) => void): Promise<ClusterRecording> {
+async function loadRecording(file: string, onStatus: (status: ClusterStatus, time: number) => void): Promise<ClusterRecording> {
   try {
     return await loadClusterRecording(file, onStatus);
   } catch (error) {

@@ -54,7 +54,7 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
       return exitCodeOf([{ result }]);
     }
     const open = await openerOf(invocation, interrupt.signal);
-    const pace = stepping?.pace ?? paceOf(invocation);
+    const pace = stepping?.pace ?? createPacer(invocation);
     return await playAll(invocation, { open, pace, signal: interrupt.signal });
   } catch (error) {
     if (interrupt.signal.aborted) return INTERRUPTED;
@@ -73,11 +73,14 @@ async function playAll(invocation: CliCommandInvocation<'scenario'>, playback: P
   for (const { script, text } of read) {
     const startedAt = performance.now();
     const prints = read.length === 1 && !globals.json;
-    const result = await runScenarioScript(script, playback.open, { audience: audienceOf(invocation, playback, prints), update });
+    const result = await runScenarioScript(script, playback.open, {
+      audience: createCallbacks(invocation, playback, prints),
+      update,
+    });
     const one = { script, result, tookMs: performance.now() - startedAt };
     runs.push(one);
     if (update && result.failure === null) writeFileSync(script.file, replaceExpectedOutputs(script, text, result.outputs));
-    if (!globals.json) await printLinesOrJson(io, globals, summaryOf(one), null);
+    if (!globals.json) await printLinesOrJson(io, globals, summaryLines(one), null);
   }
   if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: runs.map(runJson) });
   return exitCodeOf(runs);
@@ -101,12 +104,12 @@ async function openerOf(
 }
 
 /** The pauses between sentences: by --speed, else at reading speed for --live on a terminal, else none. */
-function paceOf({ io, flags }: CliCommandInvocation<'scenario'>): NarrationPacer {
+function createPacer({ io, flags }: CliCommandInvocation<'scenario'>): NarrationPacer {
   if (flags.speed !== null) return createReadingPacer(flags.speed);
   return flags.live && io.out.isTTY === true ? createReadingPacer(1) : NO_NARRATION_DELAY;
 }
 
-function audienceOf(
+function createCallbacks(
   { io, globals }: CliCommandInvocation<'scenario'>,
   { pace, signal }: Playback,
   prints: boolean,
@@ -135,7 +138,7 @@ async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<
   return 0;
 }
 
-function summaryOf({ script, result: { failure }, tookMs }: ScenarioRun): readonly string[] {
+function summaryLines({ script, result: { failure }, tookMs }: ScenarioRun): readonly string[] {
   if (failure !== null) return failure.message.split('\n');
   return [`ok  ${scenarioNameFromPath(script.file)}  ${formatElapsedTime(tookMs)}`];
 }

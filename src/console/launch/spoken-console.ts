@@ -86,7 +86,7 @@ export class ScreenReaderAnnouncer {
   #announce(): void {
     const news = this.#pending.filter(({ time }) => !this.#predictions.explains(time));
     this.#pending = [];
-    for (const event of news) this.#say(sentenceOf(event));
+    for (const event of news) this.#say(describeEvent(event));
     // While the outcome of a fault is pending, the screen reader announces the cluster state only after it.
     if (this.#predictions.isMeasuring()) this.#settle();
     else this.#sayState();
@@ -119,7 +119,7 @@ function isAnnounced({ kind, severity, raft }: ClusterEvent): boolean {
   return severity !== 'info' || kind === 'fault' || kind === 'note' || (raft?.type === 'role' && raft.role === 'leader');
 }
 
-function sentenceOf({ time, node, kind, text }: ClusterEvent): string {
+function describeEvent({ time, node, kind, text }: ClusterEvent): string {
   const subject = node === null ? '' : `${node} `;
   return `${formatClockTime(time, false)}, ${kind === 'fault' ? 'fault: ' : ''}${subject}${text}.`;
 }

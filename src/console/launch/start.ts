@@ -26,7 +26,7 @@ import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/writ
 
 const INTERRUPTED = 130;
 const RESPONSE_TIMEOUT_MS = 3_000;
-const ANSWER_RETRY_MS = 20;
+const RETRY_MS = 20;
 
 export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -55,12 +55,12 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
     interrupt.done();
   }
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
-  if (detach) return summarise(invocation, started);
+  if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
   const [{ openAnyLocalCluster: openCluster }, { waitForInitialClusterStatus: firstPoll, showClusterUntilExit: watchCluster }] =
     await importConsole();
-  const opened = await openCluster(started.file.name, { ...home(globals), ...started.hold });
+  const opened = await openCluster(started.file.name, { ...homeOption(globals), ...started.hold });
   const driver = protectWrites(opened, { env: io.env, isOpen: true });
   await firstPoll(driver);
   return watchCluster(invocation, driver, { startsTraffic: flags.traffic });
@@ -74,14 +74,14 @@ async function preload(invocation: CliCommandInvocation<'start'>, detach: boolea
   else if (invocation.globals.json) await import('../../ops/cluster/open-driver.ts');
 }
 
-const OWN_OPTIONS = ['leaseReads', 'history', 'operationLog', 'etcdApi'] as const;
+const NON_ETCD_OPTIONS = ['leaseReads', 'history', 'operationLog', 'etcdApi'] as const;
 
 /** Selects etcd as the engine if `--engine etcd` is given, or if the existing cluster runs etcd. */
 async function engineOption({ globals, flags }: CliCommandInvocation<'start'>): Promise<Pick<StartClusterOptions, 'engine'>> {
   const wanted = flags.engine;
   const found = wanted === 'etcd' ? null : await readClusterConfig(resolveClusterDir(clusterSelectionFromOptions(globals)));
   if (wanted !== 'etcd' && found?.engine !== 'etcd') return {};
-  const foreign = OWN_OPTIONS.find((name) => flags[name] !== null && flags[name] !== false);
+  const foreign = NON_ETCD_OPTIONS.find((name) => flags[name] !== null && flags[name] !== false);
   if (foreign !== undefined) throw new UsageError(`etcd has no such option: ${foreign}`, { next: 'start --engine etcd --help' });
   const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
   assertEtcdInstalled();
@@ -101,7 +101,7 @@ function startOptions({ globals, args: [count], flags }: CliCommandInvocation<'s
   };
 }
 
-function home(globals: CliCommandInvocation['globals']): { readonly home?: string } {
+function homeOption(globals: CliCommandInvocation['globals']): { readonly home?: string } {
   return globals.home === null ? {} : { home: globals.home };
 }
 
@@ -127,7 +127,7 @@ function progressReporter(line: StderrStatusLine, onSpawned: () => void): (progr
   };
 }
 
-async function summarise(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<number> {
+async function printSummary(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<number> {
   const { io, globals } = invocation;
   const { file, leader, term, created, launched, problems, tookMs } = started;
   const flag = formatClusterSelectionFlags(invocation);
@@ -159,11 +159,11 @@ async function summarise(invocation: CliCommandInvocation<'start'>, started: Sta
 
 /** Waits up to 3 s until every running node has answered: a majority may serve requests before the others do. */
 async function refreshAll(driver: ClusterDriver): Promise<void> {
-  const giveUpAt = performance.now() + RESPONSE_TIMEOUT_MS;
+  const deadline = performance.now() + RESPONSE_TIMEOUT_MS;
   for (;;) {
     await driver.refresh(1_000);
-    const isOpen = driver.status().nodes.some(({ state, status }) => state === 'up' && status === null);
-    if (!isOpen || performance.now() > giveUpAt) return;
-    await sleep(ANSWER_RETRY_MS);
+    const isPending = driver.status().nodes.some(({ state, status }) => state === 'up' && status === null);
+    if (!isPending || performance.now() > deadline) return;
+    await sleep(RETRY_MS);
   }
 }

@@ -66,7 +66,7 @@ function failureOf(error: unknown): TortureRunOutcome {
   return { verdict: 'failed', text: 'the run was aborted', problems: [text], folder: null };
 }
 
-/** Passes important changes to the console at once, and others a few times a second. */
+/** Passes important changes to the console immediately, and others a few times a second. */
 class ProgressReporter {
   #state: TortureRunState = { progress: null, end: null };
   #reportedAt = Number.NEGATIVE_INFINITY;
@@ -82,8 +82,8 @@ class ProgressReporter {
 
   progress(progress: TortureProgress): void {
     const before = this.#state.progress;
-    const isNews = before?.phase !== progress.phase || before.violations.length !== progress.violations.length;
-    if (!isNews && performance.now() - this.#reportedAt < REPORT_EVERY_MS) return;
+    const isNew = before?.phase !== progress.phase || before.violations.length !== progress.violations.length;
+    if (!isNew && performance.now() - this.#reportedAt < REPORT_EVERY_MS) return;
     this.#report({ ...this.#state, progress });
   }
 

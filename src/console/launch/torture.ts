@@ -26,7 +26,7 @@ import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
 import { hasInteractiveTerminal } from './open-console.ts';
 import { type CompletedTortureRun, type RunTortureTestFunction, runTortureInConsole } from './torture-console.ts';
 
-interface Wanted extends TortureOptions {
+interface Settings extends TortureOptions {
   readonly nodes: number;
   readonly clients: number;
   readonly keep: boolean;
@@ -34,8 +34,8 @@ interface Wanted extends TortureOptions {
   readonly out: string | null;
 }
 
-const SHOWN_PROBLEMS = 12;
-const PLAIN_EVERY_MS = 2_000;
+const MAX_PROBLEMS = 12;
+const LOG_INTERVAL_MS = 2_000;
 
 export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -43,7 +43,7 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
   if (flags.operator) return runOperatorCommand(invocation);
   if (flags.steps !== null || flags.procedures !== null)
     throw new UsageError('--steps and --procedures belong to the operator mode', { next: 'add --operator' });
-  const wanted = wantedOf(flags);
+  const settings = parseSettings(flags);
   const inConsole = flags.console;
   if (inConsole && !hasInteractiveTerminal(invocation))
     throw new UsageError('--console needs a terminal for input and output', {
@@ -52,13 +52,13 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
   const interrupt = installInterruptHandler();
   const line = new StderrStatusLine(io.err, globals.quiet);
   try {
-    const folder = wanted.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));
-    line.show(`seed ${wanted.seed}: starting ${formatCountWithNoun(wanted.nodes, 'node')}`);
-    const cluster = await startTortureCluster(folder, wanted.nodes, wanted.clients, wanted.etcdApi);
+    const folder = settings.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));
+    line.show(`seed ${settings.seed}: starting ${formatCountWithNoun(settings.nodes, 'node')}`);
+    const cluster = await startTortureCluster(folder, settings.nodes, settings.clients, settings.etcdApi);
     let done: CompletedTortureRun | null = null;
     let exit: number;
     try {
-      const run: RunTortureTestFunction = (onProgress, signal) => runRecorded(wanted, cluster, folder, { onProgress, signal });
+      const run: RunTortureTestFunction = (onProgress, signal) => runRecorded(settings, cluster, folder, { onProgress, signal });
       if (inConsole) {
         line.end();
         ({ done, exit } = await runTortureInConsole(invocation, cluster.driver, run, interrupt.signal));
@@ -67,8 +67,8 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
         exit = done.report.exit;
       }
     } finally {
-      const isWell = done !== null && (done.report.exit === 0 || done.report.exit === 130);
-      await cluster.end(wanted.keep || (done !== null && !isWell));
+      const hasPassed = done !== null && (done.report.exit === 0 || done.report.exit === 130);
+      await cluster.end(settings.keep || (done !== null && !hasPassed));
     }
     line.end();
     await printLinesOrJson(io, globals, done.lines, { ...done.report, folder });
@@ -80,21 +80,21 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
 }
 
 async function runRecorded(
-  wanted: Wanted,
+  settings: Settings,
   { driver, clients, connect }: TortureCluster,
   folder: string,
   observer: Pick<TortureRunContext, 'onProgress' | 'signal'>,
 ): Promise<CompletedTortureRun> {
   const records = await TortureResultWriter.open(folder);
   const onOperation = (operation: RecordedOperation): void => records.add(operation);
-  const result = await new TortureRunner({ driver, clients, connect, options: wanted, onOperation, ...observer }).run();
+  const result = await new TortureRunner({ driver, clients, connect, options: settings, onOperation, ...observer }).run();
   const report = createTortureReport(result);
-  const lines = reportLines(report, result, wanted, folder);
+  const lines = reportLines(report, result, settings, folder);
   await records.finish(result, report, lines);
   return { report, lines, folder };
 }
 
-function wantedOf(flags: ProgramFlags['torture']): Wanted {
+function parseSettings(flags: ProgramFlags['torture']): Settings {
   const minPerSecond = flags.least;
   return {
     seed: flags.seed ?? randomInt(2 ** 32),
@@ -103,14 +103,14 @@ function wantedOf(flags: ProgramFlags['torture']): Wanted {
     clients: flags.clients,
     perSecond: flags.rate ?? 2 * Math.max(200, minPerSecond),
     minPerSecond,
-    kinds: kindsOf(flags.faults),
+    kinds: parseKinds(flags.faults),
     keep: flags.keep,
     etcdApi: flags.etcdApi,
     out: flags.out !== null ? resolve(flags.out) : null,
   };
 }
 
-function kindsOf(text: string | null): readonly TortureFaultKind[] {
+function parseKinds(text: string | null): readonly TortureFaultKind[] {
   if (text === null) return TORTURE_FAULT_KINDS;
   const found = parseTortureFaultKinds(text);
   if ('kinds' in found) return found.kinds;
@@ -123,7 +123,7 @@ function progressReporter(line: StderrStatusLine): (progress: TortureProgress) =
   let reportedAt = 0;
   return (progress) => {
     const now = performance.now();
-    if (!line.isLive && now - reportedAt < PLAIN_EVERY_MS) return;
+    if (!line.isLive && now - reportedAt < LOG_INTERVAL_MS) return;
     reportedAt = now;
     line.show(progressLine(progress));
   };
@@ -144,22 +144,22 @@ function progressLine(progress: TortureProgress): string {
   return parts.filter((part) => part !== '').join('  ');
 }
 
-function reportLines(report: TortureReport, result: TortureResult, wanted: Wanted, folder: string): readonly string[] {
+function reportLines(report: TortureReport, result: TortureResult, settings: Settings, folder: string): readonly string[] {
   const problems = [...report.broken, ...report.failed];
-  const more = problems.length > SHOWN_PROBLEMS ? [`  and ${problems.length - SHOWN_PROBLEMS} more`] : [];
+  const more = problems.length > MAX_PROBLEMS ? [`  and ${problems.length - MAX_PROBLEMS} more`] : [];
   const timeline = result.counterexamples[0]?.timeline ?? [];
   return [
     ...alignTextColumns(tortureReportRows(report)),
-    ...problems.slice(0, SHOWN_PROBLEMS).map((text) => `  ${text}`),
+    ...problems.slice(0, MAX_PROBLEMS).map((text) => `  ${text}`),
     ...more,
     ...(timeline.length === 0 ? [] : ['', ...timeline]),
     '',
     `report, history and events: ${folder}`,
-    `the same faults again: ${replayOf(wanted)}${wanted.etcdApi ? ' --etcd-api' : ''} (not the same timing)`,
+    `the same faults again: ${replayCommand(settings)}${settings.etcdApi ? ' --etcd-api' : ''} (not the same timing)`,
   ];
 }
 
-function replayOf({ seed, seconds, nodes, kinds }: Wanted): string {
+function replayCommand({ seed, seconds, nodes, kinds }: Settings): string {
   const only = kinds.length === TORTURE_FAULT_KINDS.length ? '' : ` --faults ${kinds.join(',')}`;
   return `raftkv-tui torture --seed ${seed} --seconds ${seconds} --nodes ${nodes}${only}`;
 }

@@ -8,7 +8,7 @@ import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 
 /** Consecutive pre-votes of one node, and the nodes that answered them. */
-interface Run {
+interface ElectionRun {
   readonly term: number;
   readonly asked: readonly ClusterEvent[];
   readonly grantedBy: ReadonlySet<NodeId>;
@@ -87,13 +87,13 @@ export function collapsePreVotes(events: readonly ClusterEvent[]): readonly Clus
 function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const hidden = new Set<number>();
   const summaries = new Map<number, ClusterEvent>();
-  const open = new Map<NodeId, Run>();
-  const close = (run: Run): void => {
+  const open = new Map<NodeId, ElectionRun>();
+  const close = (run: ElectionRun): void => {
     if (run.asked.length === 0 || run.places.length < 2) return;
-    for (const place of run.places) hidden.add(place);
-    summaries.set(run.at, summary(run));
+    for (const position of run.places) hidden.add(position);
+    summaries.set(run.at, summarizeRun(run));
   };
-  events.forEach((event, place) => {
+  events.forEach((event, position) => {
     const ballot = ballotOf(event);
     if (ballot === null) {
       if (event.kind === 'note' && event.fault !== null) return;
@@ -101,7 +101,7 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
       const own = event.node === null ? undefined : open.get(event.node);
       const { raft, severity } = event;
       if (own?.asked.length && raft?.type === 'role' && raft.leader === null && raft.term < own.term && severity === 'info') {
-        hidden.add(place);
+        hidden.add(position);
         return;
       }
       for (const run of open.values()) close(run);
@@ -110,11 +110,11 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
     }
     const run = open.get(ballot.node);
     if (run !== undefined && run.term !== ballot.term) close(run);
-    open.set(ballot.node, extended(run?.term === ballot.term ? run : null, ballot, event, place));
+    open.set(ballot.node, addBallot(run?.term === ballot.term ? run : null, ballot, event, position));
   });
   for (const run of open.values()) close(run);
   if (hidden.size === 0) return events;
-  return events.flatMap((event, place) => summaries.get(place) ?? (hidden.has(place) ? [] : event));
+  return events.flatMap((event, position) => summaries.get(position) ?? (hidden.has(position) ? [] : event));
 }
 
 interface Ballot {
@@ -139,7 +139,7 @@ function ballotOf({ node, raft }: ClusterEvent): Ballot | null {
   return null;
 }
 
-function extended(run: Run | null, ballot: Ballot, event: ClusterEvent, place: number): Run {
+function addBallot(run: ElectionRun | null, ballot: Ballot, event: ClusterEvent, position: number): ElectionRun {
   const asked = run?.asked ?? [];
   const plus = (nodes: ReadonlySet<NodeId> = new Set(), node: NodeId | null = null) =>
     node === null ? nodes : new Set([...nodes, node]);
@@ -148,8 +148,8 @@ function extended(run: Run | null, ballot: Ballot, event: ClusterEvent, place: n
     asked: ballot.asks ? [...asked, event] : asked,
     grantedBy: plus(run?.grantedBy, ballot.grantedBy),
     refusedBy: plus(run?.refusedBy, ballot.refusedBy),
-    at: place,
-    places: [...(run?.places ?? []), place],
+    at: position,
+    places: [...(run?.places ?? []), position],
   };
 }
 
@@ -157,7 +157,7 @@ function extended(run: Run | null, ballot: Ballot, event: ClusterEvent, place: n
  * Merges a run of repeated pre-votes into one event. It keeps the sequence number of the first event, so that the list's cursor
  * stays on it, and has the time of the last attempt.
  */
-function summary({ term, asked, grantedBy, refusedBy }: Run): ClusterEvent {
+function summarizeRun({ term, asked, grantedBy, refusedBy }: ElectionRun): ClusterEvent {
   const first = asked[0];
   const last = asked.at(-1);
   const text = `asked for pre-votes${asked.length === 1 ? '' : ` ${asked.length} times`} (term ${term})`;

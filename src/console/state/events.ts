@@ -14,11 +14,11 @@ export function addEvents(items: readonly ClusterEvent[], fresh: readonly Cluste
   const news = fresh.filter(
     (event) => event.kind !== 'fault' || !items.some((each) => each.kind === 'command' && isSetting(event, each.fault)),
   );
-  return news.length === 0 ? items : merged(items, news).slice(-LIMITS.eventRing);
+  return news.length === 0 ? items : mergeEvents(items, news).slice(-LIMITS.eventRing);
 }
 
 /** Each node reports separately, so the events of one election arrive out of order. */
-function merged(old: readonly ClusterEvent[], fresh: readonly ClusterEvent[]): readonly ClusterEvent[] {
+function mergeEvents(old: readonly ClusterEvent[], fresh: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const since = Math.min(...fresh.map(({ time }) => time)) - CLOSE_MS;
   let from = old.length;
   while (from > 0 && old.length - from < MAX_MOVED && (old[from - 1]?.time ?? 0) > since) from -= 1;

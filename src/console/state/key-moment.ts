@@ -26,10 +26,10 @@ export interface Revisions {
 
 /** Null in the present, in an opened recording, and if no revision is known. */
 export function shownRevisions({ moment, replay }: Pick<State, 'moment' | 'replay'>): Revisions | null {
-  return moment === null || replay ? null : newestIn(moment);
+  return moment === null || replay ? null : revisionsAt(moment);
 }
 
-function newestIn(moment: Moment): Revisions | null {
+function revisionsAt(moment: Moment): Revisions | null {
   const nodes = moment.status.nodes.map(({ id, state, status }) => ({ id, state, revision: status?.revision ?? null }));
   const known = nodes.flatMap(({ revision }) => (revision === null ? [] : [revision]));
   return known.length === 0 ? null : { revision: Math.max(...known), nodes };
@@ -42,7 +42,7 @@ export function canReadKeys(state: Pick<State, 'moment' | 'replay'>): boolean {
 
 /** A client that reads old revisions. Where that is impossible, its errors say what to do instead. */
 export function clientAt(state: Pick<State, 'replay'>, moment: Moment, kv: KvClient): KvClient {
-  const known = newestIn(moment);
+  const known = revisionsAt(moment);
   const time = formatClockTime(moment.wall, false);
   if (known === null) return pastClient(`At ${time} no node had reported its keys yet. Go to a later time, or return to live.`);
   if (!state.replay) return atRevision(kv, known.revision);
@@ -55,7 +55,7 @@ export function clientAt(state: Pick<State, 'replay'>, moment: Moment, kv: KvCli
 export function markAsPast(result: CommandResult, spec: CommandSpec | null, moment: Moment | null): CommandResult {
   if (moment === null || spec?.group !== 'keys and values' || spec.effect !== 'reads' || isFailedCommandResult(result))
     return result;
-  const known = newestIn(moment);
+  const known = revisionsAt(moment);
   if (known === null) return result;
   const at = `at ${formatClockTime(moment.wall, false)}, revision ${known.revision}`;
   return { ...result, trailer: result.trailer === undefined ? at : `${at}  ${result.trailer}` };

@@ -35,7 +35,7 @@ export interface PredictionOutcome {
 }
 
 /** What was observed of a fault's effects until the time `end`. */
-interface Seen {
+interface Observation {
   readonly prediction: Prediction;
   readonly end: number;
   readonly elected: readonly { readonly node: NodeId; readonly at: number; readonly term: number }[];
@@ -56,13 +56,13 @@ interface Seen {
  * `wall`: time of the evaluation.
  */
 export function evaluatePrediction(prediction: Prediction, events: readonly ClusterEvent[], wall: number): PredictionOutcome {
-  const seen = seenOf(prediction, events, wall);
+  const seen = observe(prediction, events, wall);
   const wrong = contradictions(seen);
   const predicted = formatFaultForecast(prediction.forecast);
   return { verdict: verdictOf(seen, wrong, wall), predicted, observed: observedText(seen), wrong };
 }
 
-function seenOf(prediction: Prediction, events: readonly ClusterEvent[], wall: number): Seen {
+function observe(prediction: Prediction, events: readonly ClusterEvent[], wall: number): Observation {
   const { since } = prediction.fault;
   const after = events.slice(events.findLastIndex(({ time }) => time < since) + 1);
   const interferedAt =
@@ -74,14 +74,14 @@ function seenOf(prediction: Prediction, events: readonly ClusterEvent[], wall: n
       : [],
   );
   const samples = prediction.samples.filter(({ at }) => at <= end);
-  const grown = growths(samples, 'commit');
-  const written = growths(samples, 'revision');
+  const grown = growthTimes(samples, 'commit');
+  const written = growthTimes(samples, 'revision');
   const steady = grown.filter((at) => at <= since && at > since - GRACE_MS).length >= 3;
   const waitsSince = samples[samples.findLastIndex(({ waits }) => !waits) + 1]?.at ?? end;
   return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, waitsSince, steady };
 }
 
-function growths(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
+function growthTimes(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
   return samples.flatMap((sample, i) => (i > 0 && sample[of] > (samples[i - 1]?.[of] ?? 0) ? [sample.at] : []));
 }
 
@@ -97,7 +97,7 @@ function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   );
 }
 
-function contradictions(seen: Seen): readonly string[] {
+function contradictions(seen: Observation): readonly string[] {
   const { prediction, elected, end } = seen;
   const { forecast, fault } = prediction;
   const [first] = elected;
@@ -120,12 +120,12 @@ function contradictions(seen: Seen): readonly string[] {
  * Returns the time since which entries wait without any commit, if that is long enough to count writes as stopped; null
  * otherwise.
  */
-function stoppedSince({ prediction, grown, waits, waitsSince, end }: Seen): number | null {
+function stoppedSince({ prediction, grown, waits, waitsSince, end }: Observation): number | null {
   const from = Math.max(grown.at(-1) ?? 0, waitsSince, prediction.fault.since);
   return waits && end - from > Math.max(SETTLED_MS, prediction.forecast.withinMs + GRACE_MS) ? from : null;
 }
 
-function verdictOf(seen: Seen, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
+function verdictOf(seen: Observation, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
   if (wrong.length > 0) return 'broken';
   const { prediction, end, elected, grown, waits } = seen;
   const { fault, forecast } = prediction;
@@ -138,15 +138,15 @@ function verdictOf(seen: Seen, wrong: readonly string[], wall: number): Predicti
 }
 
 /** Whether a gap in formerly frequent commits has not ended yet, so that its length cannot be reported. */
-function isInGap({ end, grown, steady, waits }: Seen): boolean {
+function isInGap({ end, grown, steady, waits }: Observation): boolean {
   return steady && waits && end - (grown.at(-1) ?? end) >= STEADY_GAP_MS;
 }
 
-function observedText(seen: Seen): string {
+function observedText(seen: Observation): string {
   return [electedText(seen), commitsText(seen)].filter((part) => part !== '').join(', ');
 }
 
-function electedText({ prediction, elected, end }: Seen): string {
+function electedText({ prediction, elected, end }: Observation): string {
   const { since } = prediction.fault;
   const [first, ...others] = elected;
   if (first === undefined) return end - since < SETTLED_MS && prediction.forecast.election !== false ? '' : 'no election';
@@ -154,7 +154,7 @@ function electedText({ prediction, elected, end }: Seen): string {
   return `${first.node} leads term ${first.term} after ${formatTimeBetween(since, first.at)}${more}`;
 }
 
-function commitsText(seen: Seen): string {
+function commitsText(seen: Observation): string {
   const { prediction, grown, end, steady, written } = seen;
   const { since } = prediction.fault;
   const after = grown.filter((at) => at > since + GRACE_MS);

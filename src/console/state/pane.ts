@@ -61,7 +61,7 @@ export interface HelpEntry {
   readonly group: string;
   readonly left: string;
   readonly right: string;
-  /** By default an entry stands between the keys and the commands. */
+  /** By default an entry is listed between the keys and the commands. */
   readonly place?: 'first' | 'last';
   run(state: State): State;
 }

@@ -44,7 +44,7 @@ export function updatePredictions(predictions: Predictions, status: ClusterStatu
   const last = predictions.statuses.at(-1)?.status ?? null;
   const kept = predictions.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
   const statuses = last === status ? predictions.statuses : [...kept, { at: wall, status }];
-  const open = predictions.list.map((prediction) => watched(prediction, samples, status, wall));
+  const open = predictions.list.map((prediction) => addSamples(prediction, samples, status, wall));
   const begun = last === null || last.faults === status.faults ? [] : begin({ ...predictions, samples }, last, status);
   const changed = begun.length > 0 || open.some((prediction, i) => prediction !== predictions.list[i]);
   return { list: changed ? [...open, ...begun].slice(-MAX_PREDICTIONS) : predictions.list, samples, statuses };
@@ -60,7 +60,12 @@ function withCommit(samples: readonly CommitSample[], cluster: ClusterStatus, wa
   return [...samples.filter(({ at }) => wall - at <= FAULT_OBSERVATION_MS), { at: wall, commit, revision, waits }];
 }
 
-function watched(prediction: Prediction, samples: readonly CommitSample[], { faults }: ClusterStatus, wall: number): Prediction {
+function addSamples(
+  prediction: Prediction,
+  samples: readonly CommitSample[],
+  { faults }: ClusterStatus,
+  wall: number,
+): Prediction {
   const { fault, over } = prediction;
   if (over !== null || wall > fault.since + FAULT_OBSERVATION_MS) return prediction;
   const ended = endOf(fault, faults, wall);

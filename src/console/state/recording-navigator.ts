@@ -58,7 +58,7 @@ export class RecordingNavigator {
     events: readonly RecordedClusterEvent[],
     span: { readonly from: number; readonly to: number },
   ): { readonly time: number; readonly seq: number | null } | null {
-    const here = happened(events, from);
+    const here = countUntil(events, from);
     const seen = ({ event }: RecordedClusterEvent): boolean => event.time >= span.from;
     const stop = (found: RecordedClusterEvent | undefined): { time: number; seq: number } | null =>
       found === undefined ? null : { time: found.event.time, seq: found.event.seq };
@@ -83,7 +83,7 @@ export class RecordingNavigator {
   }
 
   #moment(at: { readonly time: number; readonly seq: number | null }, events: readonly RecordedClusterEvent[]): Moment {
-    const count = happened(events, at);
+    const count = countUntil(events, at);
     const last = events[count - 1];
     // A selected event is shown with the cluster status that was recorded just after it.
     const frame = at.seq !== null && last !== undefined ? last.frame : this.#recording.frameAt(at.time);
@@ -97,7 +97,7 @@ export class RecordingNavigator {
   }
 }
 
-function happened(
+function countUntil(
   events: readonly RecordedClusterEvent[],
   { time, seq }: { readonly time: number; readonly seq: number | null },
 ): number {

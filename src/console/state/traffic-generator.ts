@@ -1,5 +1,5 @@
 /**
- * Background traffic: writes and reads at a fixed rate, on keys with a prefix of their own. It does not wait for responses, so an
+ * Background traffic: writes and reads at a fixed rate, on keys with their own prefix. It does not wait for responses, so an
  * outage shows as failed writes.
  */
 
@@ -42,7 +42,7 @@ const MAX_SAMPLES = 1_200;
 /** Few, so that the user's own keys stay among the recently changed ones. */
 const KEYS = 6;
 const WRITES_PER_READ = 4;
-/** Longer than an election after a crash, and short enough to show an outage at once. */
+/** Longer than an election after a crash, and short enough to show an outage immediately. */
 const DEADLINE_MS = 1_000;
 const LEASE_TTL_MS = 15_000;
 const TICKS_PER_RENEWAL = 60;

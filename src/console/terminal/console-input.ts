@@ -33,7 +33,7 @@ const WHOLE = new RegExp(
     '\\x1b\\[M[^\\x1b]{3}',
     '\\x1b\\[M[^\\x1b]{0,2}(?=\\x1b)',
     // Matches function keys of the Linux console. The next two patterns match all other keys that begin with CSI or SS3. A second
-    // Escape stands for Alt.
+    // Escape means Alt.
     '\\x1b{1,2}\\[\\[[A-E]',
     '\\x1b{1,2}\\[(?!M)[0-?]*[ -/]*[@-Z\\\\-~]',
     '\\x1b{1,2}O[0-9;]*[@-~]',
@@ -121,7 +121,7 @@ export class ConsoleInputStream extends PassThrough {
       WHOLE.lastIndex = at;
       const piece = WHOLE.exec(input)?.[0];
       if (piece !== undefined) {
-        this.#handOn(piece);
+        this.#forward(piece);
         at += piece.length;
       } else if (input.length - at <= MAX_HELD && BEGINNING.test(input.slice(at))) {
         this.#held = input.slice(at);
@@ -157,7 +157,7 @@ export class ConsoleInputStream extends PassThrough {
     else if (button === 64 || button === 65) this.#reports.onWheel(button === 64 ? 'up' : 'down');
   }
 
-  #handOn(piece: string): void {
+  #forward(piece: string): void {
     const [sgr, old] = [MOUSE.exec(piece), OLD_MOUSE.exec(piece)];
     if (sgr?.[4] === 'M') this.#takeMouse(sgr.slice(1, 4).map(Number));
     else if (old !== null) this.#takeMouse([...(old[1] ?? '')].map((byte) => byte.charCodeAt(0) - 32));

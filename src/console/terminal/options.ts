@@ -21,7 +21,7 @@ export interface ConsoleOptions {
   readonly keys?: { readonly keymap: Keymap; readonly problems: readonly string[] };
   /** File in which the console stores the history of typed commands; null keeps it in memory. */
   readonly historyFile: string | null;
-  /** Whether the console may change the cluster at once (default). False: it is read-only until the user permits changes. */
+  /** Whether the console may change the cluster immediately (default). False: it is read-only until the user permits changes. */
   readonly writable?: boolean;
   readonly startsTraffic?: boolean;
   /** Starts the texts of a scenario, and returns a function that stops them. */

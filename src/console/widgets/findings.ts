@@ -36,8 +36,8 @@ export function renderFindingsPanel(state: State, width: number, height: number,
   for (const finding of problems.filter((each) => !isOutage(each))) {
     const remedy = formatRemedy(finding.remedy, remedyTarget(state));
     const next = [
-      ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).slice(0, PANEL_LINES),
-      ...(remedy === '' ? [] : wrapped(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs).slice(0, PANEL_LINES)),
+      ...wrapRows(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).slice(0, PANEL_LINES),
+      ...(remedy === '' ? [] : wrapRows(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs).slice(0, PANEL_LINES)),
     ];
     if (rows.length > 0 && rows.length + next.length >= height) break;
     rows.push(...next);
@@ -55,24 +55,24 @@ export function renderFindingsPanel(state: State, width: number, height: number,
 /** Draws each problem with its evidence and its remedy, scrolled so that the one under the cursor is whole. */
 export function renderFindingsPage(state: State, cursor: number, { height, width }: Area, glyphs: Glyphs): readonly Row[] {
   const problems = problemsOf(state);
-  const chosen = Math.min(cursor, problems.length - 1);
+  const selected = Math.min(cursor, problems.length - 1);
   const blocks = problems.map((finding, i): readonly Row[] => [
-    ...wrapped(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).map((row, y) =>
-      i === chosen ? highlight([span(y === 0 ? glyphs.cursor : ' ', 'key'), ...row.slice(1)], width, glyphs.ellipsis) : row,
+    ...wrapRows(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).map((row, y) =>
+      i === selected ? highlight([span(y === 0 ? glyphs.cursor : ' ', 'key'), ...row.slice(1)], width, glyphs.ellipsis) : row,
     ),
     ...formatRemedySteps(finding.remedy, remedyTarget(state)).flatMap((step) =>
-      wrapped(`   ${glyphs.arrow} `, step, 'key', width, glyphs),
+      wrapRows(`   ${glyphs.arrow} `, step, 'key', width, glyphs),
     ),
-    ...finding.evidence.flatMap((line) => wrapped(INDENT.slice(1), line, 'dim', width, glyphs)),
+    ...finding.evidence.flatMap((line) => wrapRows(INDENT.slice(1), line, 'dim', width, glyphs)),
     [],
   ]);
-  const [above, own] = [blocks.slice(0, Math.max(0, chosen)).flat().length, blocks[chosen]?.length ?? 0];
+  const [above, own] = [blocks.slice(0, Math.max(0, selected)).flat().length, blocks[selected]?.length ?? 0];
   const top = clamp(above, 0, above + own - height);
   const rows = problems.length === 0 ? [textRow(' No problems found.', 'good')] : blocks.flat().slice(top);
   return fitRows([panelTitle(`PROBLEMS ${problems.length}`, width, glyphs), ...rows], height);
 }
 
-function wrapped(lead: string, text: string, style: Style, width: number, glyphs: Glyphs): readonly Row[] {
+function wrapRows(lead: string, text: string, style: Style, width: number, glyphs: Glyphs): readonly Row[] {
   const lines = wrapTextByWord(sanitizeUntrustedText(text, MAX_TEXT_CELLS), width - lead.length - 1, glyphs.ellipsis);
   return lines.map((line, i) => [span(' '), span(i === 0 ? lead : ' '.repeat(lead.length), style), span(line, style)]);
 }

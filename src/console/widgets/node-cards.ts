@@ -79,7 +79,7 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
       ),
     );
     const cells = rowWidth(cards[0] ?? []);
-    const caption = all.length === 1 ? [] : [blanks(1), ...say(captionOf(status, group), cells - 1)];
+    const caption = all.length === 1 ? [] : [blanks(1), ...renderPhrase(captionOf(status, group), cells - 1)];
     const rows = hasCaptions ? [fitRow(caption, cells, ''), ...cards] : cards;
     return i === 0 ? [rows] : [pillar(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
   });
@@ -106,7 +106,7 @@ function fitCards(status: ClusterStatus, count: number, groups: number, width: n
   return cells < least ? null : Math.min(CARD.most, cells);
 }
 
-const say = ({ texts, style }: Phrase, width: number): Row => textRow(firstFitting(texts, width), style);
+const renderPhrase = ({ texts, style }: Phrase, width: number): Row => textRow(firstFitting(texts, width), style);
 
 function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phrase {
   const leads = nodes.some(({ id }) => id === status.leader);
@@ -158,18 +158,18 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     dim(label.padEnd(room - value.length)),
     span(value, node.state === 'up' ? 'plain' : 'dim'),
   ];
-  const [role, votes, own] = [roleOf(scene, node), countVotes(node), troubleOf(scene, node)];
+  const [role, votes, own] = [roleOf(scene, node), countVotes(node), problemOf(scene, node)];
   // A narrow card has its votes in the bottom line, unless a trouble needs that.
   const isSplit = votes !== null && own === null && measureTextWidth(role.texts[0] ?? '') > room;
-  const trouble: Phrase | null = isSplit ? { texts: [formatTally(...votes, glyphs), votes.join('/')], style } : own;
+  const problem: Phrase | null = isSplit ? { texts: [formatTally(...votes, glyphs), votes.join('/')], style } : own;
   const rows = [
-    say(isSplit ? { texts: [`${glyphs[glyph]} ${word}`, word], style } : role, room),
+    renderPhrase(isSplit ? { texts: [`${glyphs[glyph]} ${word}`, word], style } : role, room),
     pair('term', String(node.status?.term ?? '-')),
     pair('commit', commit),
     contactOf(scene, node, room),
   ];
-  const note = trouble === null ? [] : say(trouble, width - 5).filter(({ text }) => text !== '');
-  const frame = style !== 'plain' ? style : (trouble?.style ?? 'dim');
+  const note = problem === null ? [] : renderPhrase(problem, width - 5).filter(({ text }) => text !== '');
+  const frame = style !== 'plain' ? style : (problem?.style ?? 'dim');
   const box = { width, height, title: titleOf(scene, node, width - 5), note, style: frame, isHeavy: word === 'leader' };
   const card = drawBox(
     box,
@@ -189,7 +189,7 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
     const reached = voters.filter((other) => running.has(other) && !isCut(cluster, id, other) && !isCut(cluster, other, id));
     const tally = formatTally(reached.length, voters.length, glyphs);
     const count = `${reached.length}/${voters.length}`;
-    return say(
+    return renderPhrase(
       { texts: [`reaches ${tally}`, `reaches ${count}`, count], style: reached.length < voters.length ? 'warn' : 'dim' },
       width,
     );
@@ -204,11 +204,11 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   const rttMs = roundTrips?.get(`${status.leader}>${id}`);
   const leader = `${shapesOf(glyphs).from} ${nameOf(scene, status.leader, width - 2)}`;
   const timed = rttMs === undefined ? [] : [`${leader} ${formatDurationMs(rttMs).padStart(width - leader.length - 1)}`];
-  return say({ texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' }, width);
+  return renderPhrase({ texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' }, width);
 }
 
 /** The worst thing about a node that its role and the walls do not show. */
-function troubleOf(scene: NodesScene, node: ObservedNode): Phrase | null {
+function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const { status, glyphs, now, lateMs = Number.POSITIVE_INFINITY } = scene;
   const warn = (...texts: readonly string[]): Phrase => ({ texts, style: 'warn' });
   const lag = countLaggingEntries(node, status);
@@ -245,11 +245,11 @@ function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: numbe
   const columns: Columns<ObservedNode> = [
     column('', 100, (node) => [blanks(node.id === cursor ? 0 : 1), ...titleOf(scene, node, Math.floor(width / 3))]),
     // A role has room for the votes of an election, so that the columns stay in place.
-    column('', 90, (node) => say(roleOf(scene, node), width < 60 ? 12 : 17), { minWidth: width < 60 ? 12 : 17 }),
+    column('', 90, (node) => renderPhrase(roleOf(scene, node), width < 60 ? 12 : 17), { minWidth: width < 60 ? 12 : 17 }),
     column('', 80, (node) => [dim('term '), span(String(node.status?.term ?? '-'))]),
     column('', 70, (node) => [dim('commit '), span(String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-'))]),
     column('', 50, (node) => contactOf(scene, node, 14)),
-    column('', 60, (node) => say(troubleOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4)),
+    column('', 60, (node) => renderPhrase(problemOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4)),
   ];
   const [, ...lines] = table(nodes, columns, width - 2, glyphs);
   const rows = nodes.flatMap((node, i) => {

@@ -127,7 +127,7 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
   });
 }
 
-/** Each fault begins with a mark, and a line continues while any is active. Its command stands where there is room. */
+/** Each fault begins with a mark, and a line continues while any is active. Its command is drawn where there is room. */
 function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
   if (columns.every(({ phases }) => phases.every(({ faults }) => faults.length === 0))) return [];
   const active = columns.map(({ phases }) => phases.flatMap(({ faults }) => faults));

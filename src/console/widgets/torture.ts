@@ -19,12 +19,12 @@ export function renderTorturePanel(
   quit: string,
 ): readonly Row[] {
   const rows = [
-    ...(progress === null ? [[dim(' The run is starting.')]] : numbers(progress)),
-    ...(end === null ? standing(progress, width, glyphs) : ending(end, width, glyphs)),
+    ...(progress === null ? [[dim(' The run is starting.')]] : renderCounts(progress)),
+    ...(end === null ? renderProgress(progress, width, glyphs) : renderOutcome(end, width, glyphs)),
   ];
   const title = progress === null || end !== null ? 'TORTURE' : `TORTURE epoch ${progress.epoch}: ${progress.phase}`;
   return [
-    panelTitle(title, width, glyphs, remark(progress, end, quit)),
+    panelTitle(title, width, glyphs, renderRemark(progress, end, quit)),
     ...rows.map((row) => truncateRow(row, width, glyphs.ellipsis)),
   ];
 }
@@ -32,7 +32,7 @@ export function renderTorturePanel(
 /** One line for the status line of the other views. */
 export function renderTortureLine({ progress, end }: TortureRunState, width: number, glyphs: Glyphs, quit: string): Row {
   if (end !== null) {
-    const [glyph, style] = marks(end.verdict, glyphs);
+    const [glyph, style] = verdictStyle(end.verdict, glyphs);
     return [span(`${glyph} Torture: ${sanitizeUntrustedText(end.text, width)}; ${quit} quits`, style)];
   }
   if (progress === null) return [span('Torture run is starting.', 'bold')];
@@ -44,7 +44,7 @@ export function renderTortureLine({ progress, end }: TortureRunState, width: num
   return [span(sanitizeUntrustedText(text, width), 'bold')];
 }
 
-function remark(progress: TortureProgress | null, end: TortureRunOutcome | null, quit: string): Row {
+function renderRemark(progress: TortureProgress | null, end: TortureRunOutcome | null, quit: string): Row {
   if (end !== null) return [span('finished: '), span(quit, 'key'), span(' quits and prints the report')];
   return progress === null ? [] : [span(leftText(progress.leftMs))];
 }
@@ -54,7 +54,7 @@ function leftText(ms: number): string {
   return ms <= 0 ? 'time is up' : `${whole < 60 ? `${whole} s` : formatElapsedTime(whole * 1_000)} left`;
 }
 
-function numbers(progress: TortureProgress): readonly Row[] {
+function renderCounts(progress: TortureProgress): readonly Row[] {
   const { opsPerSecond, acked, unknown, leaderChanges, judged, toJudge, violations } = progress;
   return [
     labelled([
@@ -75,7 +75,7 @@ function numbers(progress: TortureProgress): readonly Row[] {
   ];
 }
 
-function standing(progress: TortureProgress | null, width: number, glyphs: Glyphs): readonly Row[] {
+function renderProgress(progress: TortureProgress | null, width: number, glyphs: Glyphs): readonly Row[] {
   if (progress === null) return [];
   const { faults, violations } = progress;
   const now: Row = [
@@ -85,24 +85,24 @@ function standing(progress: TortureProgress | null, width: number, glyphs: Glyph
   return violations.length === 0 ? [now] : [now, problemRow(violations, width, glyphs)];
 }
 
-function ending({ verdict, text, problems, folder }: TortureRunOutcome, width: number, glyphs: Glyphs): readonly Row[] {
-  const [glyph, style] = marks(verdict, glyphs);
+function renderOutcome({ verdict, text, problems, folder }: TortureRunOutcome, width: number, glyphs: Glyphs): readonly Row[] {
+  const [glyph, style] = verdictStyle(verdict, glyphs);
   const verdictRow: Row = [span(` ${glyph} `, style), span(text, style)];
-  const row: Row = problems.length === 0 ? verdictRow : [...verdictRow, span(': ', style), ...words(problems, width)];
+  const row: Row = problems.length === 0 ? verdictRow : [...verdictRow, span(': ', style), ...renderProblems(problems, width)];
   if (folder === null) return [row];
   return [row, [dim('   report, history and events: '), span(sanitizeUntrustedText(folder, width))]];
 }
 
 function problemRow(problems: readonly string[], width: number, glyphs: Glyphs): Row {
-  return [span(` ${glyphs.broken} `, 'bad'), ...words(problems, width)];
+  return [span(` ${glyphs.broken} `, 'bad'), ...renderProblems(problems, width)];
 }
 
-function words(problems: readonly string[], width: number): Row {
+function renderProblems(problems: readonly string[], width: number): Row {
   const which = problems.length < 2 ? '' : `first of ${problems.length}: `;
   return [span(`${which}${sanitizeUntrustedText(problems[0] ?? '', width)}`, 'bad')];
 }
 
-function marks(verdict: TortureVerdict, glyphs: Glyphs): readonly [glyph: string, style: Style] {
+function verdictStyle(verdict: TortureVerdict, glyphs: Glyphs): readonly [glyph: string, style: Style] {
   if (verdict === 'kept') return [glyphs.holds, 'good'];
   return verdict === 'interrupted' ? [glyphs.unknown, 'warn'] : [glyphs.broken, 'bad'];
 }

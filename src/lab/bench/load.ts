@@ -69,7 +69,7 @@ export async function runBenchmarkLoad(
   kvs: readonly BenchmarkTarget[],
   options: BenchmarkOptions,
   watcher: BenchmarkCallbacks = {},
-  run = operations(options),
+  run = createOperation(options),
 ): Promise<BenchmarkMeasurements> {
   const { clients, rate, seconds, signal, warmUpSeconds } = options;
   const startsAt = performance.now();
@@ -117,7 +117,7 @@ async function watchMeasured(
   await watcher.measured?.('end', completed());
 }
 
-function operations(options: BenchmarkOptions): BenchmarkOperation {
+function createOperation(options: BenchmarkOptions): BenchmarkOperation {
   const { mix, keys, readFrom = 'leader', valueBytes, signal } = options;
   const value = 'x'.repeat(valueBytes);
   const calls = { deadlineMs: DEADLINE_MS, signal };

@@ -20,14 +20,14 @@ export interface ResourceUsageReport {
 }
 
 /** Processor time (`busyMs`) that a benchmarked process has used up to the moment `atMs`, both in milliseconds. */
-interface Reading {
+interface CpuSample {
   readonly busyMs: number;
   readonly atMs: number;
 }
 
 interface Sample {
   readonly nodes: readonly ObservedNode[];
-  readonly self: Reading;
+  readonly self: CpuSample;
   readonly completed: number;
   readonly atMs: number;
 }
@@ -74,7 +74,7 @@ export class ResourceUsageMeter {
 }
 
 function nodeUsage(before: ObservedNode | null, { id, state, status }: ObservedNode, perMs: number): ProcessResourceUsage {
-  const share = shareOf(readingOf(before), readingOf({ status }));
+  const share = shareOf(cpuSampleOf(before), cpuSampleOf({ status }));
   return {
     node: id,
     role: state === 'up' ? (status?.role ?? 'unknown') : state,
@@ -84,13 +84,13 @@ function nodeUsage(before: ObservedNode | null, { id, state, status }: ObservedN
   };
 }
 
-function readingOf(node: Pick<ObservedNode, 'status'> | null): Reading | null {
+function cpuSampleOf(node: Pick<ObservedNode, 'status'> | null): CpuSample | null {
   const { processor, uptimeMs } = node?.status ?? {};
   if (processor === undefined || uptimeMs === undefined) return null;
   return { busyMs: processor.userMs + processor.systemMs, atMs: uptimeMs };
 }
 
-function shareOf(from: Reading | null, to: Reading | null): number | null {
+function shareOf(from: CpuSample | null, to: CpuSample | null): number | null {
   if (from === null || to === null || to.atMs <= from.atMs || to.busyMs < from.busyMs) return null;
   return (to.busyMs - from.busyMs) / (to.atMs - from.atMs);
 }

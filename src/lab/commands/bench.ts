@@ -37,7 +37,7 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation<'benc
     const first = await io.open(globals, { watch: false });
     drivers.push(first);
     for (let i = 1; i < connections; i += 1) drivers.push(await io.open(globals, { watch: false }));
-    const asked = askedLoad(load, connections, first.status().nodes.length);
+    const asked = loadSettings(load, connections, first.status().nodes.length);
     if (baseline !== null && baselineFile !== null) assertSameBenchmarkLoad(asked, baseline, baselineFile);
     const { measured, usage } = await measure(drivers, first, load, progress);
     progress.end();
@@ -99,7 +99,7 @@ async function measure(
   return { measured, usage: meter.report() };
 }
 
-function askedLoad(
+function loadSettings(
   { clients, keys, mix, rate, readFrom = 'leader', valueBytes }: BenchmarkOptions,
   connections: number,
   nodes: number,

@@ -60,13 +60,16 @@ export async function runPlainTextLesson(
   }
 }
 
-interface Ways {
+interface PlayOptions {
   readonly restart: boolean;
   readonly answer: Answer;
   readonly onShown: (page: LessonPage) => void;
 }
 
-async function runPages({ lesson, world, progress, language, signal }: PlainTextLessonOptions, options: Ways): Promise<number> {
+async function runPages(
+  { lesson, world, progress, language, signal }: PlainTextLessonOptions,
+  options: PlayOptions,
+): Promise<number> {
   const leaving = new AbortController();
   const kept = progress.of(lesson);
   let exit = LEFT;

@@ -123,7 +123,7 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
   const [only] = results;
   const rows: [string, string][] = [
     ['seeds', describeSeeds(totals)],
-    ['virtual time', `${formatElapsedTime(totals.virtualMs)} in ${formatElapsedTime(totals.elapsedMs)}${jobsWords(totals)}`],
+    ['virtual time', `${formatElapsedTime(totals.virtualMs)} in ${formatElapsedTime(totals.elapsedMs)}${describeJobs(totals)}`],
     [
       'operations',
       `${formatWithCommas(totals.ok)} ok, ${formatWithCommas(totals.failed)} refused, ${formatWithCommas(totals.unknown)} unknown; ${formatWithCommas(totals.committed)} entries committed`,
@@ -161,7 +161,7 @@ function describeRecovery({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals):
   return `99 % of the seeds served every client within ${recoveryP99Ms} ms after all faults were healed, scaled for distances (${limit})`;
 }
 
-const jobsWords = ({ jobs }: SimulationTotals): string => (jobs === 1 ? '' : `, ${jobs} seeds at a time`);
+const describeJobs = ({ jobs }: SimulationTotals): string => (jobs === 1 ? '' : `, ${jobs} seeds at a time`);
 
 function describeHistories({ seeds, historiesGivenUp, givenUpSeeds }: SimulationTotals): string {
   const judged = `${formatWithCommas(seeds - historiesGivenUp)} linearizable`;

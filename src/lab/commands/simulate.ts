@@ -28,7 +28,7 @@ const NOT_PASSED = 1;
 const BROKEN = 5;
 const INTERRUPTED = 130;
 
-interface Wanted {
+interface Settings {
   readonly seed: number;
   readonly seeds: number;
   readonly jobs: number;
@@ -39,29 +39,29 @@ interface Wanted {
 }
 
 export async function runSimulationCommand({ io, globals, flags }: CliCommandInvocation<'simulate'>): Promise<number> {
-  const wanted = wantedOf(flags);
-  if (wanted.seeds === 1 && !globals.json)
-    await printLinesOrJson(io, globals, formatSimulationOptions(generateSimOptions(wanted.seed, wanted.overrides)), null);
+  const settings = parseSettings(flags);
+  if (settings.seeds === 1 && !globals.json)
+    await printLinesOrJson(io, globals, formatSimulationOptions(generateSimOptions(settings.seed, settings.overrides)), null);
   const startedAt = performance.now();
-  const { results, interrupted } = await runAll(wanted, new ProgressBar(io.err, globals.quiet));
+  const { results, interrupted } = await runAll(settings, new ProgressBar(io.err, globals.quiet));
   const elapsedMs = performance.now() - startedAt;
   // Simulations are deterministic, so the last seed is simulated again to record its trace.
-  if (wanted.trace !== null && results.length > 0)
-    writeTrace(wanted.trace, simulationSeedAt(wanted.seed, results.length - 1), wanted.overrides);
+  if (settings.trace !== null && results.length > 0)
+    writeTrace(settings.trace, simulationSeedAt(settings.seed, results.length - 1), settings.overrides);
   const failed = results.find(({ failure }) => failure !== null);
-  if (failed !== undefined) return reportFailure(failed, wanted, { io, globals });
-  const totals = sumSimulationResults(results, { elapsedMs, jobs: wanted.jobs, overrides: wanted.overrides });
+  if (failed !== undefined) return reportFailure(failed, settings, { io, globals });
+  const totals = sumSimulationResults(results, { elapsedMs, jobs: settings.jobs, overrides: settings.overrides });
   await printLinesOrJson(io, globals, formatSimulationResults(results, totals), simulationResultsJson(results, totals));
   if (interrupted) return INTERRUPTED;
-  return hasSimulationPassed(totals, wanted.givenUp) ? 0 : NOT_PASSED;
+  return hasSimulationPassed(totals, settings.givenUp) ? 0 : NOT_PASSED;
 }
 
 /** Stops at the first violation or at an interruption. Finished seeds count in either case. */
 async function runAll(
-  { seed, seeds, jobs, overrides }: Wanted,
+  { seed, seeds, jobs, overrides }: Settings,
   progress: ProgressBar,
 ): Promise<{ readonly results: readonly SimResult[]; readonly interrupted: boolean }> {
-  // With a single seed, Ctrl-C ends the process at once: there is no finished seed to report.
+  // With a single seed, Ctrl-C ends the process immediately: there is no finished seed to report.
   const interrupt = seeds > 1 ? installInterruptHandler() : null;
   const signal = interrupt?.signal ?? new AbortController().signal;
   try {
@@ -77,7 +77,7 @@ async function runAll(
   }
 }
 
-function wantedOf(flags: ProgramFlags['simulate']): Wanted {
+function parseSettings(flags: ProgramFlags['simulate']): Settings {
   const { nodes, seconds, seeds } = flags;
   return {
     seed: flags.seed ?? randomInt(2 ** 32),
@@ -117,13 +117,13 @@ function writeTrace(path: string, seed: number, overrides: SimOptionOverrides): 
 
 async function reportFailure(
   failed: SimResult,
-  wanted: Wanted,
+  settings: Settings,
   { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
 ): Promise<number> {
   if (!globals.quiet) io.err.write('an invariant was violated; searching for the faults that cause it\n');
   const setting: SimRunOptions = { options: failed.options };
   const shrunk = shrinkFaultSchedule(setting, failed);
-  const replay = replayOf(failed.options.seed, wanted.overrides);
+  const replay = replayOf(failed.options.seed, settings.overrides);
   await printLinesOrJson(
     io,
     globals,

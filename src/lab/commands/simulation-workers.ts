@@ -27,17 +27,17 @@ export const simulationSeedAt = (first: number, index: number): number => (first
  */
 export async function simulateSeedRange(
   { first, count, signal, onDone }: SimulationSeedRange,
-  lanes: readonly SimulationWorker[],
+  workers: readonly SimulationWorker[],
 ): Promise<readonly SimResult[]> {
   const results = new Map<number, SimResult>();
   const interrupted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }));
   let next = 0;
   let end = count;
-  const work = async (lane: SimulationWorker): Promise<void> => {
+  const work = async (worker: SimulationWorker): Promise<void> => {
     while (next < end && !signal.aborted) {
       const index = next;
       next += 1;
-      const result = await Promise.race([lane.run(simulationSeedAt(first, index)), interrupted]);
+      const result = await Promise.race([worker.run(simulationSeedAt(first, index)), interrupted]);
       if (result === null) return;
       results.set(index, result);
       if (result.failure !== null) end = Math.min(end, index + 1);
@@ -45,9 +45,9 @@ export async function simulateSeedRange(
     }
   };
   try {
-    await Promise.all(lanes.map(work));
+    await Promise.all(workers.map(work));
   } finally {
-    for (const lane of lanes) lane.close();
+    for (const worker of workers) worker.close();
   }
   const inOrder: SimResult[] = [];
   for (let result = results.get(0); result !== undefined && inOrder.length < end; result = results.get(inOrder.length)) {

@@ -57,9 +57,9 @@ export class Timeline {
     return this.#moves;
   }
 
-  /** Takes the next move. If that lies after the time `end`, only waits until then and returns false. */
+  /** Takes the next move. If that is after the time `end`, only waits until then and returns false. */
   async forward(end = Number.POSITIVE_INFINITY): Promise<boolean> {
-    const run = this.#unbroken();
+    const run = this.#validRun();
     const move = this.#moves[run.step] ?? STEP;
     if (!(await run.play(move, Math.floor(end - run.movedAt + EPSILON_MS)))) return false;
     await this.#note(move);
@@ -74,9 +74,9 @@ export class Timeline {
     return true;
   }
 
-  /** Carries out a statement here, which ends the moves that were taken back. */
+  /** Executes a statement here, which ends the moves that were taken back. */
   async act(line: string): Promise<StatementMove> {
-    const run = this.#unbroken();
+    const run = this.#validRun();
     const move = { waitMs: run.waitedMs, line };
     await run.play(move);
     this.#moves.length = run.step - 1;
@@ -91,7 +91,7 @@ export class Timeline {
     );
     const step = Math.max(0, found);
     const run = await DebugRun.open(this.#cluster, this.setup);
-    // The last move is always traced, since that tells whether it has news.
+    // The last move is always traced, since the trace shows whether anything new happened.
     this.#traces = this.#traces.filter((trace) => trace.step < step);
     const trace = this.#traces.at(-1);
     if (trace !== undefined) await run.replayUntraced(this.#moves.slice(0, trace.step), trace.log);
@@ -134,7 +134,7 @@ export class Timeline {
     if (this.#traces.push({ step, log: log.copy() }) > TRACE_COPIES) this.#traces.shift();
   }
 
-  #unbroken(): DebugRun {
+  #validRun(): DebugRun {
     if (this.#run.violation === null) return this.#run;
     throw new UsageError('An invariant is violated. Save the run for a bug report, or step back.');
   }

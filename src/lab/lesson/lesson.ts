@@ -54,13 +54,13 @@ export type LessonStep =
   | LessonWaitStep
   | PredictionCheckStep
   | LessonAnimationStep;
-interface Of<Type extends string> {
+interface StepOf<Type extends string> {
   readonly type: Type;
   readonly text: BilingualText;
   readonly scene?: LessonConsoleView;
 }
 
-export type LessonExplainStep = Of<'explain'>;
+export type LessonExplainStep = StepOf<'explain'>;
 
 /** `because` explains why this answer did not come true; null for one that always does. */
 export interface PredictionChoice {
@@ -69,30 +69,30 @@ export interface PredictionChoice {
   readonly because: BilingualText | null;
 }
 
-export interface ChoicePredictionStep extends Of<'ask'> {
+export interface ChoicePredictionStep extends StepOf<'ask'> {
   readonly id: string;
   readonly choices: readonly PredictionChoice[] | ((facts: LessonObservations) => readonly PredictionChoice[]);
 }
 
-export interface NumberPredictionStep extends Of<'guess'> {
+export interface NumberPredictionStep extends StepOf<'guess'> {
   readonly id: string;
   readonly unit: BilingualText;
   readonly most: number;
 }
 
 /** A lesson step that executes statements of the scenario language without a pause between them. */
-export interface LessonActionStep extends Of<'do'> {
+export interface LessonActionStep extends StepOf<'do'> {
   readonly statements: readonly string[];
 }
 
 /** Waits for conditions such as `all agree`, or until a function of the recorded events returns true. */
-export interface LessonWaitStep extends Of<'observe'> {
+export interface LessonWaitStep extends StepOf<'observe'> {
   readonly until: readonly string[] | ((facts: LessonObservations) => boolean);
   /** Statements that the lesson executes as soon as the awaited conditions hold, for example `let first = leader`. */
   readonly statements?: readonly string[];
 }
 
-export interface PredictionCheckStep extends Of<'compare'> {
+export interface PredictionCheckStep extends StepOf<'compare'> {
   readonly of: string;
   /** Returns what has happened on the cluster, to judge the learner's prediction; null if it is not known yet. */
   readonly outcome: (facts: LessonObservations) => LessonActualOutcome | null;
@@ -105,7 +105,7 @@ export interface LessonActualOutcome {
   readonly text: BilingualText;
 }
 
-export interface LessonAnimationStep extends Of<'watch'> {
+export interface LessonAnimationStep extends StepOf<'watch'> {
   readonly play: (play: LessonAnimationContext) => AsyncGenerator<LessonDrawing, void>;
 }
 
@@ -118,6 +118,6 @@ export interface LessonAnimationContext {
   readonly world: ScenarioEnvironment;
   readonly facts: LessonObservations;
   readonly signal: AbortSignal;
-  /** Waits between two drawings of a lesson's animation. Resolves at once if the learner has asked to see its end. */
+  /** Waits between two drawings of a lesson's animation. Resolves immediately if the learner has asked to see its end. */
   readonly pause: (ms: number) => Promise<void>;
 }

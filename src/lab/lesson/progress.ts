@@ -18,15 +18,15 @@ const VERDICTS: readonly string[] = ['right', 'close', 'wrong', 'other'] satisfi
 export function parseLessonProgress(json: unknown, lesson: Lesson): LessonProgressState {
   if (typeof json !== 'object' || json === null) return INITIAL_LESSON_PROGRESS;
   const found = new Map<string, unknown>(Object.entries(json));
-  const part = placeIn(found.get('part'), lesson.parts.length);
-  const step = placeIn(found.get('step'), lesson.parts[part]?.steps.length ?? 0);
-  const verdicts = Object.entries(wordsOf(found.get('verdicts'))).filter((pair): pair is [string, PredictionVerdict] =>
+  const part = parsePosition(found.get('part'), lesson.parts.length);
+  const step = parsePosition(found.get('step'), lesson.parts[part]?.steps.length ?? 0);
+  const verdicts = Object.entries(parseStrings(found.get('verdicts'))).filter((pair): pair is [string, PredictionVerdict] =>
     isVerdict(pair[1]),
   );
   return {
     part,
     step,
-    predictions: wordsOf(found.get('predictions')),
+    predictions: parseStrings(found.get('predictions')),
     verdicts: Object.fromEntries(verdicts),
     done: found.get('done') === true,
   };
@@ -38,11 +38,11 @@ export function isLessonStarted({ part, step }: LessonProgressState): boolean {
 
 const isVerdict = (word: string): word is PredictionVerdict => VERDICTS.includes(word);
 
-function placeIn(value: unknown, count: number): number {
+function parsePosition(value: unknown, count: number): number {
   return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < count ? value : 0;
 }
 
-function wordsOf(value: unknown): Readonly<Record<string, string>> {
+function parseStrings(value: unknown): Readonly<Record<string, string>> {
   if (typeof value !== 'object' || value === null) return {};
   const words = Object.entries(value).filter((pair): pair is [string, string] => typeof pair[1] === 'string');
   return Object.fromEntries(words);

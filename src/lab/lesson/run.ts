@@ -78,7 +78,7 @@ export class LessonRun {
     let first = isLessonStarted(progress) ? progress.step : 0;
     for (let part = progress.part; part < lesson.parts.length; ) {
       try {
-        await this.#carryOut(part, first);
+        await this.#execute(part, first);
         part += 1;
       } catch (error) {
         if (!(error instanceof RepeatPart)) throw error;
@@ -96,13 +96,13 @@ export class LessonRun {
     return restoreClusterAfterLesson(this.#start.world, this.#start.lesson);
   }
 
-  async #carryOut(index: number, first: number): Promise<void> {
+  async #execute(index: number, first: number): Promise<void> {
     const { lesson } = this.#start;
     const part = lesson.parts[index];
     if (part === undefined) return;
     this.#part = index;
     this.#step = first;
-    this.#turn({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
+    this.#turnPage({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
     this.#runner.close();
     this.#runner = new LessonPartRunner(this.#start.world, lesson);
     this.#hasBegun = false;
@@ -134,7 +134,7 @@ export class LessonRun {
   /** Repeats the commands of an earlier step without pauses, so that a resumed lesson finds the right state. */
   async #replay(step: LessonStep): Promise<void> {
     this.#hasBegun ||= step.type === 'do';
-    if (step.type === 'do') await this.#statements(step.statements);
+    if (step.type === 'do') await this.#runStatements(step.statements);
     else if (step.type === 'observe') await this.#await(step);
     else if (step.type === 'watch') {
       this.#skipsPauses = true;
@@ -152,7 +152,7 @@ export class LessonRun {
       case 'guess':
         return this.#guess(step);
       case 'do':
-        return this.#do(step);
+        return this.#runStep(step);
       case 'observe':
         this.#page(step, { kind: 'busy', waiting: '' });
         return this.#await(step);
@@ -184,13 +184,13 @@ export class LessonRun {
     this.#book.write({ chosen: this.#predictions[step.id] ?? null });
   }
 
-  async #do(step: LessonActionStep): Promise<void> {
+  async #runStep(step: LessonActionStep): Promise<void> {
     const statements = step.statements.map((text): PageStatement => ({ text, state: 'to-do', lines: [] }));
     this.#page(step, { kind: 'ready', statements });
     await this.#enter();
     this.#book.write({ kind: 'busy' });
     await this.#begin();
-    await this.#statements(step.statements, statements);
+    await this.#runStatements(step.statements, statements);
     if (this.#continuesByItself()) return;
     this.#book.write({ kind: 'done' });
     await this.#enter();
@@ -202,7 +202,7 @@ export class LessonRun {
     return next?.type === 'observe' || next?.type === 'compare';
   }
 
-  async #statements(statements: readonly string[], shown: readonly PageStatement[] | null = null): Promise<void> {
+  async #runStatements(statements: readonly string[], shown: readonly PageStatement[] | null = null): Promise<void> {
     const list = [...(shown ?? [])];
     const mark = (index: number, change: Partial<PageStatement>): void => {
       const statement = list[index];
@@ -233,7 +233,7 @@ export class LessonRun {
         if (problem !== null) await this.#showProblem(null);
       }
     }
-    await this.#statements(step.statements ?? []);
+    await this.#runStatements(step.statements ?? []);
   }
 
   async #compare(step: PredictionCheckStep): Promise<void> {
@@ -297,7 +297,7 @@ export class LessonRun {
     const { failed, notYet, repeat } = LESSON_INTERFACE_TEXTS;
     const words =
       problem === null ? notYet : bilingual(`${failed.en}: ${problem}. ${repeat.en}`, `${failed.zh}（${problem}）。${repeat.zh}`);
-    this.#turn({ kind: 'trouble', words, repeats: true });
+    this.#turnPage({ kind: 'trouble', words, repeats: true });
     await this.#input(() => false);
     throw new RepeatPart();
   }
@@ -314,15 +314,15 @@ export class LessonRun {
     const remember = this.#say(this.#start.lesson.remember);
     const { debug } = this.#start.lesson;
     const words = debug === undefined ? score : LESSON_INTERFACE_TEXTS.withDebugger(score, debug);
-    this.#turn({ kind: 'end', words, part: this.#say(LESSON_INTERFACE_TEXTS.end), remember });
+    this.#turnPage({ kind: 'end', words, part: this.#say(LESSON_INTERFACE_TEXTS.end), remember });
     await this.#enter();
   }
 
   #page(step: LessonStep, fields: Omit<Fields, 'words'> & { readonly words?: BilingualText }): void {
-    this.#turn({ words: step.text, scene: step.scene ?? null, ...fields });
+    this.#turnPage({ words: step.text, scene: step.scene ?? null, ...fields });
   }
 
-  #turn({ words, ...fields }: Fields): void {
+  #turnPage({ words, ...fields }: Fields): void {
     const { lesson, language } = this.#start;
     const before = lesson.parts.slice(0, this.#part).reduce((sum, { steps }) => sum + steps.length, 0);
     const of = lesson.parts.reduce((sum, { steps }) => sum + steps.length, 0);

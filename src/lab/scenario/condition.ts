@@ -50,14 +50,14 @@ const EXAMPLES = ['a leader', 'no leader', 'n2 is leader', 'all agree', 'n2 has 
 
 export function parseScenarioCondition(text: string): ScenarioCondition {
   const words = text.trim();
-  const condition = aboutLeaders(words) ?? aboutStores(words) ?? aboutLogs(words) ?? aboutNodes(words);
+  const condition = parseLeaders(words) ?? parseStores(words) ?? parseLogs(words) ?? parseNodes(words);
   if (condition !== null) return condition;
   throw new UsageError(`"${words}" is not a condition`, {
     next: `try ${EXAMPLES.map((each) => `"${each}"`).join(', ')}; docs/guides/scenarios.md lists all`,
   });
 }
 
-function aboutLeaders(text: string): ScenarioCondition | null {
+function parseLeaders(text: string): ScenarioCondition | null {
   if (text === 'no leader') return { type: 'no-leader' };
   if (text === 'an elected leader') return { type: 'elected' };
   if (text === 'a split vote') return { type: 'split-vote' };
@@ -68,7 +68,7 @@ function aboutLeaders(text: string): ScenarioCondition | null {
   return match === null ? null : { type: 'leader', among: match[1] ?? 'all' };
 }
 
-function aboutLogs(text: string): ScenarioCondition | null {
+function parseLogs(text: string): ScenarioCondition | null {
   const [, committed] = /^(\S+=\S+) is committed$/.exec(text) ?? [];
   if (committed !== undefined) return { type: 'committed', entry: committed };
   const [, nodes = '', verb = '', entry] = /^(\S.*?) (has|have|lacks?) (\S+=\S+)$/.exec(text) ?? [];
@@ -76,14 +76,14 @@ function aboutLogs(text: string): ScenarioCondition | null {
   return { type: 'in-log', entry, nodes: nodes === 'a majority' ? null : nodes, not: verb.startsWith('lack') };
 }
 
-function aboutStores(text: string): ScenarioCondition | null {
+function parseStores(text: string): ScenarioCondition | null {
   const absent = /^(\S+) is absent on (\S.*)$/.exec(text);
   if (absent !== null) return { type: 'value', key: absent[1] ?? '', value: null, nodes: absent[2] ?? '' };
   const match = /^(\S+) = (\S+) on (\S.*)$/.exec(text);
   return match === null ? null : { type: 'value', key: match[1] ?? '', value: match[2] ?? '', nodes: match[3] ?? '' };
 }
 
-function aboutNodes(text: string): ScenarioCondition | null {
+function parseNodes(text: string): ScenarioCondition | null {
   const match = /^(\S.*?) (agrees?|follows?|has|have|is|are)(?: (\S.*))?$/.exec(text);
   const [, nodes = '', verb = '', rest = ''] = match ?? [];
   if (match === null) return null;
@@ -99,10 +99,10 @@ function aboutNodes(text: string): ScenarioCondition | null {
       count: entries[1] === 'no' ? 0 : parseIntegerInRange(entries[1] ?? '', 'the number', 0, 100_000),
     };
   }
-  return standing(nodes, rest);
+  return parseRole(nodes, rest);
 }
 
-function standing(nodes: string, rest: string): ScenarioCondition {
+function parseRole(nodes: string, rest: string): ScenarioCondition {
   const not = rest.startsWith('not ');
   const word = not ? rest.slice(4) : rest;
   const found = SCENARIO_NODE_STATES.find((each) => each === word || `${each}s` === word);

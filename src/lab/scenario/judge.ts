@@ -33,29 +33,32 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, stage
     case 'snapshot':
       return stage.views(condition.nodes).every(({ status }) => (status?.snapshotIndex ?? 0) > 0 !== condition.not);
     case 'entries':
-      return everyOne(
+      return holdsOnAll(
         stage.views(condition.nodes),
         async ({ id, status }) => status !== null && (await stage.entries(id))?.length === condition.count,
       );
     case 'in-log': {
       const test = async (id: NodeId): Promise<boolean> =>
         (await stage.entries(id))?.some((row) => describeEntry(row) === condition.entry) === !condition.not;
-      return condition.nodes === null ? majority(stage, test) : everyOne(stage.nodes(condition.nodes), test);
+      return condition.nodes === null ? holdsOnMajority(stage, test) : holdsOnAll(stage.nodes(condition.nodes), test);
     }
     case 'committed':
-      return !(await everyOne(stage.status.nodes, async ({ id, status }) => {
+      return !(await holdsOnAll(stage.status.nodes, async ({ id, status }) => {
         const isCommitted = (row: LogRow): boolean =>
           row.index <= (status?.commitIndex ?? 0) && describeEntry(row) === condition.entry;
         return (await stage.entries(id))?.some(isCommitted) !== true;
       }));
     case 'can-win':
-      return everyOne(stage.nodes(condition.nodes), (id) => majority(stage, (voter) => wouldVote(stage, voter, id)));
+      return holdsOnAll(stage.nodes(condition.nodes), (id) => holdsOnMajority(stage, (voter) => wouldVote(stage, voter, id)));
     case 'would-vote':
-      return everyOne(stage.nodes(condition.nodes), (voter) => wouldVote(stage, voter, stage.node(condition.candidate)));
+      return holdsOnAll(stage.nodes(condition.nodes), (voter) => wouldVote(stage, voter, stage.node(condition.candidate)));
     case 'split-vote':
       return describeSplitVote(stage.status) !== null;
     case 'value':
-      return everyOne(stage.nodes(condition.nodes), async (id) => (await valueAt(stage, id, condition.key)) === condition.value);
+      return holdsOnAll(
+        stage.nodes(condition.nodes),
+        async (id) => (await valueAt(stage, id, condition.key)) === condition.value,
+      );
     default:
       return assertUnreachable(condition);
   }
@@ -114,13 +117,13 @@ async function wouldVote(stage: ScenarioContext, voter: NodeId, candidate: NodeI
   return own !== null && other !== null && isLogAtLeastAsUpToDate(other.at(-1) ?? start, own.at(-1) ?? start);
 }
 
-async function majority(stage: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
+async function holdsOnMajority(stage: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
   const voters = listVoters(stage.status);
   const results = await Promise.all(voters.map(test));
   return 2 * results.filter(Boolean).length > voters.length;
 }
 
-async function everyOne<T>(nodes: readonly T[], test: (node: T) => Promise<boolean>): Promise<boolean> {
+async function holdsOnAll<T>(nodes: readonly T[], test: (node: T) => Promise<boolean>): Promise<boolean> {
   for (const node of nodes) if (!(await test(node))) return false;
   return true;
 }

@@ -1,6 +1,6 @@
 /**
- * The steps in which the Raft paper tells its examples: a whole election, and the replication of a log to one node. The nodes
- * exchange their real messages, while all clocks stand still and other messages wait. Each step returns what came of it.
+ * The steps in which the Raft paper presents its examples: a whole election, and the replication of a log to one node. The nodes
+ * exchange their real messages, while all clocks are stopped and other messages wait. Each step returns its result.
  */
 
 import type { NodeId } from '../../base/brand.ts';

@@ -28,7 +28,7 @@ export class LiveEnvironment implements ScenarioEnvironment {
   #lookedAt = 0;
 
   constructor(options: LiveEnvironmentOptions) {
-    this.driver = driverWith(options.driver, { status: () => this.#fresh() });
+    this.driver = driverWith(options.driver, { status: () => this.#currentStatus() });
     this.#options = options;
   }
 
@@ -96,7 +96,7 @@ export class LiveEnvironment implements ScenarioEnvironment {
   }
 
   /** A node's status from before the last poll counts as missing: the node may have restarted since. */
-  #fresh(): ClusterStatus {
+  #currentStatus(): ClusterStatus {
     const cluster = this.#options.driver.status();
     const nodes = cluster.nodes.map((node) => {
       const isOld = node.state === 'up' && (node.seenAt ?? 0) < this.#lookedAt;

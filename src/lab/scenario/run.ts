@@ -72,7 +72,7 @@ function withNodeNames(audience: ScenarioCallbacks, cast: Cast, world: ScenarioE
 
 const START_TIMEOUT_MS = 15_000;
 
-/** Carries out the `cluster` statement. `literal`: the node ids that the output may use. */
+/** Executes the `cluster` statement. `literal`: the node ids that the output may use. */
 export async function beginScenario(
   world: ScenarioEnvironment,
   leader: string | null,
@@ -108,7 +108,7 @@ class ScenarioRun {
     this.#legacyOutput = [];
     for (const sentence of sentences) {
       await this.#audience.onSentence?.(sentence);
-      const lines = await this.#carryOut(sentence);
+      const lines = await this.#execute(sentence);
       if (lines.length > 0) await this.#audience.onOutput?.(lines);
       output.push(...lines);
     }
@@ -122,7 +122,7 @@ class ScenarioRun {
     throw new ScenarioFailure(this.#script.file, line, 'the output differs from the expected output', seen);
   }
 
-  async #carryOut({ statement, line, text }: ScenarioLine): Promise<readonly string[]> {
+  async #execute({ statement, line, text }: ScenarioLine): Promise<readonly string[]> {
     const { file } = this.#script;
     try {
       if (statement.type === 'say') return [];

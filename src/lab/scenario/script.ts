@@ -49,7 +49,7 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
     at += 1;
   }
   checkGoals(file, blocks);
-  return { file, title: titleOf(lines), shape: shapeOf(file, blocks), blocks };
+  return { file, title: titleOf(lines), shape: clusterSpecOf(file, blocks), blocks };
 }
 
 /** A goal without an `expect` would be reached before the student has done anything. */
@@ -76,7 +76,7 @@ function titleOf(lines: readonly string[]): string {
 }
 
 /** The cluster must be declared in the first statement, so that every scenario starts from a known state. */
-function shapeOf(file: string, blocks: readonly ScenarioBlock[]): ScenarioClusterSpec {
+function clusterSpecOf(file: string, blocks: readonly ScenarioBlock[]): ScenarioClusterSpec {
   const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
   const [first, ...others] = statements;
   if (first?.statement.type !== 'cluster')

@@ -97,7 +97,7 @@ export class ScenarioContext {
 }
 
 /**
- * On real processes, a rival candidate sometimes deposes a new leader at once. Leaves out the only entry of such a leader, so
+ * On real processes, a rival candidate sometimes deposes a new leader immediately. Leaves out the only entry of such a leader, so
  * that the log is the same in every run.
  */
 export function withoutBriefLeaders(rows: readonly LogRow[], ledTerms: ReadonlySet<number>): readonly LogRow[] {

@@ -15,7 +15,7 @@ export interface VirtualControls {
   control(verb: FlightVerb, id: number): Promise<void>;
   timeOut(node: NodeId): Promise<void>;
   /**
-   * Runs until nothing more happens, while all clocks stand still and only the messages that `gate` admits arrive. The others
+   * Runs until nothing more happens, while all clocks are stopped and only the messages that `gate` admits arrive. The others
    * arrive when ordinary time passes.
    */
   runOnly(gate: FlightGate): Promise<void>;

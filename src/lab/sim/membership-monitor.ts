@@ -48,9 +48,9 @@ export class MembershipMonitor {
 
   sent(message: RaftMessage): void {
     const { from, term, to } = message;
-    if (message.type === 'vote-reply' && message.granted && !message.preVote) this.#of(term).votes.add(`${from}>${to}`);
+    if (message.type === 'vote-reply' && message.granted && !message.preVote) this.#recordOf(term).votes.add(`${from}>${to}`);
     if (message.type !== 'append-reply' || message.matched === null) return;
-    const { acknowledged } = this.#of(term);
+    const { acknowledged } = this.#recordOf(term);
     acknowledged.set(from, Math.max(acknowledged.get(from) ?? 0, message.matched));
   }
 
@@ -59,7 +59,7 @@ export class MembershipMonitor {
       this.#checkRemoved(status);
       this.#checkJointQuorums(status);
     }
-    for (const entry of this.#newEntries(status, log)) if (entry.kind === 'config') this.#appended(entry, status, log);
+    for (const entry of this.#newEntries(status, log)) if (entry.kind === 'config') this.#onAppend(entry, status, log);
     if (this.#entries.length === 0) return;
     const { id, configuration } = status;
     const held = this.#find(status, log);
@@ -70,7 +70,7 @@ export class MembershipMonitor {
   }
 
   #checkRemoved({ id, lastIndex, term }: RaftStatus): void {
-    const before = this.#of(term).leader;
+    const before = this.#recordOf(term).leader;
     const newest = this.heldBy(id).at(-1);
     if (before === null || newest?.term !== term || newest.index > before.commitIndex || lastIndex === before.lastIndex) return;
     assert(membersOf(newest.configuration).includes(id), 'a leader steps down when its removal is committed', () => ({
@@ -81,7 +81,7 @@ export class MembershipMonitor {
 
   #checkJointQuorums(status: RaftStatus): void {
     const { id, term, commitIndex, durableIndex } = status;
-    const record = this.#of(term);
+    const record = this.#recordOf(term);
     const before = record.leader;
     record.leader = status;
     // In a turn, a leader counts acknowledgements before it appends a configuration.
@@ -100,7 +100,7 @@ export class MembershipMonitor {
 
   /** Entries that no node had before, so this one has appended them as leader. */
   #newEntries({ compactedIndex, lastIndex, lastTerm }: RaftStatus, log: Log): readonly LogEntry[] {
-    const record = this.#of(lastTerm);
+    const record = this.#recordOf(lastTerm);
     const entries: LogEntry[] = [];
     for (let index: number = lastIndex; index > Math.max(record.readIndex, compactedIndex); index -= 1) {
       const [entry] = log.entries(asLogIndex(index), 1);
@@ -111,7 +111,7 @@ export class MembershipMonitor {
     return entries;
   }
 
-  #appended({ data, index, term }: LogEntry, status: RaftStatus, log: Log): void {
+  #onAppend({ data, index, term }: LogEntry, status: RaftStatus, log: Log): void {
     const { id, commitIndex } = status;
     const configuration: MembershipConfiguration = JSON.parse(data);
     const held = this.#find(status, log);
@@ -140,7 +140,7 @@ export class MembershipMonitor {
     });
   }
 
-  #of(term: number): TermRecord {
+  #recordOf(term: number): TermRecord {
     this.#terms[term] ??= { readIndex: 0, acknowledged: new Map(), votes: new Set(), leader: null };
     return this.#terms[term];
   }

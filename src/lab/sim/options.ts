@@ -275,14 +275,14 @@ function drawUse(
   return { readsAnywhere: drawReadsAnywhere(seed), transactions: use !== null && etcdApi === true ? { ...use, etcdApi } : use };
 }
 
-/** Uses a random stream of its own, so that the other draws of the seed do not change. */
+/** Uses its own random stream, so that the other draws of the seed do not change. */
 function drawReadsAnywhere(seed: number): number {
   const random = createSeededRandom(seed).fork('reads anywhere');
   if (random.next() >= 0.25) return 0;
   return random.next() < 0.5 ? 1 : 0.5;
 }
 
-/** How many entries stay unpacked, which has no visible effect. Uses a random stream of its own. */
+/** How many entries stay unpacked, which has no visible effect. Uses its own random stream. */
 function drawLooseEntries(seed: number): number {
   return [0, 5, LIMITS.looseEntries][createSeededRandom(seed).fork('loose entries').integer(0, 3)] ?? 0;
 }
@@ -351,7 +351,7 @@ function firstStartWords({ delaysMs, isConfirmed }: SimClusterFirstStartPlan): s
   return `${lastMs === 0 ? 'all at once' : `within ${lastMs} ms`}, ${isConfirmed ? 'confirmed as a new cluster' : 'unconfirmed'}`;
 }
 
-function transactionWords({ transactions }: SimOptions): string {
+function describeTransactions({ transactions }: SimOptions): string {
   if (transactions === null) return 'none';
   const { byteValues, leaseTtlMs, share } = transactions;
   const [least, most] = leaseTtlMs;
@@ -377,7 +377,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
       `${options.attemptMs} ms for an answer, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of messages astray`,
     ],
     ['operations', mix.join(', ')],
-    ['transactions', transactionWords(options)],
+    ['transactions', describeTransactions(options)],
     ['reads', `${options.readsAnywhere * 100} % put to any node`],
     [
       'leases',

@@ -11,7 +11,7 @@ export interface SimTraceLine {
 }
 
 /** A line of the simulation's trace. A Raft message in it is converted to text only when the text is needed. */
-interface Noted extends Omit<SimTraceLine, 'what'> {
+interface TraceNote extends Omit<SimTraceLine, 'what'> {
   readonly what: string | RaftMessage;
 }
 
@@ -19,7 +19,7 @@ const KEPT_LINES = 60;
 
 export class SimTrace {
   readonly #hash = new StateHasher();
-  readonly #last: Noted[] = [];
+  readonly #last: TraceNote[] = [];
   readonly #now: () => number;
   readonly #sink: ((line: SimTraceLine) => void) | null;
   #steps = 0;
@@ -71,6 +71,6 @@ export class SimTrace {
   }
 }
 
-function toTraceLine({ step, atMs, who, what }: Noted): SimTraceLine {
+function toTraceLine({ step, atMs, who, what }: TraceNote): SimTraceLine {
   return { step, atMs, who, what: typeof what === 'string' ? what : describeRaftMessage(what) };
 }

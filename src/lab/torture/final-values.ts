@@ -33,10 +33,12 @@ export function describeUnexpectedValues(
 ): readonly string[] {
   return settled.flatMap(({ key, allowed }) => {
     const value = found.get(key) ?? null;
-    return allowed.includes(value) ? [] : [`${key} was ${shown(allowed[0] ?? null)} and is ${shown(value)} in the end`];
+    return allowed.includes(value)
+      ? []
+      : [`${key} was ${formatValue(allowed[0] ?? null)} and is ${formatValue(value)} in the end`];
   });
 }
 
-function shown(value: string | null): string {
+function formatValue(value: string | null): string {
   return value === null ? 'absent' : JSON.stringify(value.length > 24 ? `${value.slice(0, 24)}…` : value);
 }

@@ -30,7 +30,7 @@ export class TortureClusterObserver {
     this.#stop = [
       driver.onStatus(() => this.#poll()),
       driver.onEvent((event) => {
-        if (event.time >= past) this.#heard(event);
+        if (event.time >= past) this.#onEvent(event);
       }),
     ];
   }
@@ -79,7 +79,7 @@ export class TortureClusterObserver {
     }
   }
 
-  #heard(event: ClusterEvent): void {
+  #onEvent(event: ClusterEvent): void {
     if (this.events.length < REMEMBERED) this.events.push(event);
     const { raft } = event;
     if (raft?.type === 'snapshot' && raft.state !== 'sending') this.snapshots[raft.state] += 1;

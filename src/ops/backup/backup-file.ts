@@ -61,8 +61,8 @@ async function readBackupFile<T>(
   } catch (error) {
     if (error instanceof UsageError) throw error;
     if (error instanceof Error && 'syscall' in error) throw new UsageError(`cannot read ${path}: ${error.message}`);
-    const place = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
+    const position = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
     const detail = errorMessageOf(error);
-    throw new Error(`${path === '-' ? 'standard input' : path} is not a valid backup: ${place}: ${detail}`);
+    throw new Error(`${path === '-' ? 'standard input' : path} is not a valid backup: ${position}: ${detail}`);
   }
 }

@@ -12,10 +12,10 @@ import { printLinesOrJson } from '../terminal/print.ts';
 
 /** Inspects a stopped node's disk and prints what is on it. Resolves with exit code 5 if anything is damaged, else 0. */
 export async function runInspectCommand({ io, globals, args, flags }: CliCommandInvocation<'inspect'>): Promise<number> {
-  const found = await readStoppedNodeData(args[0] ?? '.');
-  const newest = newestEntries(found, flags.entries);
-  await printLinesOrJson(io, globals, linesOf(found, newest), jsonOf(found, newest));
-  return found.damage.length === 0 ? 0 : 5;
+  const data = await readStoppedNodeData(args[0] ?? '.');
+  const newest = newestEntries(data, flags.entries);
+  await printLinesOrJson(io, globals, toLines(data, newest), toJson(data, newest));
+  return data.damage.length === 0 ? 0 : 5;
 }
 
 function newestEntries({ entries, last }: DataDirectoryInspection, count: number): readonly LogEntry[] {
@@ -24,8 +24,8 @@ function newestEntries({ entries, last }: DataDirectoryInspection, count: number
   return newest;
 }
 
-function linesOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): readonly string[] {
-  const { owner, hardState, snapshot, snapshots, segments, entries, offset, last, commitIndex } = found;
+function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): readonly string[] {
+  const { owner, hardState, snapshot, snapshots, segments, entries, offset, last, commitIndex } = data;
   const bytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const vote = hardState === null ? 'lost' : `${hardState.term}, voted for ${hardState.votedFor ?? 'nobody'}`;
   const range = entries.length === 0 ? `no entry after ${offset.index}` : `entries ${offset.index + 1} to ${last.index}`;
@@ -33,11 +33,11 @@ function linesOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): r
     snapshot === null ? [] : [`${formatCountWithNoun(snapshot.machine.size, 'key')} at revision ${snapshot.machine.revision}`];
   const rows = [
     ['node', `${owner.nodeId} of cluster ${owner.clusterId}`],
-    ['data', found.dir],
+    ['data', data.dir],
     ['term', hardState?.repairFrom == null ? vote : `${vote}; it repairs its log and has no vote`],
     ['log', `${range}, last of term ${last.term}, committed up to ${commitIndex} or more`],
     ['', `${formatCountWithNoun(segments.length, 'segment')}, ${formatByteSize(bytes)}`],
-    ['members', describeMembers(found.configuration)],
+    ['members', describeMembers(data.configuration)],
     ...snapshots.map(({ last: end, sizeBytes }, i) => [
       i === 0 ? 'snapshots' : '',
       [
@@ -45,10 +45,10 @@ function linesOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): r
         ...(i === snapshots.length - 1 ? state : []),
       ].join(', '),
     ]),
-    ...(found.tornBytes === 0
+    ...(data.tornBytes === 0
       ? []
-      : [['unfinished', `${formatByteSize(found.tornBytes)} of an unfinished write that was never acknowledged`]]),
-    ...found.damage.map((damage, i) => [i === 0 ? 'DAMAGE' : '', describeStorageDamage(damage)]),
+      : [['unfinished', `${formatByteSize(data.tornBytes)} of an unfinished write that was never acknowledged`]]),
+    ...data.damage.map((damage, i) => [i === 0 ? 'DAMAGE' : '', describeStorageDamage(damage)]),
   ];
   const log = newest.map(formatRaftLogRow).map(({ index, term, text }) => [String(index), `term ${term}`, text]);
   return [...alignTextColumns(rows), ...(log.length === 0 ? [] : ['', 'newest entries', ...alignTextColumns(log, [0])])];
@@ -67,12 +67,12 @@ function describeMembers(configuration: MembershipConfiguration | null): string 
   return [voters.join(', '), ...others].join('; ');
 }
 
-function jsonOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): object {
-  const { owner, hardState, snapshot, entries, offset, last } = found;
+function toJson(data: DataDirectoryInspection, newest: readonly LogEntry[]): object {
+  const { owner, hardState, snapshot, entries, offset, last } = data;
   return {
     node: owner.nodeId,
     clusterId: owner.clusterId,
-    dir: found.dir,
+    dir: data.dir,
     term: hardState?.term ?? null,
     votedFor: hardState?.votedFor ?? null,
     repairing: hardState?.repairFrom != null,
@@ -80,14 +80,14 @@ function jsonOf(found: DataDirectoryInspection, newest: readonly LogEntry[]): ob
       first: entries.length === 0 ? null : offset.index + 1,
       last: last.index,
       lastTerm: last.term,
-      committed: found.commitIndex,
+      committed: data.commitIndex,
     },
-    segments: found.segments,
-    snapshots: found.snapshots.map(({ file, last: end, sizeBytes }) => ({ file, index: end.index, term: end.term, sizeBytes })),
+    segments: data.segments,
+    snapshots: data.snapshots.map(({ file, last: end, sizeBytes }) => ({ file, index: end.index, term: end.term, sizeBytes })),
     state: snapshot === null ? null : { keys: snapshot.machine.size, revision: snapshot.machine.revision },
-    members: found.configuration,
-    tornBytes: found.tornBytes,
-    damage: found.damage,
+    members: data.configuration,
+    tornBytes: data.tornBytes,
+    damage: data.damage,
     entries: newest.map(formatRaftLogRow),
   };
 }

@@ -18,9 +18,9 @@ export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus,
   const errors = new Map<NodeId, RpcError['kind']>();
   await Promise.all(
     answering.map(async ({ id }) => {
-      const answer = await askForCredentials(admin, id, timeoutMs);
-      if (answer instanceof RpcError) errors.set(id, answer.kind);
-      else credentials.set(id, answer);
+      const response = await askForCredentials(admin, id, timeoutMs);
+      if (response instanceof RpcError) errors.set(id, response.kind);
+      else credentials.set(id, response);
     }),
   );
   const dir = cluster.operatorDir;

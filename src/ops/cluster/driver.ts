@@ -213,7 +213,7 @@ export interface SafetyChecks {
 
 export type ClusterEventKind = 'role' | 'election' | 'vote' | 'log' | 'process' | 'fault' | 'request' | 'command' | 'note';
 
-/** An event of the cluster, described in words. `text` may contain characters from peers and keys: escape it before drawing. */
+/** An event of the cluster, described as text. `text` may contain characters from peers and keys: escape it before drawing. */
 export interface ClusterEvent {
   readonly seq: number;
   /** When the event happened, in wall-clock milliseconds since 1970. */
@@ -277,7 +277,7 @@ export function isMembershipChangeAction(action: ClusterAction): action is Membe
 
 /** For actions that may take minutes. Others ignore them. */
 export interface ActionOptions {
-  /** Stops waiting. The error then tells what was done. */
+  /** Stops waiting. The error then says what was done. */
   readonly signal?: AbortSignal;
   readonly onProgress?: (line: string) => void;
 }

@@ -109,12 +109,12 @@ export async function connectByUrls(
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
   const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
   const dial = withAdminFallback(dialNode, adminToken);
-  const answers = await Promise.all(urls.map((url) => identify(dial, { url, token, ca, timeoutMs })));
-  const found = answers.filter((answer) => 'id' in answer);
+  const responses = await Promise.all(urls.map((url) => identify(dial, { url, token, ca, timeoutMs })));
+  const found = responses.filter((answer) => 'id' in answer);
   const [first] = found;
   const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
   if (start === undefined) {
-    const reasons = answers.flatMap((answer) => ('id' in answer ? [] : [`${answer.url}: ${answer.reason}`]));
+    const reasons = responses.flatMap((answer) => ('id' in answer ? [] : [`${answer.url}: ${answer.reason}`]));
     const needsCa = ca === null && reasons.some((reason) => classifyConnectFailure(reason) === 'untrusted');
     throw new NoAnswerError(`None of these nodes answers: ${reasons.join('; ')}${needsCa ? ' with --ca FILE' : ''}`);
   }
@@ -133,7 +133,7 @@ export async function connectByUrls(
 }
 
 /** The id in the operator's folder cannot decide between two clusters: `recover` runs on another machine, and leaves it behind. */
-function agreedCluster(found: readonly Identified[], operatorDir: string | undefined): string | undefined {
+function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | undefined): string | undefined {
   const mix = describeClusterMix(found.map(({ clusterId, id, url }) => ({ clusterId, url: `${id} (${url})` })));
   if (mix === null) return found.find(({ clusterId }) => clusterId !== undefined)?.clusterId;
   const next =
@@ -149,7 +149,7 @@ async function readTokenFile(path: string): Promise<string> {
   return token;
 }
 
-interface Identified {
+interface NodeIdentity {
   readonly id: NodeId;
   readonly url: string;
   readonly cluster: string;
@@ -159,7 +159,7 @@ interface Identified {
 }
 
 /** Adds the members that the nodes reported, unless their URLs are not a safe destination for the token. */
-function withOthers(found: readonly Identified[]): readonly MemberAddress[] {
+function withOthers(found: readonly NodeIdentity[]): readonly MemberAddress[] {
   const asked = found.map(({ id, url }) => ({ id, url }));
   const others = found
     .flatMap(({ url, members }) => members.filter((member) => isSafeTokenDestination(member.url, url)))
@@ -176,7 +176,7 @@ async function identify(
     readonly ca: string | null;
     readonly timeoutMs: number;
   },
-): Promise<Identified | { readonly url: string; readonly reason: string }> {
+): Promise<NodeIdentity | { readonly url: string; readonly reason: string }> {
   try {
     const connection = await dial({ ...to, onNotification: () => {}, onClose: () => {} });
     try {

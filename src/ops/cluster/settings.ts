@@ -29,7 +29,7 @@ export function describeSetting(settings: ClusterSettings, name: SettingName): s
   return value.noLogin === true ? `${name} with noLogin` : name;
 }
 
-/** What the last update of the operator's folder knew. It tells an edit of access.json from a change on the machines. */
+/** What the last update of the operator's folder knew. It distinguishes an edit of access.json from a change on the machines. */
 export interface SettingsRecord {
   readonly written: ClusterSettings;
   /** The last values on which all nodes agreed. */
@@ -74,7 +74,7 @@ export function resolveSettings({ folders, home, record, running }: SettingsSour
   };
 }
 
-/** Tells the operator what access.json has taken over, and where running nodes differ from it. */
+/** Reports what access.json has taken over, and where running nodes differ from it. */
 export function describeResolution(
   { adopted, settings }: ResolvedSettings,
   running: SettingsSources['running'],

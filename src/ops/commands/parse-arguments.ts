@@ -43,7 +43,7 @@ export function parseCommandArguments<F extends Flags>(
   return bindArguments(spec, positional, given);
 }
 
-/** Tells flags from positional words and checks the syntax, but not the values of the flags. */
+/** Separates flags from positional words and checks the syntax, but not the values of the flags. */
 export function splitArguments(
   spec: CommandSyntax,
   words: readonly CommandLineWord[],

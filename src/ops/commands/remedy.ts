@@ -89,7 +89,7 @@ export function remedyTargetOf({ clusterFlags, commands = [], driver }: CommandC
 /** What the driver knows now, or at the moment `wall` that it shows. */
 export function readDiagnosisContext(driver: ClusterDriver, wall?: number): DiagnosisContext {
   const events: ClusterEvent[] = [];
-  // `onEvent` passes the past events to a new listener at once.
+  // `onEvent` passes the past events to a new listener immediately.
   driver.onEvent((event) => events.push(event))();
   return { status: driver.status(), events, wall: wall ?? Date.now(), now: wall ?? performance.now() };
 }

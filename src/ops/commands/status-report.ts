@@ -24,7 +24,7 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
       pid: node.pid,
       state: node.state,
       unknown: describeUnknown(node),
-      ...numbers(node),
+      ...nodeCounters(node),
     })),
     faults: status.faults.map(({ id, command, since, until, owner }) => ({ id, command, since, until, owner })),
     troubles: listProblems(status).map(({ evidence, kind, nodes, severity, text }) => ({
@@ -43,7 +43,7 @@ export function describeUnknown({ silence, state, unknown }: ObservedNode): stri
 }
 
 /** A node that is not up has no role. Its other values are the last reported ones. */
-function numbers({ state, status }: ObservedNode): Record<string, unknown> {
+function nodeCounters({ state, status }: ObservedNode): Record<string, unknown> {
   return {
     role: state === 'up' ? (status?.role ?? null) : null,
     repairing: state === 'up' && (status?.repairing ?? false),
@@ -83,7 +83,7 @@ function listProblems(status: ClusterStatus): readonly Finding[] {
   return findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
 }
 
-/** Describes the versions of the running nodes: for the first line if all have the same, otherwise as a line of its own. */
+/** Describes the versions of the running nodes: for the first line if all have the same, otherwise as its own line. */
 function describeVersions({ nodes }: ClusterStatus): { readonly suffix: string; readonly lines: readonly string[] } {
   const running = nodes.filter(({ state, status }) => state === 'up' && status !== null);
   const byVersion = Map.groupBy(running, ({ status }) => status?.version);

@@ -60,7 +60,7 @@ export class EtcdCaller {
     return this.members.find((member) => member.url === url)?.id ?? url;
   }
 
-  /** Throws an RpcError that tells whether the outcome is known. */
+  /** Throws an RpcError that says whether the outcome is known. */
   async call<M extends MethodName>(method: M, request: Request<M>, options: EtcdCallOptions = {}): Promise<ResponseOf<M>> {
     const { changes = false, deadlineMs = ETCD_DEADLINE_MS, needsLeader, node, signal } = options;
     const deadline = new ClientCallDeadline(deadlineMs, signal);

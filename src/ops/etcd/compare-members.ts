@@ -43,17 +43,17 @@ async function compareWithRetries(caller: Caller, nodes: readonly NodeId[], sign
 async function compareOnce(caller: Caller, nodes: readonly NodeId[], signal: AbortSignal): Promise<DataComparison | null> {
   const failures = new Map<NodeId, unknown>();
   async function askAll<T>(ask: (node: NodeId) => Promise<T>): Promise<ReadonlyMap<NodeId, T>> {
-    const answers = new Map<NodeId, T>();
+    const responses = new Map<NodeId, T>();
     const asked = nodes.filter((node) => !failures.has(node));
     await Promise.all(
       asked.map((node) =>
         ask(node).then(
-          (answer) => answers.set(node, answer),
+          (answer) => responses.set(node, answer),
           (error) => failures.set(node, error),
         ),
       ),
     );
-    return answers;
+    return responses;
   }
   const revisionOf = async (node: NodeId): Promise<number> => {
     const options = { node, signal, deadlineMs: READ_MS, needsLeader: true };

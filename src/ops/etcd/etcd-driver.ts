@@ -39,7 +39,7 @@ const POLL_MS = 500;
 export interface LocalEtcdMemberController {
   readonly capabilities: readonly DriverCapability[];
   readonly ownsNodes: boolean;
-  /** Carries out an action on the processes of local etcd members. Returns null if the action needs no process. */
+  /** Executes an action on the processes of local etcd members. Returns null if the action needs no process. */
   act(action: ClusterAction): Promise<ClusterActionResult> | null;
   poll(): Promise<ClusterStatus['faults']>;
   detach(): void;

@@ -43,7 +43,7 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   name: 'etcd',
   waitForLeader: async (dir, file, { launched, problems, signal }) => {
     const transport = transportTo(file);
-    const giveUpAt = performance.now() + START_MS;
+    const deadline = performance.now() + START_MS;
     try {
       for (;;) {
         signal?.throwIfAborted();
@@ -55,7 +55,7 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
         const ended = await findEndedNodes(dir, launched);
         if (ended.length > 0 && 2 * (file.nodes.length - ended.length) <= file.nodes.length)
           throw new ClusterError(ended.map(({ node, reason }) => `${node} ${reason}`).join('\n'));
-        if (performance.now() > giveUpAt)
+        if (performance.now() > deadline)
           throw new ClusterError(`No member of '${file.name}' leads after ${START_MS / 1_000} s: see node.log in ${dir}`);
         await sleep(POLL_MS);
       }

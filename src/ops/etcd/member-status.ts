@@ -99,7 +99,7 @@ function raftPartOf(
     const own = raft.progress[raft.id];
     const sent = Object.values(raft.progress).map(({ next }) => next - 1);
     const isLeading = raft.raftState === 'StateLeader';
-    // Raft counts an entry as applied once it is queued for the database. Only the status tells how long that queue is.
+    // Raft counts an entry as applied once it is queued for the database. Only the status shows how long that queue is.
     const backlog = status === null ? 0 : Number(status.raftIndex) - Number(status.raftAppliedIndex);
     return {
       role: ROLES[raft.raftState] ?? 'follower',

@@ -66,7 +66,7 @@ async function askEndpoint(transport: EtcdTransport, url: string, election: Clie
   const timing = { timeoutMs: CONNECT_MS };
   try {
     const response = await transport.call({ url }, 'MemberList', {}, timing);
-    // Some releases tell their cluster only now, after the login.
+    // Some releases report their cluster only now, after the login.
     await transport.connect({ url }, timing);
     // A wrong password fails here. Without a quorum, the cluster opens and shows what needs no login.
     await transport.logIn({ url }, timing).catch((error: unknown) => {

@@ -1,4 +1,4 @@
-/** Predicts the effect of an action before it is carried out. Pure, so it can run on every key press. */
+/** Predicts the effect of an action before it is executed. Pure, so it can run on every key press. */
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
@@ -25,7 +25,7 @@ import { predictMemberChange } from './member-consequence.ts';
 
 /**
  * Predicted effect of an action on the cluster.
- * - Level 0: it is reversible and writes continue, so it runs at once.
+ * - Level 0: it is reversible and writes continue, so it runs immediately.
  * - Level 1: writes would stop or several nodes are affected, so the user is asked (y/N).
  * - Level 2: data or the cluster itself would be lost, so the user must type its name.
  */
@@ -45,29 +45,29 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
     case 'power-loss':
       return ofStoppedNodes(status, action);
     case 'rot':
-      return ofRot(action);
+      return predictRot(action);
     case 'disk':
     case 'clock':
       return ofNodeFault(status, action);
     case 'stall':
       return { level: action.nodes.length > 1 ? 1 : 0, text: describeNodeStallEffect(status, action) };
     case 'partition':
-      return ofPartition(status, action);
+      return predictSplit(status, action);
     case 'link':
-      return ofLink(action.instead === true ? withoutFormer(status, action) : status, action);
+      return predictLink(action.instead === true ? withoutFormer(status, action) : status, action);
     case 'restart':
-      return ofRestart(status, action);
+      return predictRestart(status, action);
     case 'resume':
-      return ofReturning(status, action);
+      return predictReturn(status, action);
     case 'heal':
     case 'undo':
-      return ofHealing(status, action);
+      return predictHeal(status, action);
     case 'transfer':
-      return ofTransfer(status, action.to);
+      return predictTransfer(status, action.to);
     case 'campaign':
-      return ofCampaign(status, action.node);
+      return predictCampaign(status, action.node);
     case 'refill':
-      return ofRefill(status, action);
+      return predictRefill(status, action);
     case 'add-member':
     case 'remove-member':
     case 'promote-member':
@@ -97,11 +97,11 @@ function ofStoppedNodes(
   action: Extract<ClusterAction, { readonly forMs: number | null; readonly nodes: readonly NodeId[] }>,
 ): ActionConsequence {
   const warning = findFaultDescriptor(action.type)?.warning;
-  const consequence = ofLosing(status, action, action.nodes);
+  const consequence = predictLoss(status, action, action.nodes);
   return warning === undefined ? consequence : withWords(warning, consequence);
 }
 
-function ofLosing(
+function predictLoss(
   status: ClusterStatus,
   action: ClusterAction & { forMs: number | null },
   nodes: readonly NodeId[],
@@ -112,7 +112,7 @@ function ofLosing(
   const { text, stops } = compare(status, before, after);
   const forecast = forecastImpact(status, after, noticeOf(action));
   const leads = forecast.election === true ? `${formatElectionForecast(forecast)}; ` : '';
-  return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${lasting(action.forMs)}` };
+  return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${forDuration(action.forMs)}` };
 }
 
 function describeIdleState({ nodes }: ClusterStatus, id: NodeId): string {
@@ -130,7 +130,7 @@ function describeIdleNodes(status: ClusterStatus, links: ClusterConnectivity, no
   return [...states, ...(areDown ? [] : [compare(status, links, links).text])].join('; ');
 }
 
-function ofRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill' }): ActionConsequence {
+function predictRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill' }): ActionConsequence {
   const before = computeConnectivity(status);
   const { text } = compare(status, before, connectivityAfterAction(before, status, action));
   const { node } = action;
@@ -140,14 +140,15 @@ function ofRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill
 function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionConsequence {
   const { leader } = status;
   const words = describeNodeFault(action.type, action.effect, { nodes: action.nodes, leader });
-  if (operationsBlockedBy(action.type, action.effect) !== null) return withWords(words, ofLosing(status, action, action.nodes));
+  if (operationsBlockedBy(action.type, action.effect) !== null)
+    return withWords(words, predictLoss(status, action, action.nodes));
   // The description of a slow clock names the leader itself.
   const namesLeader = action.type === 'clock' && action.effect.rate < 1;
   const leads = leader !== null && action.nodes.includes(leader) && !namesLeader ? `${leader} leads: ` : '';
-  return { level: 0, text: `${leads}${words}${lasting(action.forMs)}` };
+  return { level: 0, text: `${leads}${words}${forDuration(action.forMs)}` };
 }
 
-function ofRot({ nodes, force }: ClusterAction & { type: 'rot' }): ActionConsequence {
+function predictRot({ nodes, force }: ClusterAction & { type: 'rot' }): ActionConsequence {
   const damage = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} killed and bits of the log are flipped`;
   if (force) return { level: 2, text: `${damage}, even on a majority: acknowledged writes may be lost forever` };
   return { level: 1, text: `${damage}; after the restart a leader restores the entries, if a majority is undamaged` };
@@ -175,15 +176,15 @@ function compare(
   return { text: `${remain}${spare}`, stops: false };
 }
 
-function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {
+function predictSplit(status: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {
   const before = computeConnectivity(status);
   const after = connectivityAfterAction(before, status, action);
   const quorum = majority(listVoters(status).length);
-  if (new Set(action.groups.flat()).size < action.groups.flat().length) return ofOverlap(status, action, before, after);
+  if (new Set(action.groups.flat()).size < action.groups.flat().length) return predictOverlap(status, action, before, after);
   const working = action.groups.find((group) => group.some((id) => countReachableVotes(id, after) >= quorum));
   if (working === undefined) {
     const { text, stops } = compare(status, before, after);
-    return { level: stops ? 1 : 0, text: `no side has a quorum: ${stops ? 'writes stop' : text}${lasting(action.forMs)}` };
+    return { level: stops ? 1 : 0, text: `no side has a quorum: ${stops ? 'writes stop' : text}${forDuration(action.forMs)}` };
   }
   const leaderOutside = status.leader !== null && !working.includes(status.leader);
   const election = leaderOutside
@@ -191,12 +192,12 @@ function ofPartition(status: ClusterStatus, action: ClusterAction & { type: 'par
     : '';
   return {
     level: 0,
-    text: `${list(working)} ${working.length === 1 ? 'keeps' : 'keep'} quorum ${quorum}${election}${lasting(action.forMs)}`,
+    text: `${list(working)} ${working.length === 1 ? 'keeps' : 'keep'} quorum ${quorum}${election}${forDuration(action.forMs)}`,
   };
 }
 
 /** For overlapping groups, such as a ring or a bridge, the links of each node count instead of the groups. */
-function ofOverlap(
+function predictOverlap(
   status: ClusterStatus,
   action: ClusterAction & { type: 'partition' },
   before: ClusterConnectivity,
@@ -205,7 +206,7 @@ function ofOverlap(
   const { leader } = status;
   const quorum = majority(listVoters(status).length);
   const able = after.all.filter((id) => countReachableVotes(id, after) >= quorum);
-  const lasts = lasting(action.forMs);
+  const lasts = forDuration(action.forMs);
   if (able.length === 0) {
     const { text, stops } = compare(status, before, after);
     return { level: stops ? 1 : 0, text: `no node reaches a majority: ${stops ? 'writes stop' : text}${lasts}` };
@@ -229,7 +230,7 @@ function withoutFormer(status: ClusterStatus, { from, to }: ClusterAction & { ty
   return former === null ? status : { ...status, faults: status.faults.filter((fault) => fault !== former) };
 }
 
-function ofLink(status: ClusterStatus, action: ClusterAction & { type: 'link' }): ActionConsequence {
+function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'link' }): ActionConsequence {
   const before = computeConnectivity(status);
   const after = connectivityAfterAction(before, status, action);
   const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}${action.only === undefined ? '' : ` (${action.only} only)`}`;
@@ -248,10 +249,10 @@ function ofLink(status: ClusterStatus, action: ClusterAction & { type: 'link' })
     : losesLeader
       ? `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`
       : '';
-  return { level: stops ? 1 : 0, text: `${path}: ${effects.join(', ')}${end}${lasting(action.forMs)}` };
+  return { level: stops ? 1 : 0, text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}` };
 }
 
-function ofReturning(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
+function predictReturn(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
   const before = computeConnectivity(status);
   const idle = action.nodes.filter((id) => !before.running.has(id));
   if (idle.length === 0) {
@@ -260,22 +261,22 @@ function ofReturning(status: ClusterStatus, action: ClusterAction & { nodes: rea
   }
   return {
     level: 0,
-    text: `${list(idle)} ${idle.length === 1 ? 'comes' : 'come'} back; ${returned(status, before, connectivityAfterAction(before, status, action))}`,
+    text: `${list(idle)} ${idle.length === 1 ? 'comes' : 'come'} back; ${describeReturn(status, before, connectivityAfterAction(before, status, action))}`,
   };
 }
 
 /** Predicts the effect of a restart: a running node is stopped first, which has the effect of a kill until it runs again. */
-function ofRestart(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
+function predictRestart(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
   const before = computeConnectivity(status);
   const running = action.nodes.filter((id) => before.running.has(id));
-  if (running.length === 0) return ofReturning(status, action);
-  const { level, text } = ofLosing(status, { type: 'kill', nodes: running, forMs: null }, running);
+  if (running.length === 0) return predictReturn(status, action);
+  const { level, text } = predictLoss(status, { type: 'kill', nodes: running, forMs: null }, running);
   const stopped = `${list(running)} ${running.length === 1 ? 'is' : 'are'} stopped and started again; until then: ${text}`;
   if (running.length === action.nodes.length) return { level, text: stopped };
-  return { level, text: `${ofReturning(status, action).text}; ${stopped}` };
+  return { level, text: `${predictReturn(status, action).text}; ${stopped}` };
 }
 
-function returned(status: ClusterStatus, before: ClusterConnectivity, after: ClusterConnectivity): string {
+function describeReturn(status: ClusterStatus, before: ClusterConnectivity, after: ClusterConnectivity): string {
   const quorum = majority(listVoters(status).length);
   const reach = maxVotersReachableByLeader(after);
   if (reach < quorum) return `${reach} of ${listVoters(status).length}, still no quorum`;
@@ -283,21 +284,21 @@ function returned(status: ClusterStatus, before: ClusterConnectivity, after: Clu
   return `${reach} of ${listVoters(status).length}, quorum ${quorum}${resumed}`;
 }
 
-function ofHealing(status: ClusterStatus, action: ClusterAction & { type: 'heal' | 'undo' }): ActionConsequence {
-  const chosen =
+function predictHeal(status: ClusterStatus, action: ClusterAction & { type: 'heal' | 'undo' }): ActionConsequence {
+  const selected =
     action.type === 'undo'
       ? newestActiveFault(status)
       : status.faults.filter((f) => action.fault === null || f.id === action.fault);
-  if (chosen.length === 0) return { level: 0, text: 'no fault is active' };
+  if (selected.length === 0) return { level: 0, text: 'no fault is active' };
   const before = computeConnectivity(status);
-  const [first] = chosen;
+  const [first] = selected;
   const back = action.type === 'undo' && first !== undefined ? describeLinkFaultAfterUndo(first) : null;
-  const ends = chosen.length === 1 ? `${first?.label ?? ''} ends` : `${chosen.length} faults end`;
+  const ends = selected.length === 1 ? `${first?.label ?? ''} ends` : `${selected.length} faults end`;
   const what = back === null ? ends : `${first?.label ?? ''} goes back to ${back}`;
-  return { level: 0, text: `${what}; ${returned(status, before, connectivityAfterAction(before, status, action))}` };
+  return { level: 0, text: `${what}; ${describeReturn(status, before, connectivityAfterAction(before, status, action))}` };
 }
 
-function ofTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
+function predictTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
   if (status.leader === null) return { level: 0, text: 'there is no leader now' };
   if (!listVoters(status).includes(to)) return { level: 0, text: `${to} is a learner: it cannot become leader` };
   if (status.leader === to) return { level: 0, text: `${to} is already the leader` };
@@ -306,7 +307,7 @@ function ofTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
   return { level: 0, text: `${to} becomes leader as soon as its log is up to date; writes wait until then` };
 }
 
-function ofCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
+function predictCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
   if (!computeConnectivity(status).running.has(node))
     return { level: 0, text: `${node} is ${describeIdleState(status, node)}: it cannot start an election` };
   if (!listVoters(status).includes(node)) return { level: 0, text: `${node} is a learner: it cannot start an election` };
@@ -317,7 +318,7 @@ function ofCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
 
 const spanText = ([min, max]: readonly [number, number]): string => (min === max ? String(max) : `${min} to ${max}`);
 
-function lasting(forMs: number | null): string {
+function forDuration(forMs: number | null): string {
   return forMs === null ? '' : `, for ${formatDuration(forMs)}`;
 }
 

@@ -37,7 +37,7 @@ export interface FaultForecast {
 
 /**
  * Upper bound for an election in milliseconds, by how the loss of the leader is detected. A closed connection is
- * detected at once, missing heartbeats after at most two election timeouts. A leader with a hung disk steps down after
+ * detected immediately, missing heartbeats after at most two election timeouts. A leader with a hung disk steps down after
  * two, and only then do the followers wait for theirs. Each bound includes time for the votes.
  */
 const WITHIN_MS: Readonly<Record<LeaderLossDetectionCause, number>> = {

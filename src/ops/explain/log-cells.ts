@@ -72,11 +72,11 @@ export interface LogMatrixCell {
 export function logMatrixCellAt(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell {
   const { status } = node;
   if (status === null) return { state: 'unknown', term: 0 };
-  if (index > status.lastIndex) return acknowledged(node, index, logs) ?? { state: 'absent', term: 0 };
+  if (index > status.lastIndex) return acknowledgedCell(node, index, logs) ?? { state: 'absent', term: 0 };
   if (index <= status.compactedIndex) return { state: 'compacted', term: 0 };
   const term = termAt(node, index, logs);
   if (index <= status.commitIndex) return term === 0 ? { state: 'unknown', term } : { state: 'committed', term };
-  if (index >= knowledgeOf(logs).of(node).doomedFrom) return { state: 'doomed', term };
+  if (index >= knownTermsOf(logs).of(node).doomedFrom) return { state: 'doomed', term };
   return { state: term === 0 ? 'unknown' : 'logged', term };
 }
 
@@ -106,14 +106,14 @@ interface NodeKnowledge {
   readonly doomedFrom: number;
 }
 
-interface Knowledge extends Pick<ClusterStatusWithLogEntries, 'loaded' | 'history'> {
+interface KnownTerms extends Pick<ClusterStatusWithLogEntries, 'loaded' | 'history'> {
   of(node: ObservedNode): NodeKnowledge;
 }
 
-const KNOWLEDGE = new WeakMap<ClusterStatus, Knowledge>();
+const KNOWLEDGE = new WeakMap<ClusterStatus, KnownTerms>();
 
 /** What follows from all statuses and loaded entries together. Committed entries are equal on all nodes (Raft §5.4.3). */
-function knowledgeOf({ status: cluster, loaded, history }: ClusterStatusWithLogEntries): Knowledge {
+function knownTermsOf({ status: cluster, loaded, history }: ClusterStatusWithLogEntries): KnownTerms {
   const cached = KNOWLEDGE.get(cluster);
   if (cached?.history === history && cached !== undefined && (cached.loaded === loaded || cached.loaded.size + loaded.size === 0))
     return cached;
@@ -172,7 +172,7 @@ function joinSpans(spans: readonly TermSpan[]): readonly TermSpan[] {
 
 /** 0 if unknown. */
 function termAt(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): number {
-  const { spans } = knowledgeOf(logs).of(node);
+  const { spans } = knownTermsOf(logs).of(node);
   return spans.findLast(({ first, last }) => first <= index && index <= last)?.term ?? 0;
 }
 
@@ -181,7 +181,7 @@ export function listLogBorders(logs: ClusterStatusWithLogEntries): readonly numb
   const borders = logs.status.nodes.flatMap((node) => {
     if (node.status === null) return [];
     const { compactedIndex, commitIndex, lastIndex, peers } = node.status;
-    const { spans, doomedFrom } = knowledgeOf(logs).of(node);
+    const { spans, doomedFrom } = knownTermsOf(logs).of(node);
     const ends = [compactedIndex, commitIndex, lastIndex, doomedFrom - 1, ...peers.map(({ matchIndex }) => matchIndex)];
     return [...ends, ...spans.flatMap(({ first, last }) => [first - 1, last])].map((end) => end + 1);
   });
@@ -189,12 +189,12 @@ export function listLogBorders(logs: ClusterStatusWithLogEntries): readonly numb
 }
 
 /** For an entry that the leader knows to be on a follower's disk, even if the follower's own status is older. */
-function acknowledged(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell | null {
+function acknowledgedCell(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell | null {
   const leader = findLeaderNode(logs.status);
   if (leader === null || !followsLeader(node, leader)) return null;
   const match = leader.status?.peers.find(({ id }) => id === node.id)?.matchIndex ?? 0;
   // A status with a conflict is older than the acknowledgement, and the two would not make one log.
-  if (index > match || knowledgeOf(logs).of(node).doomedFrom < index) return null;
+  if (index > match || knownTermsOf(logs).of(node).doomedFrom < index) return null;
   const term = termAt(leader, index, logs);
   return { state: term === 0 ? 'unknown' : 'logged', term };
 }
@@ -270,7 +270,7 @@ export function findLogDivergence(
   status: ClusterStatus,
   loaded: ClusterStatusWithLogEntries['loaded'] = new Map(),
 ): { readonly from: number; readonly count: number; readonly terms: readonly number[]; readonly mayBeMore?: true } | null {
-  const { spans, doomedFrom: from } = knowledgeOf({ status, loaded }).of(node);
+  const { spans, doomedFrom: from } = knownTermsOf({ status, loaded }).of(node);
   if (node.status === null || from > node.status.lastIndex || from <= node.status.commitIndex) return null;
   return {
     from,

@@ -82,7 +82,7 @@ function explainNoLeader(context: ExplanationContext): readonly string[] {
       ...before,
     ];
   }
-  // The finding about such nodes tells what they wait for.
+  // The finding about such nodes says what they wait for.
   const waiting = status.nodes.filter((node) => links.running.has(node.id) && node.status?.repairing === true);
   if (reach - waiting.length < quorum) return ['There is no leader: too few nodes may vote.', ...before];
   return [

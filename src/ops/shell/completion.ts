@@ -27,7 +27,7 @@ export interface CommandLineCompletion {
 const MAX_KEYS = 50;
 const KEYS_DEADLINE_MS = 400;
 
-interface Place {
+interface Position {
   readonly spec: CommandSpec | null;
   /** Whether a repeat count precedes the typed command, as in `5 put k v`. */
   readonly repeated: boolean;
@@ -47,7 +47,7 @@ export async function completeCommandLine(
   surface: CommandSurface = 'shell',
 ): Promise<CommandLineCompletion> {
   const among = listAvailableCommands(surface, driver.capabilities);
-  const place = placeOf(line.slice(0, cursor), among);
+  const place = positionOf(line.slice(0, cursor), among);
   if (place === null) return { from: cursor, to: cursor, candidates: [] };
   const candidates = await candidatesAt(place, among, driver);
   return { from: place.from, to: cursor, candidates };
@@ -78,7 +78,7 @@ export function suggestFromHistory(line: string, history: readonly string[]): st
 
 /** The arguments that a command still lacks, such as `VALUE [--deadline] [--secret]`; empty if unknown. */
 export function remainingArgumentsHint(line: string, surface: CommandSurface = 'shell'): string {
-  const place = placeOf(line, listAvailableCommands(surface, null), true);
+  const place = positionOf(line, listAvailableCommands(surface, null), true);
   if (place === null) return '';
   if (place.spec === null) return place.repeated && place.words.length === 0 ? 'COMMAND: the command to repeat' : '';
   if (place.flag !== null) {
@@ -98,7 +98,7 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
 }
 
 /** What is being typed at the end of `before`. With `behind`, the last word counts as finished. */
-function placeOf(before: string, among: readonly CommandSpec[], behind = false): Place | null {
+function positionOf(before: string, among: readonly CommandSpec[], behind = false): Position | null {
   const words = splitUnfinished(before);
   if (words === null) return null;
   const last = words.at(-1);
@@ -118,7 +118,7 @@ function placeOf(before: string, among: readonly CommandSpec[], behind = false):
 
 function startsWithCount(words: readonly CommandLineWord[]): boolean {
   const [first] = words;
-  // A repeat count is only valid with a command after it. This empty word stands for the command that is not typed yet.
+  // A repeat count is only valid with a command after it. This empty word represents the command that is not typed yet.
   const rest = { text: '', start: 0, end: 0, quoted: false };
   try {
     return first !== undefined && parseRepeatCount([first, rest]) !== null;
@@ -144,7 +144,7 @@ function splitUnfinished(before: string): readonly CommandLineWord[] | null {
 const FORM = 'write-out';
 const FORM_FLAGS: readonly string[] = ['-w', `--${FORM}`];
 
-function progress(spec: CommandSpec, words: readonly CommandLineWord[]): Pick<Place, 'flag' | 'position' | 'flagsEnded'> {
+function progress(spec: CommandSpec, words: readonly CommandLineWord[]): Pick<Position, 'flag' | 'position' | 'flagsEnded'> {
   let position = 0;
   let flag: string | null = null;
   let flagsEnded = false;
@@ -161,7 +161,7 @@ function progress(spec: CommandSpec, words: readonly CommandLineWord[]): Pick<Pl
 }
 
 function candidatesAt(
-  place: Place,
+  place: Position,
   among: readonly CommandSpec[],
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
@@ -175,7 +175,7 @@ function candidatesAt(
     const used = new Set(place.words.map((word) => word.text));
     const flags = listFlags(spec.flags).filter((flag) => !used.has(`--${flag.name}`));
     return Promise.resolve(
-      beginning(
+      withPrefix(
         [
           ...flags.map((flag) => ({ text: `--${flag.name}`, summary: flag.summary })),
           ...(FORM_FLAGS.some((word) => used.has(word))
@@ -196,15 +196,15 @@ async function valuesAt(
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
   const values = await valuesOf(kind, choices, typed, driver);
-  return also === undefined ? values : [...values, ...beginning(wordsOf(also), typed)];
+  return also === undefined ? values : [...values, ...withPrefix(wordsOf(also), typed)];
 }
 
 /** Aliases, and commands of redis-cli and etcdctl, are offered only if no command name matches. */
-function commandCandidates(place: Place, among: readonly CommandSpec[]): readonly CompletionCandidate[] {
+function commandCandidates(place: Position, among: readonly CommandSpec[]): readonly CompletionCandidate[] {
   if (place.words.length > 0) return [];
   const offered = place.repeated ? among.filter((spec) => spec.action === undefined) : among;
   const commands = offered.map((spec) => ({ text: spec.name, summary: spec.summary }));
-  const own = beginning(
+  const own = withPrefix(
     place.from === 0 ? [...commands, { text: 'help', summary: 'Explain a command.' }] : commands,
     place.typed,
   );
@@ -212,10 +212,10 @@ function commandCandidates(place: Place, among: readonly CommandSpec[]): readonl
   const aliases = offered.flatMap(({ name, aliases }) => aliases.map((text) => ({ text, summary: `The same as ${name}.` })));
   const known = new Set(aliases.map(({ text }) => text));
   const foreign = REDIS_ETCD_COMMAND_NAMES.filter((text) => !known.has(text)).map((text) => ({ text, summary: '' }));
-  return beginning([...aliases, ...foreign], place.typed);
+  return withPrefix([...aliases, ...foreign], place.typed);
 }
 
-function beginning(candidates: readonly CompletionCandidate[], typed: string): readonly CompletionCandidate[] {
+function withPrefix(candidates: readonly CompletionCandidate[], typed: string): readonly CompletionCandidate[] {
   return candidates.filter((candidate) => candidate.text.startsWith(typed));
 }
 
@@ -226,12 +226,12 @@ async function valuesOf(
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
   if (choices !== undefined)
-    return beginning(
+    return withPrefix(
       choices.map((text) => ({ text, summary: '' })),
       typed,
     );
   if (kind === 'key') return keysFor(typed, driver);
-  if (kind === 'groups') return [...nodesFor(typed, driver), ...beginning(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
+  if (kind === 'groups') return [...nodesFor(typed, driver), ...withPrefix(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
   if (kind === 'node' || kind === 'node-set') return nodesFor(typed, driver);
   return [];
 }
@@ -245,7 +245,7 @@ function nodesFor(typed: string, driver: ClusterDriver): readonly CompletionCand
   const status = driver.status();
   const nodes = status.nodes.map((node) => ({ text: node.id, summary: node.id === status.leader ? 'leads' : node.state }));
   const names = [...nodes, ...wordsOf(NODE_SELECTOR_KEYWORDS)];
-  return beginning(names, typed.slice(head.length)).map(({ text, summary }) => ({ text: head + text, summary }));
+  return withPrefix(names, typed.slice(head.length)).map(({ text, summary }) => ({ text: head + text, summary }));
 }
 
 async function keysFor(typed: string, driver: ClusterDriver): Promise<readonly CompletionCandidate[]> {

@@ -66,17 +66,17 @@ export function applyLineEditorInput(
   history: readonly string[],
 ): LineEditorResult {
   if (state.search !== null) return editSearch(state, state.search, key, history);
-  if (key.type === 'text') return stay(insert(state, stripControls(key.text)));
-  if (key.type === 'paste') return stay(insert(state, sanitizePaste(state, key.text)));
+  if (key.type === 'text') return withoutEffect(insert(state, stripControls(key.text)));
+  if (key.type === 'paste') return withoutEffect(insert(state, sanitizePaste(state, key.text)));
   const recalled = recallKey(state, key.name, history);
-  if (recalled !== null) return stay(recalled);
+  if (recalled !== null) return withoutEffect(recalled);
   const effect = effectOf(state, key.name);
   if (effect !== null) return { state, effect };
   const edit = EDITS[key.name];
-  return stay(edit === undefined ? state : edit(state));
+  return withoutEffect(edit === undefined ? state : edit(state));
 }
 
-const stay = (state: LineEditorState): LineEditorResult => ({ state, effect: null });
+const withoutEffect = (state: LineEditorState): LineEditorResult => ({ state, effect: null });
 
 function effectOf(state: LineEditorState, name: string): LineEditorEffect {
   if (name === 'enter' || name === 'ctrl-j' || name === 'ctrl-m') return 'submit';
@@ -147,12 +147,12 @@ function transpose(state: LineEditorState): LineEditorState {
   return { ...state, text, cursor: boundaryFrom(text, end), recalled: null };
 }
 
-function wellFormed(text: string): string {
+function toWellFormed(text: string): string {
   return text.replace(/\p{Cs}/gu, '\u{fffd}');
 }
 
 function stripControls(text: string): string {
-  return wellFormed(text.replace(/\p{Cc}/gu, ''));
+  return toWellFormed(text.replace(/\p{Cc}/gu, ''));
 }
 
 /**
@@ -161,7 +161,7 @@ function stripControls(text: string): string {
  */
 function sanitizePaste(state: LineEditorState, text: string): string {
   const quoted = insideQuotes(state.text.slice(0, state.cursor));
-  const trimmed = wellFormed(text.replace(/[\r\n]+$/, ''));
+  const trimmed = toWellFormed(text.replace(/[\r\n]+$/, ''));
   return trimmed.replace(/\r\n|\p{Cc}/gu, (control) => {
     if (control === '\r\n' || control === '\n' || control === '\r') return quoted ? '\\n' : ' ';
     if (control === '\t') return quoted ? '\\t' : ' ';
@@ -196,19 +196,21 @@ function editSearch(
   key: LineEditorInputEvent,
   history: readonly string[],
 ): LineEditorResult {
-  if (key.type !== 'key') return stay(seek(state, search.query + stripControls(key.text), 0, history));
+  if (key.type !== 'key') return withoutEffect(seek(state, search.query + stripControls(key.text), 0, history));
   switch (key.name) {
     case 'ctrl-r':
     case 'up':
-      return stay(seek(state, search.query, search.found === null ? 0 : search.found + 1, history));
+      return withoutEffect(seek(state, search.query, search.found === null ? 0 : search.found + 1, history));
     case 'backspace':
     case 'ctrl-h':
-      return stay(seek(state, search.query.slice(0, previousGraphemeBoundary(search.query, search.query.length)), 0, history));
+      return withoutEffect(
+        seek(state, search.query.slice(0, previousGraphemeBoundary(search.query, search.query.length)), 0, history),
+      );
     case 'ctrl-g':
     case 'ctrl-c':
-      return stay(replaceEditorText(state, search.before));
+      return withoutEffect(replaceEditorText(state, search.before));
     case 'escape':
-      return stay({ ...state, search: null });
+      return withoutEffect({ ...state, search: null });
     default:
       // Any other key ends the Ctrl-R search: it accepts the found line and then has its normal effect.
       return applyLineEditorInput({ ...state, search: null }, key, history);

@@ -86,7 +86,7 @@ export class InteractiveShell {
     const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
     input.once('end', onEnd);
     process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
-    this.#raw(true);
+    this.#setRawMode(true);
     const ends = this.#driver.ownsNodes ? 'stops the nodes' : 'heals the faults that were set here';
     this.#write(`${styleDimText(`help lists all commands. Ctrl-D quits and ${ends}.`, this.#color)}\n`);
     this.#open = true;
@@ -101,7 +101,7 @@ export class InteractiveShell {
       stopListening();
       input.off('end', onEnd);
       process.off('SIGTERM', onSignal).off('SIGHUP', onSignal);
-      this.#raw(false);
+      this.#setRawMode(false);
       input.pause();
     }
   }
@@ -120,7 +120,7 @@ export class InteractiveShell {
     for (const text of this.#pendingLines.splice(0)) this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
   }
 
-  #raw(on: boolean): void {
+  #setRawMode(on: boolean): void {
     this.#io.input.setRawMode(on);
     this.#write(on ? PASTE_ON : PASTE_OFF);
   }
@@ -349,9 +349,9 @@ export class InteractiveShell {
   }
 
   #suspend(): void {
-    this.#raw(false);
+    this.#setRawMode(false);
     void suspendProcessGroup().then((wasStopped) => {
-      this.#raw(true);
+      this.#setRawMode(true);
       if (!wasStopped) this.#write(`\r\x1b[K${styleDimText(NO_PARENT_SHELL_MESSAGE, this.#color)}\n`);
       this.#draw();
     });

@@ -79,14 +79,14 @@ function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
   return ending === 'tab' ? 'tsv' : (EXPORT_FORMATS.find((known) => known === ending) ?? 'ndjson');
 }
 
-interface Export {
+interface ExportJob {
   readonly kv: KvClient;
   readonly format: ExportFormat;
   readonly target: ExportTarget;
   readonly signal: AbortSignal;
 }
 
-interface Exported {
+interface ExportTotals {
   readonly keys: number;
   readonly leased: number;
   /** Number of values above the limit of `import`. Clients of etcd's API can write them. */
@@ -95,12 +95,12 @@ interface Exported {
   readonly revision: number | null;
 }
 
-async function copy(invocation: CliCommandInvocation<'export'>, work: Export): Promise<Exported> {
+async function copy(invocation: CliCommandInvocation<'export'>, work: ExportJob): Promise<ExportTotals> {
   const { kv, signal, target } = work;
   const { anyRevision, prefix } = invocation.flags;
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
   try {
-    const write = (pages: Pages): Promise<Exported> => writePages(work, pages, !anyRevision, progress);
+    const write = (pages: Pages): Promise<ExportTotals> => writePages(work, pages, !anyRevision, progress);
     const exported = await (anyRevision
       ? write(() => readRangePages(kv, { prefix }, { deadlineMs: PAGE_DEADLINE_MS, signal }, undefined, false))
       : copyRevision(kv, { prefix, revision: null, signal }, target, write));
@@ -117,7 +117,12 @@ async function copy(invocation: CliCommandInvocation<'export'>, work: Export): P
   }
 }
 
-async function writePages({ format, target }: Export, pages: Pages, isPinned: boolean, progress: ProgressBar): Promise<Exported> {
+async function writePages(
+  { format, target }: ExportJob,
+  pages: Pages,
+  isPinned: boolean,
+  progress: ProgressBar,
+): Promise<ExportTotals> {
   const hasSpecial = needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages));
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
   let keys = 0;

@@ -62,7 +62,7 @@ function checkpointOf(
   return checkpointPath(dir ?? join(userStateDir(io.env), 'imports'), file.path, file.stats, globals.urls.join(' ') || name);
 }
 
-interface Work {
+interface ImportJob {
   readonly kv: KvClient;
   readonly source: ImportByteSource;
   readonly reader: ImportReader;
@@ -71,7 +71,7 @@ interface Work {
   readonly checkpoint: string | null;
 }
 
-async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Work, importer: KeyValueImporter): Promise<void> {
+async function copy({ io, globals }: CliCommandInvocation<'import'>, work: ImportJob, importer: KeyValueImporter): Promise<void> {
   const { source, reader, checkpoint, tally } = work;
   const { start } = work.resume;
   const progress = new ProgressBar(io.err, globals.quiet);

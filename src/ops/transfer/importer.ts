@@ -74,7 +74,7 @@ export class KeyValueImporter {
   /** Waits first for a pending write of the same key, and while too many writes are in flight. */
   async put(item: ImportRecord & Place): Promise<void> {
     await this.#busyKeys.get(item.key);
-    while (this.#inFlight >= this.#options.inFlight) await this.#room();
+    while (this.#inFlight >= this.#options.inFlight) await this.#waitForSlot();
     if (this.stopped) return;
     const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
     this.#slots.push(slot);
@@ -93,7 +93,7 @@ export class KeyValueImporter {
   }
 
   async drain(): Promise<void> {
-    while (this.#inFlight > 0) await this.#room();
+    while (this.#inFlight > 0) await this.#waitForSlot();
   }
 
   async #write(item: ImportRecord & Place, slot: Slot): Promise<void> {
@@ -129,7 +129,7 @@ export class KeyValueImporter {
     }
   }
 
-  #room(): Promise<void> {
+  #waitForSlot(): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting = () => {
         this.#waiting = null;

@@ -25,11 +25,11 @@ interface RemarkCount {
 }
 
 export function describeBad({ line, message, record, key }: BadRecord): string {
-  const place = [
+  const position = [
     record === undefined ? [] : `record ${formatWithCommas(record)}`,
     key === undefined ? [] : `key ${excerpt(key)}`,
   ].flat();
-  return `line ${formatWithCommas(line)}: ${message}${place.length === 0 ? '' : ` (${place.join(', ')})`}`;
+  return `line ${formatWithCommas(line)}: ${message}${position.length === 0 ? '' : ` (${position.join(', ')})`}`;
 }
 
 export class Tally {

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { type FaultCommandDescriptor, pickTortureFaultTarget } from './descriptor.ts';
 
-/** The fault ends by itself after `forMs`; with null, it lasts until it is healed. */
+/** The fault expires after `forMs`; with null, it lasts until it is healed. */
 export type ProcessFaultAction = {
   readonly type: 'kill' | 'pause';
   readonly nodes: readonly NodeId[];

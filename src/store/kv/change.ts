@@ -11,7 +11,7 @@ export interface KeyChangeOrigin {
   readonly session: number | null;
 }
 
-interface Changed {
+interface ChangeStamp {
   readonly revision: Revision;
   readonly origin: KeyChangeOrigin;
 }
@@ -20,14 +20,14 @@ interface Changed {
  * and have different keys.
  */
 export type KeyChange =
-  | (Changed & {
+  | (ChangeStamp & {
       readonly type: 'put';
       readonly kv: StoredKeyValue;
       readonly previous: StoredKeyValue | null;
       /** When the key was deleted before this put. Null if the put replaced a version, or if no deletion is known. */
       readonly deletedAt: Revision | null;
     })
-  | (Changed & { readonly type: 'delete'; readonly key: string; readonly previous: StoredKeyValue });
+  | (ChangeStamp & { readonly type: 'delete'; readonly key: string; readonly previous: StoredKeyValue });
 
 export function getChangedKey(change: KeyChange): string {
   return change.type === 'put' ? change.kv.key : change.key;

@@ -64,7 +64,7 @@ export class KvCommandFieldReader {
     return found;
   }
 
-  /** Skips `- `, which stands for null, if it comes next in the encoded command. Returns whether it did. */
+  /** Skips `- `, which means null, if it comes next in the encoded command. Returns whether it did. */
   dash(): boolean {
     return this.skips('- ');
   }
@@ -73,7 +73,7 @@ export class KvCommandFieldReader {
     return this.dash() ? null : this.number();
   }
 
-  /** Reads a field of one character, followed by a space, and returns what it stands for; null if `meanings` does not have it. */
+  /** Reads a field of one character, followed by a space, and returns its meaning; null if `meanings` does not have it. */
   oneOf<Meaning>(meanings: ReadonlyMap<string, Meaning>): Meaning | null {
     const meaning = meanings.get(this.#text.charAt(this.#at));
     this.#at += 2;

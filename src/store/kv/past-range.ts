@@ -133,8 +133,8 @@ class MergedScan {
     else run.from += skipped;
     if (run.from >= run.to) return;
     const key = run.keyAt(this.#isReverse ? run.to - 1 : run.from);
-    const place = bisect(0, this.#heads.length, (at) => this.#precedes(at, key));
-    this.#heads.splice(place, 0, { key, run });
+    const position = bisect(0, this.#heads.length, (at) => this.#precedes(at, key));
+    this.#heads.splice(position, 0, { key, run });
   }
 
   #precedes(at: number, bound: string): boolean {

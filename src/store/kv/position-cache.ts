@@ -18,7 +18,7 @@ const GATHERED = 256;
 const NOWHERE: SkipListPosition = 0;
 
 export class KeyPositionCache {
-  readonly #keyAt: (place: SkipListPosition) => string;
+  readonly #keyAt: (position: SkipListPosition) => string;
   #table = new Int32Array(2 * FIRST_ENTRIES);
   #former: Int32Array | null = null;
   #moved = 0;
@@ -26,7 +26,7 @@ export class KeyPositionCache {
   #gatheredEnd = 0;
 
   /** `keyAt` must accept any position that was passed to `add`, even if the key was deleted since. */
-  constructor(keyAt: (place: SkipListPosition) => string) {
+  constructor(keyAt: (position: SkipListPosition) => string) {
     this.#keyAt = keyAt;
   }
 
@@ -42,15 +42,15 @@ export class KeyPositionCache {
   }
 
   /** Adds a key's position to the cache. `size` is the number of keys in the store; the cache's table grows with it. */
-  add(key: string, place: SkipListPosition, size: number): void {
-    this.#put(hashOf(key), place, size);
+  add(key: string, position: SkipListPosition, size: number): void {
+    this.#put(hashOf(key), position, size);
   }
 
   /** Like `add`, but the key is found only after `settle`. A batch is faster: the processor loads memory in parallel. */
-  gather(key: string, place: SkipListPosition, size: number): void {
+  gather(key: string, position: SkipListPosition, size: number): void {
     this.#gathered ??= new Int32Array(2 * GATHERED);
     this.#gathered[this.#gatheredEnd] = hashOf(key);
-    this.#gathered[this.#gatheredEnd + 1] = place;
+    this.#gathered[this.#gatheredEnd + 1] = position;
     this.#gatheredEnd += 2;
     if (this.#gatheredEnd === this.#gathered.length) this.#settle(this.#gathered, size);
   }
@@ -65,7 +65,7 @@ export class KeyPositionCache {
     this.#gatheredEnd = 0;
   }
 
-  #put(hash: number, place: SkipListPosition, size: number): void {
+  #put(hash: number, position: SkipListPosition, size: number): void {
     if (size > this.#table.length / 3) {
       this.#former = this.#table;
       this.#moved = 0;
@@ -76,7 +76,7 @@ export class KeyPositionCache {
     let at = freeFor(table, hash);
     if (at < 0) at = (2 * hash) & (table.length - 1);
     table[at] = hash;
-    table[at + 1] = place;
+    table[at + 1] = position;
   }
 
   #findIn(table: Int32Array, hash: number, key: string): SkipListPosition {
@@ -84,8 +84,8 @@ export class KeyPositionCache {
     for (let i = 0; i < PROBES; i += 1) {
       const at = (2 * (hash + i)) & mask;
       if (table[at] !== hash) continue;
-      const place = table[at + 1] ?? NOWHERE;
-      if (place !== NOWHERE && this.#keyAt(place) === key) return place;
+      const position = table[at + 1] ?? NOWHERE;
+      if (position !== NOWHERE && this.#keyAt(position) === key) return position;
     }
     return NOWHERE;
   }
@@ -94,14 +94,14 @@ export class KeyPositionCache {
     const end = Math.min(former.length, this.#moved + 2 * MOVES);
     for (; this.#moved < end; this.#moved += 2) {
       const hash = former[this.#moved] ?? 0;
-      const place = former[this.#moved + 1] ?? NOWHERE;
-      if (place === NOWHERE) continue;
+      const position = former[this.#moved + 1] ?? NOWHERE;
+      if (position === NOWHERE) continue;
       const at = freeFor(this.#table, hash);
       // A key's position in the old table is dropped if the larger table has no free entry for it, or already has a newer one
       // with the same hash.
       if (at < 0 || this.#table[at + 1] !== NOWHERE) continue;
       this.#table[at] = hash;
-      this.#table[at + 1] = place;
+      this.#table[at + 1] = position;
     }
     if (end === former.length) this.#former = null;
   }

@@ -7,7 +7,7 @@ import type { KeyRankIndex } from './versions.ts';
 export interface PrefixUsage {
   /**
    * Key prefix whose usage this row shows, up to and including a separator. A key without a separator after the parent prefix has
-   * a row of its own.
+   * its own row.
    */
   readonly prefix: string;
   readonly keys: number;

@@ -90,7 +90,7 @@ export class ClientSessionTable {
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
     this.#acknowledge(session, request.acknowledged);
-    const reply = this.#answer(session, request.sequence, apply);
+    const reply = this.#replyTo(session, request.sequence, apply);
     this.#sum.add(hashClientSession(session.id, session.usedAt, session.forgotten));
     return reply;
   }
@@ -151,7 +151,7 @@ export class ClientSessionTable {
     }
   }
 
-  #answer(session: Session, sequence: number, apply: () => KvCommandReply): KvCommandReply {
+  #replyTo(session: Session, sequence: number, apply: () => KvCommandReply): KvCommandReply {
     if (sequence <= session.forgotten) return EXPIRED;
     const earlier = session.replies.get(sequence);
     if (earlier !== undefined) return earlier;

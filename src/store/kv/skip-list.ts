@@ -65,8 +65,8 @@ export class SkipList<T extends object> {
   }
 
   find(key: string): T | null {
-    const place = this.seek(key);
-    return place !== NONE && this.keyAt(place) === key ? this.payloadAt(place) : null;
+    const position = this.seek(key);
+    return position !== NONE && this.keyAt(position) === key ? this.payloadAt(position) : null;
   }
 
   /** Maps `key` to `payload` in the skip list. Returns the key's former payload, or null. */
@@ -93,7 +93,7 @@ export class SkipList<T extends object> {
     this.#payloads.set(this.appendSlot(key), payload);
   }
 
-  /** Adds a key like `append`, but the caller must set the payload of the returned slot at once. */
+  /** Adds a key like `append`, but the caller must set the payload of the returned slot immediately. */
   appendSlot(key: string): number {
     if (!this.#pathIsEnd) this.#locateEnd();
     assert(this.#last === NONE || compareKeys(this.keyAt(this.#last), key) < 0, 'appended keys ascend');
@@ -109,10 +109,10 @@ export class SkipList<T extends object> {
   delete(key: string): T | null {
     // After a deletion `#path` leads to the next key, so the keys of a range need one search.
     const next = this.next(this.#path[0] ?? SKIP_LIST_HEAD);
-    const place = next !== NONE && this.keyAt(next) === key ? next : this.#locate(key);
-    if (place === NONE) return null;
-    const payload = this.payloadAt(place);
-    this.#unlink(place);
+    const position = next !== NONE && this.keyAt(next) === key ? next : this.#locate(key);
+    if (position === NONE) return null;
+    const payload = this.payloadAt(position);
+    this.#unlink(position);
     return payload;
   }
 
@@ -146,21 +146,21 @@ export class SkipList<T extends object> {
     return this.#last;
   }
 
-  next(place: SkipListPosition): SkipListPosition {
-    return this.#records.next(place, 0);
+  next(position: SkipListPosition): SkipListPosition {
+    return this.#records.next(position, 0);
   }
 
-  previous(place: SkipListPosition): SkipListPosition {
-    return this.#records.previous(place);
+  previous(position: SkipListPosition): SkipListPosition {
+    return this.#records.previous(position);
   }
 
-  keyAt(place: SkipListPosition): string {
-    return this.#keys[this.slotAt(place)] ?? '';
+  keyAt(position: SkipListPosition): string {
+    return this.#keys[this.slotAt(position)] ?? '';
   }
 
-  payloadAt(place: SkipListPosition): T {
-    assert(place !== NONE, 'a place holds a key');
-    return this.payloadInSlot(this.slotAt(place));
+  payloadAt(position: SkipListPosition): T {
+    assert(position !== NONE, 'a place holds a key');
+    return this.payloadInSlot(this.slotAt(position));
   }
 
   /** Returns the key in a slot of the skip list; '' if the slot is free. */
@@ -172,12 +172,12 @@ export class SkipList<T extends object> {
     return this.#payloads.get(slot, this.keyInSlot(slot));
   }
 
-  slotAt(place: SkipListPosition): number {
-    return this.#records.slot(place);
+  slotAt(position: SkipListPosition): number {
+    return this.#records.slot(position);
   }
 
-  heightAt(place: SkipListPosition): number {
-    return this.#records.height(place);
+  heightAt(position: SkipListPosition): number {
+    return this.#records.height(position);
   }
 
   rank(key: string): number {
@@ -218,9 +218,9 @@ export class SkipList<T extends object> {
   }
 
   /** Whether the key at position `place` sorts before `key`; false if `place` is 0, the end of a level. */
-  #isBefore(place: SkipListPosition, key: string, inUtf16: boolean, level: number): boolean {
-    if (place === NONE) return false;
-    const other = this.keyAt(place);
+  #isBefore(position: SkipListPosition, key: string, inUtf16: boolean, level: number): boolean {
+    if (position === NONE) return false;
+    const other = this.keyAt(position);
     if (this.#onComparison !== null) this.#onComparison(other, level);
     return inUtf16 ? other < key : compareKeys(other, key) < 0;
   }
@@ -264,40 +264,40 @@ export class SkipList<T extends object> {
   #insert(key: string): number {
     const records = this.#records;
     const height = this.#drawHeight();
-    const place = records.allocate(height);
+    const position = records.allocate(height);
     const rank = this.#ranks[0] ?? 0;
     for (let level = 0; level < height; level += 1) {
       const before = this.#path[level] ?? SKIP_LIST_HEAD;
       const stepped = rank - (this.#ranks[level] ?? 0) + 1;
-      records.setLink(place, level, records.next(before, level), records.width(before, level) - stepped + 1);
-      records.setLink(before, level, place, stepped);
+      records.setLink(position, level, records.next(before, level), records.width(before, level) - stepped + 1);
+      records.setLink(before, level, position, stepped);
     }
     this.#changeWidthsAbove(height, 1);
-    records.setPrevious(place, this.#path[0] ?? SKIP_LIST_HEAD);
-    this.#setPrevious(this.next(place), place);
+    records.setPrevious(position, this.#path[0] ?? SKIP_LIST_HEAD);
+    this.#setPrevious(this.next(position), position);
     this.#size += 1;
     this.#edits += 1;
     if (!this.#needsByteOrder && !canCompareAsUtf16(key)) this.#needsByteOrder = true;
-    this.#touched = place;
-    const slot = records.slot(place);
+    this.#touched = position;
+    const slot = records.slot(position);
     this.#keys[slot] = key;
     return slot;
   }
 
-  #unlink(place: SkipListPosition): void {
+  #unlink(position: SkipListPosition): void {
     const records = this.#records;
-    const height = records.height(place);
+    const height = records.height(position);
     for (let level = 0; level < height; level += 1) {
       const before = this.#path[level] ?? SKIP_LIST_HEAD;
-      const width = records.width(before, level) + records.width(place, level) - 1;
-      records.setLink(before, level, records.next(place, level), width);
+      const width = records.width(before, level) + records.width(position, level) - 1;
+      records.setLink(before, level, records.next(position, level), width);
     }
     this.#changeWidthsAbove(height, -1);
-    this.#setPrevious(this.next(place), this.previous(place));
-    const slot = records.slot(place);
+    this.#setPrevious(this.next(position), this.previous(position));
+    const slot = records.slot(position);
     this.#keys[slot] = '';
     this.#payloads.clear(slot);
-    records.release(place);
+    records.release(position);
     this.#size -= 1;
     this.#edits += 1;
     while (this.#height > 1 && records.next(SKIP_LIST_HEAD, this.#height - 1) === NONE) this.#height -= 1;
@@ -311,9 +311,9 @@ export class SkipList<T extends object> {
     }
   }
 
-  #setPrevious(place: SkipListPosition, previous: SkipListPosition): void {
-    if (place === NONE) this.#last = previous;
-    else this.#records.setPrevious(place, previous);
+  #setPrevious(position: SkipListPosition, previous: SkipListPosition): void {
+    if (position === NONE) this.#last = previous;
+    else this.#records.setPrevious(position, previous);
   }
 
   /** One key in four reaches the next level: that takes fewer links than one in two, and hardly more comparisons. */

@@ -7,7 +7,7 @@ const SCRATCH_BYTES = 16_384;
 const encoder = new TextEncoder();
 const scratch = new Uint8Array(SCRATCH_BYTES);
 const scratchView = new DataView(scratch.buffer);
-/** A UTF-16 unit takes at most three bytes of the shared scratch buffer. Longer texts get a buffer of their own. */
+/** A UTF-16 unit takes at most three bytes of the shared scratch buffer. Longer texts get their own buffer. */
 const MAX_UNITS = Math.floor(SCRATCH_BYTES / 3);
 
 /** A 53-bit hash of texts and numbers in order. It has two 32-bit lanes like FNV-1a, and takes 32-bit words. */

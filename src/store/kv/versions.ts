@@ -178,7 +178,7 @@ export class VersionedKeyStore {
     return count;
   }
 
-  /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 stands for none. */
+  /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 means none. */
   put(
     key: string,
     value: StoredValue,

@@ -1,5 +1,5 @@
 /**
- * Ties a node to its disk (docs/decisions/0017-one-disk.md): describes the disk to the peers, judges theirs, watches its files,
+ * Ties a node to its disk (docs/decisions/0017-one-disk.md): describes the disk to the peers, checks theirs, watches its files,
  * and halts the replica when the disk is not what the node believes.
  */
 import type { IncomingHttpHeaders } from 'node:http';

@@ -41,10 +41,10 @@ export class EventLoopDelayMonitor {
 
   #read(): { readonly p99Ms: number; readonly maxMs: number } {
     if (this.#histogram.count === 0) return { p99Ms: 0, maxMs: 0 };
-    return { p99Ms: late(this.#histogram.percentile(99)), maxMs: late(this.#histogram.max) };
+    return { p99Ms: delayMs(this.#histogram.percentile(99)), maxMs: delayMs(this.#histogram.max) };
   }
 }
 
-function late(nanoseconds: number): number {
+function delayMs(nanoseconds: number): number {
   return Math.max(0, Math.round((nanoseconds / 1e6 - RESOLUTION_MS) * 10) / 10);
 }

@@ -29,7 +29,7 @@ export function createNodeLogger(node: string, stream: Output = process.stderr):
   };
 }
 
-/** Adds a listener that ignores errors of an output stream, because an error event without a listener ends the process. */
+/** Adds a listener that ignores errors of an output stream, because an error event without a listener crashes the process. */
 export function ignoreStreamErrors(stream: Omit<Output, 'write'>): void {
   if (stream.listenerCount('error') === 0) stream.on('error', () => {});
 }

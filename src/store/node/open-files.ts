@@ -1,6 +1,6 @@
 /**
  * Notices when this process has no file descriptor left. It then closes every new connection at once and without an error, so it
- * tells its peers, whose connections stay open.
+ * notifies its peers, whose connections stay open.
  */
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';

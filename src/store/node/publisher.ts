@@ -25,7 +25,7 @@ const ELECTION_IS_NEAR_MS = 160;
 
 type Listener = (event: NodeEvent) => void;
 
-/** Sends events to watchers at once, and the status at every change of role and up to ten times a second. */
+/** Sends events to watchers immediately, and the status at every change of role and up to ten times a second. */
 export class NodeEventPublisher {
   readonly #node: NodeId;
   readonly #status: () => MemberStatus;

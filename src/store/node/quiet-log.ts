@@ -6,7 +6,7 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /** If a log line has not occurred for this many milliseconds, its next occurrence counts as the first. */
 const FORGET_AFTER_MS = 3_600_000;
-/** Maximum number of different log lines whose repetitions are counted; the oldest is forgotten first. */
+/** Maximum number of different log lines whose repetitions are counted; the oldest is evicted first. */
 const MAX_REMEMBERED = 256;
 /** Number of occurrences of a log line that are all written. Of the later ones only some are. */
 const WRITTEN_IN_FULL = 4;

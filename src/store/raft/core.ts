@@ -125,7 +125,7 @@ export class RaftCore {
    * this program throws InvariantViolation.
    */
   step(now: Millis, input: RaftCoreInput): void {
-    this.#turnTo(now);
+    this.#advanceTo(now);
     switch (input.type) {
       case 'tick':
         this.#state.hellos.tick();
@@ -137,7 +137,7 @@ export class RaftCore {
       case 'persisted':
       case 'no-room':
       case 'room':
-        this.#hearDisk(input);
+        this.#onDiskEvent(input);
         break;
       case 'peer-opened':
         this.#state.hellos.onPeerOpened(input.peer);
@@ -178,7 +178,7 @@ export class RaftCore {
     }
   }
 
-  #hearDisk(input: Extract<RaftCoreInput, { readonly type: 'persisted' | 'no-room' | 'room' }>): void {
+  #onDiskEvent(input: Extract<RaftCoreInput, { readonly type: 'persisted' | 'no-room' | 'room' }>): void {
     const { durability, emptyDisk, now } = this.#state;
     if (input.type === 'room') {
       durability.tryAgain();
@@ -194,14 +194,14 @@ export class RaftCore {
 
   /** Appends a command to the leader's log. Its client gets no response before the entry is committed. */
   propose(now: Millis, time: WallClockTime, data: string): ProposalAppendResult {
-    this.#turnTo(now);
+    this.#advanceTo(now);
     if (this.#role instanceof RaftLeaderRoleHandler) return this.#role.propose(time, data);
     return { ok: false, reason: 'not-leader', leader: this.#state.leaderHint };
   }
 
   /** Begins a change of the cluster's members. `isForced`: permits also a change after which writes may stop for a while. */
   changeMembers(now: Millis, change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
-    this.#turnTo(now);
+    this.#advanceTo(now);
     return this.#role instanceof RaftLeaderRoleHandler
       ? this.#role.changeMembers(change, isForced)
       : { ok: false, reason: 'not-leader' };
@@ -246,7 +246,7 @@ export class RaftCore {
 
   /** Begins a linearizable read. Its ticket later appears in a Ready, in `grantedReads` or `failedReads`. */
   readIndex(now: Millis, path: LinearizableReadMode = 'leader'): ReadIndexResult {
-    this.#turnTo(now);
+    this.#advanceTo(now);
     const role = this.#role;
     const mayAnswer =
       role instanceof RaftLeaderRoleHandler || (path === 'here' && role instanceof RaftFollowerRoleHandler && role.mayAskLeader);
@@ -257,13 +257,13 @@ export class RaftCore {
     return { ok: true, ticket: this.#lastTicket };
   }
 
-  /** Whether the Raft core has effects to carry out. Newly committed entries count only if `takesCommitted` is true. */
+  /** Whether the Raft core has effects to execute. Newly committed entries count only if `takesCommitted` is true. */
   hasReady(takesCommitted = true): boolean {
     this.#settle();
     return this.#ready.hasNext(takesCommitted);
   }
 
-  /** Returns the effects of the Raft core since the last Ready. They must be carried out in the order of the fields. */
+  /** Returns the effects of the Raft core since the last Ready. They must be executed in the order of the fields. */
   ready(takesCommitted = true): RaftReady {
     this.#settle();
     return this.#ready.next(takesCommitted);
@@ -300,7 +300,7 @@ export class RaftCore {
   }
 
   /** Sets the time for the next input. A clock that jumps back is ignored, since deadlines would move into the future. */
-  #turnTo(now: Millis): void {
+  #advanceTo(now: Millis): void {
     this.#isSettled = false;
     if (now > this.#state.now) this.#state.now = now;
   }

@@ -7,7 +7,7 @@ import { asLogIndex, asMillis, type LogIndex, logIndexBefore, type Millis } from
 import type { RaftPersistBatch } from './messages.ts';
 import type { HardState } from './stored-state.ts';
 
-interface Outstanding {
+interface PendingWrite {
   readonly seq: number;
   readonly handedAt: Millis;
   readonly persist: boolean;
@@ -20,7 +20,7 @@ const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
 export class RaftDiskDurabilityTracker {
   readonly #stallMs: number;
-  readonly #outstanding: Outstanding[] = [];
+  readonly #outstanding: PendingWrite[] = [];
   #hardState: HardState;
   #durableIndex: LogIndex;
   #handedState: HardState;

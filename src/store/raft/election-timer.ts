@@ -15,7 +15,7 @@ export class ElectionTimer {
   /** Number of campaigns since the leader's connection closed, while the election timeout is shortened; null if it is not. */
   #hurried: number | null = null;
 
-  /** Creates an election timer that expires at once. A member with peers restarts it, to wait for a leader. */
+  /** Creates an election timer that expires immediately. A member with peers restarts it, to wait for a leader. */
   constructor(random: RandomSource, now: Millis, electionMs: number, hurryMs: number) {
     this.#random = random;
     this.#startedAt = now;

@@ -227,7 +227,7 @@ export class MemberHelloExchange {
     // The only voter reports no change that a crash could undo: it would later take that change for proof of a lost disk.
     const isTentative = this.#state.isAlone && membership.since > this.#state.commitIndex;
     // The receiver's log misses entries, perhaps also the one that names the members. The hello therefore includes them.
-    const tellsMembers = question !== null && question.disk !== 'whole' && membership.since > 0 && !isTentative;
+    const sendsMembers = question !== null && question.disk !== 'whole' && membership.since > 0 && !isTentative;
     const hello: MemberHello = {
       type: 'hello',
       from,
@@ -244,7 +244,7 @@ export class MemberHelloExchange {
       leads: leaderHint === from,
       features: this.#features,
       version: this.#version,
-      members: tellsMembers ? { since: membership.since, configuration: membership.current } : null,
+      members: sendsMembers ? { since: membership.since, configuration: membership.current } : null,
       isFirstStart,
     };
     // A node that repairs its log takes the term for a promise: this member acknowledges no more entries of earlier terms.

@@ -19,7 +19,7 @@ export function hasVoterListConflict(a: VoterList, b: VoterList): boolean {
 /** Lists of voters that peers have sent, to detect that members could elect a second leader. */
 export class PeerVoterLists {
   readonly #self: NodeId;
-  readonly #told = new Map<NodeId, VoterList>();
+  readonly #reported = new Map<NodeId, VoterList>();
 
   constructor(self: NodeId) {
     this.#self = self;
@@ -27,21 +27,23 @@ export class PeerVoterLists {
 
   /** Stores the list of voters that `peer` has sent. Null: the peer runs a release that sends none. */
   set(peer: NodeId, list: VoterList | null): void {
-    if (list === null) this.#told.delete(peer);
-    else this.#told.set(peer, list);
+    if (list === null) this.#reported.delete(peer);
+    else this.#reported.set(peer, list);
   }
 
   /** The newest among `own` and the lists of these peers. */
   newest(own: VoterList, peers: readonly NodeId[]): VoterList {
-    return peers.map((peer) => this.#told.get(peer) ?? own).reduce((best, list) => (list.since > best.since ? list : best), own);
+    return peers
+      .map((peer) => this.#reported.get(peer) ?? own)
+      .reduce((best, list) => (list.since > best.since ? list : best), own);
   }
 
   /**
-   * Whether nodes with another list of voters than `own` could elect a leader of their own. Only the lists of members count, and
+   * Whether nodes with another list of voters than `own` could elect their own leader. Only the lists of members count, and
    * those of nodes that count this one as a member.
    */
   hasRival(own: VoterList): boolean {
-    for (const [peer, list] of this.#told) {
+    for (const [peer, list] of this.#reported) {
       const concerns = own.voters.includes(peer) || list.voters.includes(this.#self);
       if (!concerns || !hasVoterListConflict(own, list)) continue;
       const possible = list.voters.filter((voter) => voter !== this.#self && !this.#shares(voter, own));
@@ -51,7 +53,7 @@ export class PeerVoterLists {
   }
 
   #shares(peer: NodeId, own: VoterList): boolean {
-    const list = this.#told.get(peer);
+    const list = this.#reported.get(peer);
     return list !== undefined && !hasVoterListConflict(own, list);
   }
 }

@@ -109,7 +109,7 @@ export interface StateHashMessage extends Routed {
   readonly hash: number;
   readonly asks: boolean;
 }
-/** The leader transfers its leadership: the receiver campaigns at once, without a pre-vote (dissertation §3.10). */
+/** The leader transfers its leadership: the receiver campaigns immediately, without a pre-vote (dissertation §3.10). */
 export interface TimeoutNow extends Routed {
   readonly type: 'timeout-now';
 }
@@ -200,7 +200,7 @@ export type RaftCoreInput =
   | { readonly type: 'snapshot-received'; readonly snapshot: StoredSnapshot }
   /** A piece of a snapshot that was to be sent to `to` could not be read from disk. */
   | { readonly type: 'snapshot-unreadable'; readonly to: NodeId; readonly last: LogEntryId }
-  /** The state machine differs from that of the majority: this node gives no votes and does not lead any more. */
+  /** The state machine differs from that of the majority: this node stops voting and leading. */
   | { readonly type: 'state-diverged' }
   /** The node leaves the cluster because of its disk. No further input follows. `appliesAll`: uncommitted entries too. */
   | { readonly type: 'halted'; readonly appliesAll: boolean }
@@ -237,7 +237,7 @@ export type ReadIndexTicket = number;
  */
 export type LinearizableReadMode = 'leader' | 'here' | 'lease';
 
-/** Effects of one turn of the Raft core. The fields are listed in the order in which they must be carried out. */
+/** Effects of one turn of the Raft core. The fields are listed in the order in which they must be executed. */
 export interface RaftReady {
   /**
    * Number of this Ready, to be acknowledged in order with `persisted` once `persist` is durable. A Ready with `persist` null may
@@ -245,7 +245,7 @@ export interface RaftReady {
    */
   readonly seq: number | null;
   readonly persist: RaftPersistBatch | null;
-  /** Messages that may be sent at once: a leader's appends travel while its own disk writes (dissertation §10.2.1). */
+  /** Messages that may be sent immediately: a leader's appends travel while its own disk writes (dissertation §10.2.1). */
   readonly messages: readonly RaftMessage[];
   /** Messages that may be sent only after `persist` is durable, since they promise something: votes and acknowledgements. */
   readonly messagesAfterPersist: readonly RaftMessage[];

@@ -56,7 +56,7 @@ export interface RaftCoreOptions {
   readonly limits?: Partial<RaftCoreLimits>;
   /** A number that no other process of this member has had. Absent: no hellos (hello.ts), as in release 0.1.0. */
   readonly incarnation?: number;
-  /** Release of this program, which hellos tell the other members. */
+  /** Release of this program, which hellos announce to the other members. */
   readonly version?: string;
   /** Features that this member reports. Default: all of this release. */
   readonly features?: readonly string[];

@@ -14,7 +14,7 @@ interface Contents {
   readonly events: RaftEvent[];
 }
 
-const nothing = (): Contents => ({
+const emptyContents = (): Contents => ({
   messages: [],
   messagesAfterPersist: [],
   piecesToSend: [],
@@ -26,7 +26,7 @@ const nothing = (): Contents => ({
 });
 
 export class RaftOutputBuffer {
-  #contents = nothing();
+  #contents = emptyContents();
 
   /** Sends a message that promises nothing. It may leave before the Raft state is durable on disk. */
   send(message: RaftMessage): void {
@@ -71,7 +71,7 @@ export class RaftOutputBuffer {
 
   take(): Contents {
     const contents = this.#contents;
-    this.#contents = nothing();
+    this.#contents = emptyContents();
     return contents;
   }
 }

@@ -31,7 +31,7 @@ export class RaftReadyAssembler {
     );
   }
 
-  /** Returns the effects of the Raft core since the last Ready. They must be carried out in the order of the fields. */
+  /** Returns the effects of the Raft core since the last Ready. They must be executed in the order of the fields. */
   next(takesCommitted: boolean): RaftReady {
     this.#seq += 1;
     const restore = this.#state.takeReset();

@@ -31,7 +31,7 @@ export class ReplacedProposalTracker {
 
   /**
    * Stops tracking proposals up to `last`, since a snapshot replaced the log up to there. Whether the snapshot contains them is
-   * not known here; their callers are told so when the state is replaced.
+   * not known here; their callers learn that when the state is replaced.
    */
   restored(last: LogIndex): void {
     this.#open = this.#open.filter(({ index }) => index > last);

@@ -251,7 +251,7 @@ export class RaftState {
   }
 
   /**
-   * Whether other members may elect a leader of their own, because they have another list of voters. This node then takes no part
+   * Whether other members may elect their own leader, because they have another list of voters. This node then takes no part
    * in elections.
    */
   get hasRival(): boolean {

@@ -156,12 +156,12 @@ export class LeaseKeeper {
       this.#revoking.add(id);
       this.#revocations += 1;
       this.#options.revoke(id, (isRevoked) => {
-        if (term === this.#term) this.#revoked(id, isRevoked);
+        if (term === this.#term) this.#onRevoked(id, isRevoked);
       });
     }
   }
 
-  #revoked(id: number, isRevoked: boolean): void {
+  #onRevoked(id: number, isRevoked: boolean): void {
     this.#revocations -= 1;
     if (isRevoked) {
       this.#forget(id);

@@ -53,7 +53,7 @@ export class Persister {
     const newest = this.#batches.at(-1);
     if (ready.persist !== null) {
       this.#batches.push({ turns: [ready], startedAt: now, isVoid: false });
-      this.#options.logStore.append(ready.persist, (error, lacksRoom = false) => this.#written(ready, error, lacksRoom));
+      this.#options.logStore.append(ready.persist, (error, lacksRoom = false) => this.#onWritten(ready, error, lacksRoom));
     } else if (newest !== undefined) {
       newest.turns.push(ready);
     } else {
@@ -63,7 +63,7 @@ export class Persister {
   }
 
   /** Called when the log store has written a batch of entries. It calls back in the order of the batches. */
-  #written(ready: RaftReady, error: Error | null, lacksRoom: boolean): void {
+  #onWritten(ready: RaftReady, error: Error | null, lacksRoom: boolean): void {
     const { fullDisk, onFatal } = this.#options;
     if (lacksRoom) for (const batch of this.#batches) batch.isVoid = true;
     const { turns, isVoid } = this.#batches.shift() ?? { turns: [], isVoid: true };

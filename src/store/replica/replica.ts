@@ -1,6 +1,6 @@
 /**
  * A running member of the cluster. It connects the Raft core, the store and the ports in one loop: `#turn` and
- * `#carryOut` are that loop, and the other methods provide its input.
+ * `#execute` are that loop, and the other methods provide its input.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -135,7 +135,7 @@ export class KvReplica {
     this.leases.turn(now);
     const { revision } = this.machine;
     for (let takes = this.#state.takesCommitted; this.#core.hasReady(takes); takes = this.#state.takesCommitted)
-      this.#carryOut(this.#core.ready(takes), now);
+      this.#execute(this.#core.ready(takes), now);
     this.#commitWait.update(this.#core, now);
     this.#state.applySome((entry, reply) => {
       this.#snapshotter.applied(entry);
@@ -174,7 +174,7 @@ export class KvReplica {
   }
 
   /** Executes the output of the Raft core. Raft's safety depends on the order of these steps. */
-  #carryOut(ready: RaftReady, now: Millis): void {
+  #execute(ready: RaftReady, now: Millis): void {
     const { tracer } = this.#options;
     for (const event of ready.events) tracer?.happened(event);
     this.members.tell();
@@ -375,7 +375,7 @@ export class KvReplica {
 
   #withdraw(halt: Halt): void {
     this.#halted = halt;
-    // The stored commit index lags, so the last acknowledged writes may lie beyond it, and no other node has them.
+    // The stored commit index lags, so the last acknowledged writes may be beyond it, and no other node has them.
     this.#core.step(this.#options.clock.now(), { type: 'halted', appliesAll: halt.cause === 'log-conflict' });
     this.leases.setLeadership(null);
     this.#endWork('NOT_LEADER');

@@ -102,12 +102,12 @@ export class StateHashExchange {
 
   received({ from, index, term, hash, asks }: StateHashMessage): void {
     if (this.isStopped || this.#hasEnded) return;
-    const present = this.#present();
+    const present = this.#currentReport();
     if (index === present.index) this.#comparison.keep(present);
     const own = this.#comparison.heard(from, { index, term, hash }, present.index);
     if (asks && own !== null) this.#send(from, own, false);
     this.#considerDifference();
-    if (this.#isOpen || this.#divergence !== null) this.#judge(false);
+    if (this.#isOpen || this.#divergence !== null) this.#compare(false);
   }
 
   /** Stops this member because its log is not the one of `peer`'s cluster. */
@@ -135,12 +135,12 @@ export class StateHashExchange {
       this.#cancelPoll?.();
       this.#cancelPoll = null;
     }
-    this.#judge(false);
+    this.#compare(false);
     this.#checkLater(QUIET_MS);
   }
 
   /** A difference without a majority is reported only after all members had time to answer. */
-  #judge(hadTime: boolean): void {
+  #compare(hadTime: boolean): void {
     const before = this.#divergence;
     const verdict = this.#comparison.verdict(this.#options.id, this.#replica.coreStatus().configuration);
     if (verdict?.stopped === false && before === null && !hadTime) return;
@@ -160,8 +160,8 @@ export class StateHashExchange {
   }
 
   #poll(): void {
-    if (this.#isOpen) this.#judge(true);
-    const present = this.#present();
+    if (this.#isOpen) this.#compare(true);
+    const present = this.#currentReport();
     if (this.isStopped || present.index === 0) return;
     if (present.index !== this.#lookedAt) {
       this.#lookedAt = present.index;
@@ -183,7 +183,7 @@ export class StateHashExchange {
     for (const member of listMemberIds(configuration)) if (member !== this.#options.id) this.#send(member, report, asks);
   }
 
-  #present(): StateHashReport {
+  #currentReport(): StateHashReport {
     const { appliedIndex: index, machine } = this.#replica;
     return { index, term: this.#log.termAt(index) ?? asTerm(0), hash: machine.hash() };
   }

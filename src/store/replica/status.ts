@@ -133,7 +133,7 @@ export const MAX_SILENT_MS = 2_500;
 
 export const isPeerSilent = ({ silentMs = 0 }: PeerConnectionStatus): boolean => silentMs > MAX_SILENT_MS;
 
-/** The parts of a status that change only when a problem begins or ends, so that such a change is sent and drawn at once. */
+/** The parts of a status that change only when a problem begins or ends, so that such a change is sent and drawn immediately. */
 export function problemSignature(status: MemberStatus): string {
   const { commitWaitMs = 0, diskWaitMs = 0, fullDisk, links, shortage, snapshotFailure } = status;
   return JSON.stringify([

@@ -7,7 +7,7 @@ const NEVER = asMillis(Number.POSITIVE_INFINITY);
 /** A follower that is far behind pauses after each turn, to leave processor time to the nodes that serve clients. */
 const CATCH_UP_PAUSE_MS = asMillis(2);
 
-/** A Node.js timer with a longer delay fires at once. For a later deadline, the next turn starts another timer. */
+/** A Node.js timer with a longer delay fires immediately. For a later deadline, the next turn starts another timer. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export class TurnScheduler {

@@ -6,7 +6,7 @@ import type { LogEntryId } from '../raft/stored-state.ts';
 
 export type ProposalOutcome =
   | { readonly ok: true; readonly reply: KvCommandReply; readonly at: LogEntryId }
-  /** The write failed. `detail` has the cause and the next step, if the error kind alone does not tell them. */
+  /** The write failed. `detail` has the cause and the next step, if the error kind alone does not give them. */
   | { readonly ok: false; readonly error: ErrorKind; readonly detail?: string };
 export type LinearizableReadOutcome = { readonly ok: true } | { readonly ok: false; readonly error: ErrorKind };
 

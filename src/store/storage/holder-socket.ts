@@ -40,7 +40,7 @@ export function listenOnSocketPath(path: string, answer: string): Promise<Server
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => {
       socket.on('error', () => {});
-      // Answers and closes the connection at once, since an open connection would delay the release of the lock.
+      // Answers and closes the connection immediately, since an open connection would delay the release of the lock.
       socket.end(answer);
       socket.destroySoon();
     });

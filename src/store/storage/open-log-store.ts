@@ -202,7 +202,7 @@ function assemble(
   const onError = (error: Error): void => {
     if (!room.isLacking(error)) wal.fail(error);
   };
-  // With -1 the mark is written at once, since the one on the disk may be outdated.
+  // With -1 the mark is written immediately, since the one on the disk may be outdated.
   const mark = new DurableMark(files.mark, identity, -1, { onError, pause: context.markPause });
   const { lastBatch, commitHint } = scanned;
   const { index, term } = lastScannedLogEntryId(scanned);

@@ -83,23 +83,23 @@ export function planStorageRecovery(
   const vote = chooseNewestHardState(copies, `${context.dir}/${HARD_STATE_FILE_NAMES[0]}`);
   const acceptsLoss = policy.alone && policy.acceptLoss;
   if (vote instanceof StorageError && !acceptsLoss) return vote;
-  const chosen = vote instanceof StorageError ? LOST_VOTE : vote;
-  const durableBatch = Math.max(mark ?? 0, chosen.copy.durableBatch);
+  const selected = vote instanceof StorageError ? LOST_VOTE : vote;
+  const durableBatch = Math.max(mark ?? 0, selected.copy.durableBatch);
   const snapshot = found.snapshots.newest?.snapshot ?? null;
   const run = connectedRun(found.segments, context.identity, snapshot);
   const scanned = withoutGap(context, found, scanFound(context, run, { durableBatch, complete: mark !== null }, snapshot));
   if (scanned instanceof StorageError) return scanned;
   const inLog = scanned.damage === null ? lastScannedLogEntryId(scanned).term : highestTermInLogSegments(found.segments);
   const highest = Math.max(inLog, snapshot?.last.term ?? 0);
-  if (highest > chosen.copy.hardState.term && !acceptsLoss) return forgottenVote(context, highest, chosen.copy.hardState);
+  if (highest > selected.copy.hardState.term && !acceptsLoss) return lostVoteError(context, highest, selected.copy.hardState);
   const damage = scanned.damage ?? (vote instanceof StorageError ? vote : null);
   if (damage !== null && policy.alone && !policy.acceptLoss) return damage;
-  const hardState = nextState(chosen.copy.hardState, { damaged: damage !== null, highest, policy });
-  const changed = hardState !== chosen.copy.hardState;
-  const newest = changed ? { sequence: chosen.copy.sequence + 1, hardState, durableBatch: scanned.lastBatch } : chosen.copy;
+  const hardState = nextState(selected.copy.hardState, { damaged: damage !== null, highest, policy });
+  const changed = hardState !== selected.copy.hardState;
+  const newest = changed ? { sequence: selected.copy.sequence + 1, hardState, durableBatch: scanned.lastBatch } : selected.copy;
   return {
     newest,
-    repairCopies: chosen.repair || changed,
+    repairCopies: selected.repair || changed,
     repairMark: mark === null || damage !== null,
     scanned,
     extents: [...found.skipped, ...scanned.extents],
@@ -189,7 +189,7 @@ function nextState(
   return policy.acceptLoss && found.repairFrom !== null ? { ...found, repairFrom: null } : found;
 }
 
-function forgottenVote({ dir }: DirectoryContext, highest: number, { term: known }: HardState): StorageError {
+function lostVoteError({ dir }: DirectoryContext, highest: number, { term: known }: HardState): StorageError {
   const detail = `the log has entries of term ${highest}, but the newest vote is of term ${known}`;
   return new StorageError({ kind: 'vote', file: `${dir}/${HARD_STATE_FILE_NAMES[0]}`, offset: null, detail });
 }

@@ -76,7 +76,7 @@ export class DiskSpaceReserve {
       done();
       return;
     }
-    const bytes = noise(Math.min(left, PIECE_BYTES), this.#heldBytes);
+    const bytes = randomBytes(Math.min(left, PIECE_BYTES), this.#heldBytes);
     this.#file.write(bytes, this.#heldBytes, (error) => {
       if (error !== null) return done();
       this.#heldBytes += bytes.length;
@@ -100,7 +100,7 @@ export class DiskSpaceReserve {
 }
 
 /** Returns bytes that a file system cannot compress, so that the file really takes the disk space that it reserves. */
-function noise(count: number, seed: number): Buffer {
+function randomBytes(count: number, seed: number): Buffer {
   const bytes = Buffer.allocUnsafe(count);
   let state = seed + 1;
   for (let at = 0; at < count; at += 1) {

@@ -82,7 +82,7 @@ function promisesAndTraffic(
   const lines = [
     panelTitle(titleOf(checks), width, glyphs, [
       ...filterRemark(filterOf({ filters }, 'checks')),
-      ...(checks.promises.length === 0 ? [] : coverageWords(coverage)),
+      ...(checks.promises.length === 0 ? [] : renderCoverage(coverage)),
     ]),
     ...(checks.promises.length === 0
       ? [textRow(' This engine does not show its logs, so no invariant is checked.', 'dim')]
@@ -104,7 +104,7 @@ function titleOf({ promises }: SafetyChecks): string {
   return `CHECKS ${holding} of ${formatCountWithNoun(promises.length, 'invariant')} verified`;
 }
 
-function coverageWords({ from, to, behind, skipped }: ComparedLogRange): Row {
+function renderCoverage({ from, to, behind, skipped }: ComparedLogRange): Row {
   if (to === 0) return [dim('no entries read yet')];
   const late: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} left`, 'warn')];
   const gone: Row = skipped === 0 ? [] : [dim(`, ${formatWithCommas(skipped)} by hash only`)];

@@ -81,7 +81,7 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
   const logPanel = framePanel(middle, width, logs, glyphs);
   const listPanel = lists === 0 ? [] : drawLists(state, width, height - upper.length - logs - time, glyphs);
   const second = Math.floor(state.wall / 1_000);
-  // A short timeline has no rows for a frame of its own, so it shares the lines of its neighbours.
+  // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
   if (time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && lists > 0)
     return [...upper, ...joinFrames([logPanel, drawTimePanel(state, second, width, time + 2, glyphs), listPanel], glyphs)];
   return [...upper, ...logPanel, ...drawTimePanel(state, second, width, time, glyphs), ...listPanel];
@@ -135,7 +135,7 @@ const renderRecentEvents = memoize(['events'], ({ events }, width: number, heigh
   return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];
 });
 
-/** The cards show which nodes ask for pre-votes, and a prediction that held is no news. */
+/** The cards show which nodes ask for pre-votes, and a prediction that held needs no mention. */
 const isMinor = ({ raft, kind, severity, fault }: ClusterEvent): boolean =>
   ((raft?.type === 'election' || raft?.type === 'vote-received') && raft.preVote) ||
   (kind === 'note' && fault !== null && severity === 'info');

@@ -87,7 +87,7 @@ export function recentKeysDueInMs(state: State): number | null {
   const recent = recentKeys.get(state);
   const source = !state.replay && canReadKeys(state) ? findKeySource(state) : null;
   if (source === null) return null;
-  // A new leader is asked at once: the request to the old one may wait until its deadline.
+  // A new leader is asked immediately: the request to the old one may wait until its deadline.
   if (source.node !== recent.source?.node) return 0;
   const isSame = source.progress === recent.source.progress;
   if (recent.loading !== null || (isSame && recent.problem === null)) return null;

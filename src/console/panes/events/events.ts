@@ -31,18 +31,18 @@ function cursorIn(state: State, rows: readonly EventRow[]): number {
   );
 }
 
-function chosenEvent(state: State): EventRow | undefined {
+function selectedEvent(state: State): EventRow | undefined {
   const rows = visibleEvents(state);
   return rows[cursorIn(state, rows)];
 }
 
 function openEvent(state: State): State {
-  const event = chosenEvent(state);
+  const event = selectedEvent(state);
   return event === undefined ? notify(state, 'No event under the cursor.') : show(state, 'event', event);
 }
 
 const toggleFollowing = (state: State): State =>
-  selection.set(state, { seq: selection.get(state).seq === null ? (chosenEvent(state)?.seq ?? null) : null });
+  selection.set(state, { seq: selection.get(state).seq === null ? (selectedEvent(state)?.seq ?? null) : null });
 
 export const eventsView: View = {
   id: 'events',
@@ -71,7 +71,7 @@ export const eventsView: View = {
     return { cursor: cursorIn(state, rows), count: rows.length, select };
   },
   open: openEvent,
-  copy: (state) => ({ name: 'event', text: chosenEvent(state)?.text }),
+  copy: (state) => ({ name: 'event', text: selectedEvent(state)?.text }),
   click: (state, target) => (target.type === 'event' ? selection.set(state, { seq: target.seq }) : null),
   update: (state, _, before) => (state.moment !== before.moment || isRewound(state, before) ? selection.reset(state) : state),
   render,
@@ -103,7 +103,7 @@ const renderList = memoize(
       const rows = renderEvent(event, { shown, width, wraps: true, hasDetails: true }, glyphs);
       if (first + i !== cursor) return rows;
       return rows.map((row, y) =>
-        highlight(y === 0 ? [span(glyphs.cursor, 'key'), ...trimmed(row)] : row, width, glyphs.ellipsis),
+        highlight(y === 0 ? [span(glyphs.cursor, 'key'), ...dropIndent(row)] : row, width, glyphs.ellipsis),
       );
     });
     const [rows, above] = [blocks.flat(), blocks.slice(0, cursor - first).flat().length];
@@ -113,7 +113,7 @@ const renderList = memoize(
 );
 
 /** Removes the leading space of an event's row to make room for the cursor. */
-function trimmed(line: Row): Row {
+function dropIndent(line: Row): Row {
   const [first, ...others] = line;
   return first === undefined ? line : [withText(first, first.text.slice(1)), ...others];
 }

@@ -15,7 +15,7 @@ export interface FaultMenuItem {
   readonly label: string;
   /** The equivalent command, as a user would type it. */
   readonly line: string;
-  /** Runs at once; null puts `line` on the command line to be edited first. */
+  /** Runs immediately; null puts `line` on the command line to be edited first. */
   readonly action: ClusterAction | null;
   readonly preview: string;
   readonly level: 0 | 1 | 2;
@@ -73,18 +73,18 @@ function processChoices({ status, capabilities }: MenuState, nodes: readonly Nod
   const states = new Set(status.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state));
   const isAlive = states.has('up') || states.has('paused');
   return [
-    ...(isAlive ? [runs('k', 'kill -9', `kill ${names}`, { type: 'kill', nodes, forMs: null })] : []),
-    ...(states.has('down') ? [runs('r', 'restart', `restart ${names}`, { type: 'restart', nodes })] : []),
-    ...(states.has('up') ? [runs('z', 'pause', `pause ${names}`, { type: 'pause', nodes, forMs: null })] : []),
-    ...(states.has('paused') ? [runs('g', 'resume', `resume ${names}`, { type: 'resume', nodes })] : []),
+    ...(isAlive ? [actionChoice('k', 'kill -9', `kill ${names}`, { type: 'kill', nodes, forMs: null })] : []),
+    ...(states.has('down') ? [actionChoice('r', 'restart', `restart ${names}`, { type: 'restart', nodes })] : []),
+    ...(states.has('up') ? [actionChoice('z', 'pause', `pause ${names}`, { type: 'pause', nodes, forMs: null })] : []),
+    ...(states.has('paused') ? [actionChoice('g', 'resume', `resume ${names}`, { type: 'resume', nodes })] : []),
     ...(states.has('up') && capabilities.has('node-faults')
-      ? [runs('S', 'stall', `stall ${names} ${STALL_MS / 1_000}s`, { type: 'stall', nodes, stallMs: STALL_MS })]
+      ? [actionChoice('S', 'stall', `stall ${names} ${STALL_MS / 1_000}s`, { type: 'stall', nodes, stallMs: STALL_MS })]
       : []),
     ...(isAlive && capabilities.has('power-loss')
-      ? [runs('P', 'power loss', `power-loss ${names}`, { type: 'power-loss', nodes, seed: null, forMs: null })]
+      ? [actionChoice('P', 'power loss', `power-loss ${names}`, { type: 'power-loss', nodes, seed: null, forMs: null })]
       : []),
     ...(capabilities.has('node-faults')
-      ? [runs('B', 'bit rot', `rot ${names}`, { type: 'rot', nodes, seed: null, force: false })]
+      ? [actionChoice('B', 'bit rot', `rot ${names}`, { type: 'rot', nodes, seed: null, force: false })]
       : []),
   ];
 }
@@ -93,7 +93,7 @@ function nodeFaultChoices(nodes: readonly NodeId[]): readonly Choice[] {
   return NODE_FAULTS.map(([key, label, type, flag, value]) => {
     const effect = parseNodeFaultFlags(type, new Map([[flag, value]]));
     const action = { type, nodes, effect, forMs: null } as NodeFaultAction;
-    return runs(key, label, formatFaultCommand(action), action);
+    return actionChoice(key, label, formatFaultCommand(action), action);
   });
 }
 
@@ -104,13 +104,15 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
   if (far === undefined) return [];
   const partition: ClusterAction = { type: 'partition', groups: [nodes, rest], forMs: null };
   return [
-    runs('i', 'isolate', `isolate ${names}`, { type: 'isolate', nodes, forMs: null }),
-    ...(nodes.length > 1 && rest.length > 0 ? [runs('p', 'partition', `partition ${names} / ${rest.join(',')}`, partition)] : []),
+    actionChoice('i', 'isolate', `isolate ${names}`, { type: 'isolate', nodes, forMs: null }),
+    ...(nodes.length > 1 && rest.length > 0
+      ? [actionChoice('p', 'partition', `partition ${names} / ${rest.join(',')}`, partition)]
+      : []),
     ...(nodes.length === 1 ? partitionChoices(state, first) : []),
-    opens('o', 'cut 1-way', `cut ${first} ${far}`),
-    opens('l', 'latency', `link ${first} ${far} --delay 80ms..120ms --both`),
-    opens('d', 'drop', `link ${first} ${far} --drop 30% --both`),
-    opens('x', 'duplicate', `link ${first} ${far} --duplicate 30% --both`),
+    promptChoice('o', 'cut 1-way', `cut ${first} ${far}`),
+    promptChoice('l', 'latency', `link ${first} ${far} --delay 80ms..120ms --both`),
+    promptChoice('d', 'drop', `link ${first} ${far} --drop 30% --both`),
+    promptChoice('x', 'duplicate', `link ${first} ${far} --duplicate 30% --both`),
   ];
 }
 
@@ -119,7 +121,7 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   const voters = listVoters(status);
   const layout = (key: string, label: string, text: string): Choice => {
     const groups = parsePartitionGroups(text, { status, marked: [], cursor: null, random: () => 0 });
-    return runs(key, label, `partition ${text}`, { type: 'partition', groups, forMs: null });
+    return actionChoice(key, label, `partition ${text}`, { type: 'partition', groups, forMs: null });
   };
   // The node, and as many followers as leave a majority on the other side.
   const followers = voters.filter((id) => id !== node && id !== status.leader).toReversed();
@@ -128,7 +130,9 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   const majority = all.filter((id) => !minority.includes(id));
   const split: ClusterAction = { type: 'partition', groups: [minority, majority], forMs: null };
   return [
-    ...(voters.length >= 3 ? [runs('m', 'minority', `partition ${minority.join(',')} / ${majority.join(',')}`, split)] : []),
+    ...(voters.length >= 3
+      ? [actionChoice('m', 'minority', `partition ${minority.join(',')} / ${majority.join(',')}`, split)]
+      : []),
     ...(all.length >= 3 ? [layout('b', 'bridge', `bridge ${node}`)] : []),
     ...(all.length >= 4 ? [layout('n', 'ring', 'ring')] : []),
   ];
@@ -139,34 +143,38 @@ function raftChoices({ status, capabilities }: MenuState, node: NodeId): readonl
   const isVoter = listVoters(status).includes(node);
   const canTransfer = isVoter && capabilities.has('transfer-leadership') && status.leader !== node && status.leader !== null;
   return [
-    ...(isVoter && capabilities.has('elections') ? [runs('e', 'election', `elect ${node}`, { type: 'campaign', node })] : []),
-    ...(canTransfer ? [runs('t', 'transfer', `transfer ${node}`, { type: 'transfer', to: node })] : []),
-    ...(hasOtherData ? [opens('f', 'refill', `refill ${node}`)] : []),
-    ...(status.faults.length > 0 ? [runs('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
+    ...(isVoter && capabilities.has('elections')
+      ? [actionChoice('e', 'election', `elect ${node}`, { type: 'campaign', node })]
+      : []),
+    ...(canTransfer ? [actionChoice('t', 'transfer', `transfer ${node}`, { type: 'transfer', to: node })] : []),
+    ...(hasOtherData ? [promptChoice('f', 'refill', `refill ${node}`)] : []),
+    ...(status.faults.length > 0 ? [actionChoice('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
   ];
 }
 
 /** Frees storage on the nodes of an etcd cluster, the most effective way first. */
 const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): readonly Choice[] => [
-  runs('c', 'compact', 'compact', { type: 'compact', revision: null }),
-  runs('v', 'defragment', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),
-  ...(status.nodes.some(({ alarms = [] }) => alarms.length > 0) ? [runs('a', 'disarm', 'disarm', { type: 'disarm' })] : []),
+  actionChoice('c', 'compact', 'compact', { type: 'compact', revision: null }),
+  actionChoice('v', 'defragment', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),
+  ...(status.nodes.some(({ alarms = [] }) => alarms.length > 0)
+    ? [actionChoice('a', 'disarm', 'disarm', { type: 'disarm' })]
+    : []),
 ];
 
-/** These open the command line instead of acting at once: a removed node cannot rejoin under its name. */
+/** These open the command line instead of acting immediately: a removed node cannot rejoin under its name. */
 function memberChoices({ capabilities, status }: MenuState, node: NodeId): readonly Choice[] {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   const isLearner = leader?.status?.configuration.learners.includes(node) === true;
   // A node on this machine moves to a free port. For any other node the user types the address.
   const addressPrompt = capabilities.has('process-faults') ? '' : '=';
   return [
-    opens('=', 'members', 'member ls'),
-    opens('+', 'add node', 'member add'),
-    opens('-', 'remove', `member remove ${node}`),
-    ...(isLearner ? [opens('^', 'promote', `member promote ${node}`)] : []),
-    opens('>', 'new address', `member update ${node}${addressPrompt}`),
+    promptChoice('=', 'members', 'member ls'),
+    promptChoice('+', 'add node', 'member add'),
+    promptChoice('-', 'remove', `member remove ${node}`),
+    ...(isLearner ? [promptChoice('^', 'promote', `member promote ${node}`)] : []),
+    promptChoice('>', 'new address', `member update ${node}${addressPrompt}`),
   ];
 }
 
-const runs = (key: string, label: string, line: string, action: ClusterAction): Choice => ({ key, label, line, action });
-const opens = (key: string, label: string, line: string): Choice => ({ key, label, line, action: null });
+const actionChoice = (key: string, label: string, line: string, action: ClusterAction): Choice => ({ key, label, line, action });
+const promptChoice = (key: string, label: string, line: string): Choice => ({ key, label, line, action: null });

@@ -71,11 +71,10 @@ function renderFaultsView(state: State, { width, height }: Area, glyphs: Glyphs)
   const all = state.status.faults.length;
   const title = panelTitle(`FAULTS ${all}`, width, glyphs, filterRemark(filterOf(state, 'faults')));
   if (faults.length === 0 && all > 0) return [title, textRow(' No fault matches. Esc clears the filter.', 'dim')];
-  if (faults.length === 0)
-    return [title, [], ...nothingBroken(state), [], ...renderEndedFaults(state, width, height - 6, glyphs)];
+  if (faults.length === 0) return [title, [], ...emptyRows(state), [], ...renderEndedFaults(state, width, height - 6, glyphs)];
 
-  const chosen = faults[cursorOf(state)];
-  const pane = chosen === undefined || height < 10 ? [] : [[], ...renderPrediction(state, chosen, width, glyphs)];
+  const selected = faults[cursorOf(state)];
+  const pane = selected === undefined || height < 10 ? [] : [[], ...renderPrediction(state, selected, width, glyphs)];
   const rows = listTable(
     faults,
     columnsOf(state, width, glyphs),
@@ -88,7 +87,7 @@ function renderFaultsView(state: State, { width, height }: Area, glyphs: Glyphs)
   return [title, ...rows, ...pane, ...ended];
 }
 
-function nothingBroken(state: State): readonly Row[] {
+function emptyRows(state: State): readonly Row[] {
   const { keymap } = state;
   const none: Row = [span(' No active faults.')];
   return readOnlyReason(state) === null ? [none, ...howToBreak(keymap)] : [none];

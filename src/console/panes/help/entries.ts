@@ -27,7 +27,7 @@ export function listHelp(state: State, filter: string, palette = false): readonl
       run: (next) => openCommandLine(next, spec.params.length === 0 ? spec.name : `${spec.name} `),
     }),
   );
-  if (palette) return ranked([...commands, ...keys], filter);
+  if (palette) return rankEntries([...commands, ...keys], filter);
   const own = Object.groupBy(
     registry.get(state).all.flatMap((pane) => pane.help?.(state) ?? []),
     ({ place }) => place ?? 'between',
@@ -42,7 +42,7 @@ export function listHelp(state: State, filter: string, palette = false): readonl
 }
 
 /** Returns the entries that match the typed text, the best first. Matches in the name come before matches in the summary. */
-function ranked(entries: readonly HelpEntry[], filter: string): readonly HelpEntry[] {
+function rankEntries(entries: readonly HelpEntry[], filter: string): readonly HelpEntry[] {
   if (filter.trim() === '') return entries;
   const byName = fuzzysort.go(filter, entries, {
     key: ({ left }) => left.replace(/^:/, ''),

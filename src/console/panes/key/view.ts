@@ -37,22 +37,22 @@ interface Parts {
 export function renderKeyDetailView(state: State, open: OpenKey, area: Area, glyphs: Glyphs): readonly Row[] {
   const { versions, list, replicas, room } = partsOf(state, open, area, glyphs);
   const { width } = area;
-  const chosen = versions[open.version] ?? null;
-  const value = valuePart(chosen, versions[open.version + 1] ?? null, open.top, { width, height: room }, glyphs);
+  const selected = versions[open.version] ?? null;
+  const value = valuePart(selected, versions[open.version + 1] ?? null, open.top, { width, height: room }, glyphs);
   const title = panelTitle(
     `KEY ${sanitizeUntrustedText(open.key, width)}`,
     width,
     glyphs,
-    chosen === null ? [] : aboutOf(chosen),
+    selected === null ? [] : versionDetails(selected),
   );
   return [title, ...list, ...replicas, ...value];
 }
 
 export function maxValueScrollOffset(state: State, open: OpenKey, area: Area, glyphs: Glyphs): number {
   const { versions, room } = partsOf(state, open, area, glyphs);
-  const chosen = versions[open.version];
-  if (chosen?.type !== 'put') return 0;
-  return valueLines(chosen, versions[open.version + 1] ?? null, area.width).lines.length - Math.max(1, room - 1);
+  const selected = versions[open.version];
+  if (selected?.type !== 'put') return 0;
+  return valueLines(selected, versions[open.version + 1] ?? null, area.width).lines.length - Math.max(1, room - 1);
 }
 
 function partsOf(state: State, open: OpenKey, { width, height }: Area, glyphs: Glyphs): Parts {
@@ -71,7 +71,7 @@ export function versionsOf({ kv }: OpenKey, detail: KeyDetail | null): readonly 
   return kv === undefined ? [] : [{ type: 'put', revision: kv.modRevision, kv, origin: null }];
 }
 
-function aboutOf(version: Version): Row {
+function versionDetails(version: Version): Row {
   if (version.type === 'delete') return [span('deleted', 'warn')];
   const { kv } = version;
   return [dim(`created at rev ${kv.createRevision}  ${formatByteSize(storedByteLength(kv.value))}`)];
@@ -88,7 +88,7 @@ function versionPanel(
     `VERSIONS ${versions.length === 0 ? '' : `${cursor + 1} of ${versions.length}`}`,
     width,
     glyphs,
-    reachOf(detail),
+    historyExtent(detail),
   );
   if (versions.length === 0) {
     return [
@@ -113,7 +113,7 @@ function writerOf({ origin }: Version): string {
   return origin === null || origin.session === null ? '' : `session ${origin.session}`;
 }
 
-function reachOf(detail: KeyDetail | null): Row {
+function historyExtent(detail: KeyDetail | null): Row {
   if (detail === null) return [];
   if (detail.problem !== null) return [span(detail.problem, 'bad')];
   if (detail.history === null) return [];
@@ -123,16 +123,16 @@ function reachOf(detail: KeyDetail | null): Row {
 }
 
 function valuePart(
-  chosen: Version | null,
+  selected: Version | null,
   before: Version | null,
   top: number,
   { width, height }: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
-  if (chosen === null) return [panelTitle('VALUE', width, glyphs)];
-  if (chosen.type === 'delete')
+  if (selected === null) return [panelTitle('VALUE', width, glyphs)];
+  if (selected.type === 'delete')
     return [panelTitle('DELETED', width, glyphs), textRow(' The version below is what was deleted.', 'dim')];
-  const { kind, lines, cut } = valueLines(chosen, before, width);
+  const { kind, lines, cut } = valueLines(selected, before, width);
   const room = Math.max(1, height - 1);
   const from = clamp(top, 0, lines.length - room);
   const shown = lines.slice(from, from + room);
@@ -143,11 +143,11 @@ function valuePart(
 }
 
 function valueLines(
-  chosen: Version & { readonly type: 'put' },
+  selected: Version & { readonly type: 'put' },
   before: Version | null,
   width: number,
 ): { readonly kind: string; readonly lines: readonly Row[]; readonly cut: boolean } {
-  const { kind, rows, cut } = valueRows(chosen.kv.value, Math.max(8, width - 3));
+  const { kind, rows, cut } = valueRows(selected.kv.value, Math.max(8, width - 3));
   const old = before?.type === 'put' ? valueRows(before.kv.value, Math.max(8, width - 3)).rows : null;
   return { kind, lines: diffRows(old ?? rows, rows), cut };
 }

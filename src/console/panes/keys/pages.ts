@@ -118,17 +118,17 @@ function request(state: State, kind: PageRequest['kind'], key: string, limit: nu
   return load(state, keyList, {
     name: 'keys',
     run: ({ driver, signal }) => readPage(driver, { prefix, search, kind, key, limit, at }, signal),
-    done: (later, page) => keyList.set(later, page.ok ? loaded(keyList.get(later), kind, page) : { failure: page.failure }),
+    done: (later, page) => keyList.set(later, page.ok ? applyPage(keyList.get(later), kind, page) : { failure: page.failure }),
   });
 }
 
-function loaded(
+function applyPage(
   keys: KeyList,
   kind: PageRequest['kind'],
   { result, stale, searched }: PageResult & { ok: true },
 ): Partial<KeyList> {
   const { kvs, count, revision } = result;
-  const placed = place(keys, kind, kvs, count);
+  const placed = positionPage(keys, kind, kvs, count);
   const { found, deletedKey } = kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
   const wanted = found >= 0 ? placed.first + found : (keys.pendingCursor ?? keys.cursor);
   const cursor = Math.max(0, placed.first, Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1));
@@ -158,10 +158,10 @@ function followKey(
   return { found, deletedKey: found < 0 ? anchor : deletedKey };
 }
 
-type Placed = Pick<KeyList, 'rows' | 'first' | 'total'>;
+type Viewport = Pick<KeyList, 'rows' | 'first' | 'total'>;
 
 /** Computes the position of newly loaded rows in the whole key list. `count`: number of keys in the requested range. */
-function place(keys: KeyList, kind: PageRequest['kind'], kvs: KeyList['rows'], count: number): Placed {
+function positionPage(keys: KeyList, kind: PageRequest['kind'], kvs: KeyList['rows'], count: number): Viewport {
   switch (kind) {
     case 'from':
       return { rows: kvs, first: 0, total: count };

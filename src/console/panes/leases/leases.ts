@@ -32,11 +32,11 @@ const leaseCursor = (state: State): number =>
     filterLeases(state).findIndex(({ id }) => id === selection.get(state).id),
   );
 
-const chosenLease = (state: State): ListedLease | undefined =>
+const selectedLease = (state: State): ListedLease | undefined =>
   state.moment === null ? filterLeases(state)[leaseCursor(state)] : undefined;
 
 function runOnLease(state: State, line: (id: number | string) => string): State {
-  const lease = chosenLease(state);
+  const lease = selectedLease(state);
   return lease === undefined ? notify(state, 'No lease under the cursor.') : runLine(state, line(lease.id), 'key');
 }
 
@@ -55,7 +55,7 @@ export const leasesView: View = {
     return { cursor: leaseCursor(state), count: all.length, select: (to) => selection.set(state, { id: all[to]?.id ?? null }) };
   },
   open: (state) => runOnLease(state, (id) => `lease ttl ${id} --keys`),
-  copy: (state) => ({ name: 'lease id', text: chosenLease(state)?.id.toString() }),
+  copy: (state) => ({ name: 'lease id', text: selectedLease(state)?.id.toString() }),
   intercept: (state, action, run) => {
     if (action === 'leases' || (action === 'back' && filterOf(state, 'leases') === ''))
       return { ...state, view: tabOf(state).id };

@@ -56,7 +56,7 @@ export const lessonKey = (state: State, letter: string): string =>
 
 export const LESSON_LETTERS: readonly string[] = [...'abcdrzQ'];
 
-/** `labelOf` returns the label of the key that stands for a letter. */
+/** `labelOf` returns the label of the key that is bound to a letter. */
 export function lessonKeys(
   kind: LessonPageKind,
   past: boolean,

@@ -45,7 +45,7 @@ function showPage(state: State, shown: LessonPage | null): State {
   return { ...state, lesson, view: shown.scene, previous: state.view };
 }
 
-/** After a lesson's last page, shows a notice that tells how to continue. */
+/** After a lesson's last page, shows a notice that says how to continue. */
 function over(state: State, before: LessonState | null): State {
   if (before?.shown.kind !== 'end') return state;
   return notify(state, LESSON_PANE_TEXTS.over[before.shown.language]);

@@ -26,7 +26,7 @@ const MARKS: Readonly<Record<DrawingStyle, Style>> = {
   head: 'title',
 };
 
-/** Returns the label of the key that stands for a letter of the lesson. */
+/** Returns the label of the key that is bound to a letter of the lesson. */
 type LabelOf = (letter: string) => string;
 
 export function renderLessonPane(

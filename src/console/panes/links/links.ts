@@ -124,7 +124,7 @@ function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs):
     ]),
     ...linkMatrix(state, width, glyphs, columnOf(state)),
     [],
-    ...chosenLink(state, width, glyphs),
+    ...selectedLink(state, width, glyphs),
   ];
   const keys = [[], editKeys(state)];
   const below = rows.length + keys.length + 2 <= height ? [...keys, [], legend] : keys;
@@ -145,8 +145,8 @@ function editKeys({ keymap, capabilities }: State): Row {
   ];
 }
 
-/** Describes the network link under the cursor in words. */
-function chosenLink(state: State, width: number, glyphs: Glyphs): readonly Row[] {
+/** Describes the network link under the cursor as text. */
+function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row[] {
   const [from, to] = [state.nodeCursor, columnOf(state)];
   if (from === null || to === null) return [];
   if (from === to)

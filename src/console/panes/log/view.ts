@@ -52,7 +52,7 @@ export function renderLogView(state: State, { width, height }: Area, glyphs: Gly
   ];
 }
 
-/** Only a command has a time of its own. */
+/** Only a command has its own time. */
 const proposedAt = (row: LogRow | null): string => (row?.kind !== 'command' || row.time === 0 ? '' : formatClockTime(row.time));
 
 function drawEntry(state: State, entry: EntryId, width: number, glyphs: Glyphs): Rows {

@@ -48,7 +48,7 @@ const buildLines = memoize(
     let fold: MessageRow[] | null = null;
     for (const row of moment === null ? all : rowsAt(all, moment.wall + 1)) {
       if (row.type === 'message' && flying.has(row.message.id)) continue;
-      if (filter !== '' && !matchesWords(wordsOf(row), filter)) continue;
+      if (filter !== '' && !matchesWords(searchText(row), filter)) continue;
       const line = { key: `row ${row.id}`, time: row.time };
       if (row.type !== 'message' || !isFolded(row, debug !== null) || showsHeartbeats) {
         lines.push({ ...line, type: 'row', row });
@@ -85,7 +85,7 @@ export function listTraceLines(state: State): readonly TraceLine[] {
   return buildLines(state, trace?.rows ?? NO_ROWS, filterOf(state, 'messages'), showsHeartbeats);
 }
 
-function wordsOf(row: TraceRow): string {
+function searchText(row: TraceRow): string {
   if (row.type === 'note') return row.text;
   if (row.type === 'role') return `${row.node} role ${row.role} election`;
   const { from, to, kind } = row.message;
@@ -97,8 +97,8 @@ function wordsOf(row: TraceRow): string {
 /** The position of the chosen line. Without a choice it is the oldest message in flight, else the last line. */
 export function cursorOf(state: State, lines: readonly TraceLine[]): number {
   const { cursor } = traceView.get(state);
-  const chosen = cursor === null ? -1 : lines.findIndex(({ key }) => key === cursor);
-  if (chosen >= 0) return chosen;
+  const selected = cursor === null ? -1 : lines.findIndex(({ key }) => key === cursor);
+  if (selected >= 0) return selected;
   const flight = lines.findIndex(({ type }) => type === 'flight');
   return flight >= 0 ? flight : lines.length - 1;
 }

@@ -101,8 +101,8 @@ function drawLogs(state: State, { width, height }: Area, hasCards: boolean, glyp
   const logs = { status, loaded: debug?.logs ?? new Map() };
   const { ruler, rows } = drawLogBlocks({ logs, glyphs, width: width - 2 - left, slack: loadSlack(state) }, nodes);
   const name = (hasCards ? 'LOGS' : 'NODES').padEnd(left - 8);
-  const chosen = nodes.find(({ id }) => id === nodeCursor);
-  const note = debug === null || chosen === undefined ? drawLogLegend() : drawActions(state, debug, chosen);
+  const selected = nodes.find(({ id }) => id === nodeCursor);
+  const note = debug === null || selected === undefined ? drawLogLegend() : drawActions(state, debug, selected);
   const box = { width, height: count + 2, title: [span(name, 'title'), dim('index '), ...ruler], note };
   const body = nodes.map(({ id }, i) => clickable([...(heads[i] ?? []), ...(rows[i] ?? [])], { type: 'node', node: id }));
   return drawBox({ ...box, remark: debug?.goal !== null ? [] : drawLogLegend() }, body, glyphs);

@@ -32,13 +32,14 @@ import { renderTranscript, transcriptHeight } from './transcript.ts';
 /** `back` is the number of rows by which the user has scrolled back. */
 export const shell = slot({ prompt: EMPTY_PROMPT, back: 0 });
 
-const cleared = (state: State): State =>
+const clearScreen = (state: State): State =>
   shell.reset(state, { prompt: { ...EMPTY_PROMPT, line: clearEditorLine(shell.get(state).prompt.line) } });
 
 const fieldOf = (state: State): PromptField => ({
   prompt: shell.get(state).prompt,
   set: (prompt) => shell.reset(state, { prompt }),
-  submit: (text) => (text.trim() === 'clear' ? { ...cleared(state), transcript: [] } : submitLine(cleared(state), text, 'shell')),
+  submit: (text) =>
+    text.trim() === 'clear' ? { ...clearScreen(state), transcript: [] } : submitLine(clearScreen(state), text, 'shell'),
   leave: () => goTo(state, state.previous === state.view ? homeOf(state) : state.previous),
 });
 
@@ -71,7 +72,7 @@ export const shellView: View = {
     // An empty line has nothing to complete, so Tab continues to the next view.
     if (line.text === '' && line.search === null && (name === 'tab' || name === 'shift-tab') && bindingOfKey(state, name))
       return null;
-    if (name === 'ctrl-c') return line.text === '' && line.search === null ? null : cleared(state);
+    if (name === 'ctrl-c') return line.text === '' && line.search === null ? null : clearScreen(state);
     if (name === 'escape' && line.search === null)
       return candidates.length > 0 ? field.set({ ...field.prompt, candidates: [] }) : field.leave();
     return name === 'page-up' || name === 'page-down' ? moveByKey(state, list(state), name) : typeKey(state, field, key);
@@ -91,7 +92,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   const menu = renderCandidates(prompt, width, clamp(height - 4, 0, 8), glyphs);
   const note = previewRow(prompt, width, glyphs);
   const room = transcriptHeight(height, menu.length + note.length);
-  const all = state.transcript.length === 0 ? welcome(glyphs) : renderTranscript(state, width - 1, glyphs);
+  const all = state.transcript.length === 0 ? welcomeRows(glyphs) : renderTranscript(state, width - 1, glyphs);
   const back = Math.min(scrolled, Math.max(0, all.length - room));
   const shown = all.slice(Math.max(0, all.length - room - back), all.length - back);
   const remark: Row = back > 0 ? [span(`${back} lines below, PgDn`, 'key')] : [];
@@ -107,7 +108,7 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   return { rows, cursor: { x: x + 1, y: 1 + shown.length } };
 }
 
-function welcome(glyphs: Glyphs): readonly Row[] {
+function welcomeRows(glyphs: Glyphs): readonly Row[] {
   return [
     [span('put greeting "hello"', 'key'), dim(`   get greeting   range --prefix user:   kill leader   status`)],
     [

@@ -31,7 +31,7 @@ async function keysOf({ world, facts }: LessonAnimationContext): Promise<SkipLis
 /** The last key but one takes a long search, but is not the end of the list. */
 const targetOf = (keys: readonly string[]): string => keys.at(-2) ?? '';
 
-async function* built(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
+async function* animateBuild(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const list = await keysOf(play);
   const { height } = list;
   const count = list.keys.length;
@@ -44,7 +44,7 @@ async function* built(play: LessonAnimationContext): AsyncGenerator<LessonDrawin
   };
 }
 
-async function* searched(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
+async function* animateSearch(play: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const list = await keysOf(play);
   const target = targetOf(list.keys);
   const steps = list.search(target);
@@ -105,7 +105,7 @@ const SEARCH: LessonPart = {
         'Here are the keys in a skip list, built by the code that the nodes run. The random levels use a fixed seed, so the picture is always the same.',
         '这些键放进跳表的样子，用的正是节点运行的那份代码。层高随机抽取，这里固定了种子，所以每次的图都一样。',
       ),
-      play: built,
+      play: animateBuild,
     },
     {
       type: 'guess',
@@ -120,7 +120,7 @@ const SEARCH: LessonPart = {
     {
       type: 'watch',
       text: bilingual('Watch the search, or press Enter to skip to its end.', '查找过程。按 Enter 直接看结果。'),
-      play: searched,
+      play: animateSearch,
     },
     {
       type: 'compare',
@@ -146,7 +146,7 @@ const whole = (count: number): string => formatWithCommas(count);
 const SIZES = [100, 1_000, 10_000, 100_000] as const;
 const ASKED = 500;
 
-async function* counted({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
+async function* animateCount({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const heads = SIZES.map((size) => formatWithCommas(size));
   const cells = new Map<StructureKind, string[]>(STRUCTURE_KINDS.map((kind) => [kind, []]));
   for (const size of SIZES) {
@@ -219,7 +219,7 @@ const GROWTH: LessonPart = {
         'We count comparisons, so every machine gets the same figures. A hash table computes where a key is, and compares about once.',
         '这里数的是比较次数，所以每台机器的结果都一样。哈希表直接算出键的位置，大约只比较一次。',
       ),
-      play: counted,
+      play: animateCount,
     },
     {
       type: 'compare',

@@ -29,7 +29,7 @@ const BUDGET_MS = 40;
 const ROUNDS = 3;
 const WARMING = 1_000;
 
-function loaded(kind: StructureKind, { sorted }: SampleKeys): StructureAdapter {
+function fillStructure(kind: StructureKind, { sorted }: SampleKeys): StructureAdapter {
   const made = CREATE[kind]();
   made.load(sorted);
   return made;
@@ -45,7 +45,7 @@ async function runMeasurement(work: Generator<void, MeanTimes>, signal: AbortSig
   return step.value;
 }
 
-function quicker(a: MeanTimes, b: MeanTimes): MeanTimes {
+function faster(a: MeanTimes, b: MeanTimes): MeanTimes {
   return {
     insertNs: Math.min(a.insertNs, b.insertNs),
     findNs: Math.min(a.findNs, b.findNs),
@@ -54,7 +54,7 @@ function quicker(a: MeanTimes, b: MeanTimes): MeanTimes {
   };
 }
 
-async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
+async function* animateTimes({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const sample = sampleKeys(MEASURED);
   const warming = sampleKeys(WARMING);
   const times = new Map<StructureKind, MeanTimes>();
@@ -67,7 +67,7 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
   // Measures every data structure once without using the result, because V8 first has to compile the code. Otherwise the first
   // structure would appear slower.
   for (const kind of STRUCTURE_KINDS)
-    await runMeasurement(measureStructure(loaded(kind, warming), warming, BUDGET_MS / 2), signal);
+    await runMeasurement(measureStructure(fillStructure(kind, warming), warming, BUDGET_MS / 2), signal);
   for (const [i, kind] of STRUCTURE_KINDS.entries()) {
     const name = STRUCTURE_NAMES[kind];
     yield figure(
@@ -77,11 +77,11 @@ async function* measured({ facts, signal }: LessonAnimationContext): AsyncGenera
       ),
     );
     await otherWork();
-    const made = loaded(kind, sample);
+    const made = fillStructure(kind, sample);
     let best: MeanTimes | null = null;
     for (let round = 0; round < ROUNDS; round += 1) {
       const found = await runMeasurement(measureStructure(made, sample, BUDGET_MS), signal);
-      best = best === null ? found : quicker(best, found);
+      best = best === null ? found : faster(best, found);
     }
     if (best === null) continue;
     times.set(kind, best);
@@ -195,7 +195,7 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
     {
       type: 'watch',
       text: bilingual('Measuring now. This takes a few seconds.', '现场测量，需要几秒钟。'),
-      play: measured,
+      play: animateTimes,
     },
     {
       type: 'compare',

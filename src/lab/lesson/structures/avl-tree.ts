@@ -32,7 +32,7 @@ export class AvlTree<T> {
   }
 
   set(key: string, value: T): void {
-    this.#root = inserted(this.#root, key, value);
+    this.#root = insertInto(this.#root, key, value);
   }
 
   delete(key: string): void {
@@ -64,11 +64,11 @@ function heightOf<T>(node: Branch<T>): number {
   return node === null ? 0 : node.height;
 }
 
-function inserted<T>(node: Branch<T>, key: string, value: T): Node<T> {
+function insertInto<T>(node: Branch<T>, key: string, value: T): Node<T> {
   if (node === null) return { key, value, left: null, right: null, height: 1 };
   if (key === node.key) node.value = value;
-  else if (key < node.key) node.left = inserted(node.left, key, value);
-  else node.right = inserted(node.right, key, value);
+  else if (key < node.key) node.left = insertInto(node.left, key, value);
+  else node.right = insertInto(node.right, key, value);
   return rebalance(node);
 }
 
@@ -99,26 +99,26 @@ function rebalance<T>(node: Node<T>): Node<T> {
     if (heightOf(node.right.right) < heightOf(node.right.left)) node.right = rotateRight(node.right);
     return rotateLeft(node);
   }
-  return measured(node);
+  return withHeight(node);
 }
 
 function rotateRight<T>(node: Node<T>): Node<T> {
   const top = node.left;
-  if (top === null) return measured(node);
+  if (top === null) return withHeight(node);
   node.left = top.right;
-  top.right = measured(node);
-  return measured(top);
+  top.right = withHeight(node);
+  return withHeight(top);
 }
 
 function rotateLeft<T>(node: Node<T>): Node<T> {
   const top = node.right;
-  if (top === null) return measured(node);
+  if (top === null) return withHeight(node);
   node.right = top.left;
-  top.left = measured(node);
-  return measured(top);
+  top.left = withHeight(node);
+  return withHeight(top);
 }
 
-function measured<T>(node: Node<T>): Node<T> {
+function withHeight<T>(node: Node<T>): Node<T> {
   node.height = 1 + Math.max(heightOf(node.left), heightOf(node.right));
   return node;
 }

@@ -49,14 +49,14 @@ export function* measureStructure(
 ): Generator<void, MeanTimes> {
   const asked = present.slice(0, MAX_SAMPLES);
   const { range } = made;
-  const findNs = nanos(asked, (key) => made.find(key), budgetMs, watch);
+  const findNs = measureNs(asked, (key) => made.find(key), budgetMs, watch);
   yield;
-  const rangeNs = range === null ? null : nanos(asked, (key) => range(key, RANGE_ROWS), budgetMs, watch);
+  const rangeNs = range === null ? null : measureNs(asked, (key) => range(key, RANGE_ROWS), budgetMs, watch);
   yield;
-  return { findNs, rangeNs, ...changes(made, others, budgetMs, watch) };
+  return { findNs, rangeNs, ...measureChanges(made, others, budgetMs, watch) };
 }
 
-function nanos(keys: readonly string[], run: (key: string) => unknown, budgetMs: number, watch: MillisecondClock): number {
+function measureNs(keys: readonly string[], run: (key: string) => unknown, budgetMs: number, watch: MillisecondClock): number {
   const startedAt = watch();
   let calls = 0;
   do {
@@ -67,7 +67,7 @@ function nanos(keys: readonly string[], run: (key: string) => unknown, budgetMs:
 }
 
 /** Inserts and deletes in turns of at most `TURN` keys, so that the size stays about the same. */
-function changes(
+function measureChanges(
   made: StructureAdapter,
   keys: readonly string[],
   budgetMs: number,

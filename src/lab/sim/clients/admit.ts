@@ -11,7 +11,7 @@ import type { RpcMethodName, RpcMethodParams } from '../../../store/wire/methods
 
 export function admit(command: KvCommand): Proposal | RpcError {
   try {
-    return toProposal(received(command));
+    return toProposal(throughWire(command));
   } catch (error) {
     if (error instanceof RpcError) return error;
     throw error;
@@ -20,7 +20,7 @@ export function admit(command: KvCommand): Proposal | RpcError {
 
 const METHODS = { delete: 'kv.delete', cas: 'kv.cas', compact: 'kv.compact', 'revoke-lease': 'lease.revoke' } as const;
 
-function received(command: KvCommand): KvCommand {
+function throughWire(command: KvCommand): KvCommand {
   switch (command.type) {
     case 'open-session':
     case 'etcd-transaction':
@@ -33,7 +33,7 @@ function received(command: KvCommand): KvCommand {
       return toTransactionCommand(parse('kv.txn', { ...lists, ...request }));
     }
     case 'grant-lease':
-      // Leases may be shorter than a node allows. They stand for clusters whose election timeout is longer than their leases.
+      // Leases may be shorter than a node allows. They model clusters whose election timeout is longer than their leases.
       parse('lease.grant', { ttlMs: Math.max(command.ttlMs, LIMITS.minLeaseTtlMs), ...command.request });
       return command;
     default: {

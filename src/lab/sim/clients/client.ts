@@ -252,13 +252,13 @@ export class SimClient {
     let accepted = false;
     switch (answer.type) {
       case 'written':
-        this.#written(current, answer);
+        this.#onWritten(current, answer);
         return;
       case 'read':
         this.#read(current, answer);
         return;
       case 'kept-alive':
-        this.#keptAlive(current, answer);
+        this.#onKeptAlive(current, answer);
         return;
       case 'silence':
         current.open = true;
@@ -285,7 +285,7 @@ export class SimClient {
     if (isOpen) this.#process += 1;
   }
 
-  #written(current: PendingOperation, { at, reply }: Extract<SimClientAttemptResult, { type: 'written' }>): void {
+  #onWritten(current: PendingOperation, { at, reply }: Extract<SimClientAttemptResult, { type: 'written' }>): void {
     const { referee, session } = this.#options;
     const { action } = current;
     referee.acknowledged(at, reply, current.floor);
@@ -321,7 +321,7 @@ export class SimClient {
     const { leases } = this.#options.referee;
     switch (reply.type) {
       case 'transaction':
-        if (action?.type === 'transaction') this.#transacted(reply.succeeded ? action.success : action.failure, reply);
+        if (action?.type === 'transaction') this.#onTransacted(reply.succeeded ? action.success : action.failure, reply);
         this.#end(current, { outcome: 'ok', ...reply });
         return true;
       case 'lease':
@@ -347,7 +347,7 @@ export class SimClient {
     return true;
   }
 
-  #transacted(operations: readonly TransactionOperation[], { revision, results }: TransactionReply): void {
+  #onTransacted(operations: readonly TransactionOperation[], { revision, results }: TransactionReply): void {
     for (const [index, operation] of operations.entries()) {
       const result = results[index];
       if (operation.type === 'put') {
@@ -357,7 +357,7 @@ export class SimClient {
     }
   }
 
-  #keptAlive(current: PendingOperation, { calledAt, ttlMs }: Extract<SimClientAttemptResult, { type: 'kept-alive' }>): void {
+  #onKeptAlive(current: PendingOperation, { calledAt, ttlMs }: Extract<SimClientAttemptResult, { type: 'kept-alive' }>): void {
     const lease = current.action?.type === 'keep-alive' ? current.action.lease : 0;
     if (ttlMs !== null) this.#options.referee.leases.renewed(lease, ttlMs, calledAt);
     else if (this.#lease === lease) this.#lease = null;

@@ -69,7 +69,7 @@ export class ModelDraft {
   ): ModelOutcome | KvCommandRefusalReason {
     const outcomes: boolean[] = [];
     const choose = ({ compares, success, failure }: EtcdTransaction): readonly EtcdOperation[] => {
-      outcomes.push(compares.every((it) => this.#compared(it).every((kv) => holds(it, kv, publicIds))));
+      outcomes.push(compares.every((it) => this.#comparedKeys(it).every((kv) => holds(it, kv, publicIds))));
       return (outcomes.at(-1) === true ? success : failure).flatMap((step) => (step.type === 'nested' ? choose(step) : [step]));
     };
     const operations = choose(command);
@@ -88,7 +88,7 @@ export class ModelDraft {
     return { succeeded: outcomes[0] === true, results, ...(outcomes.length > 1 && { nested: outcomes.slice(1) }) };
   }
 
-  #compared({ key, end }: EtcdComparison): readonly (KeyValue | null)[] {
+  #comparedKeys({ key, end }: EtcdComparison): readonly (KeyValue | null)[] {
     const found = end === undefined ? [] : this.#all().filter((kv) => isWithin(kv.key, { start: key, end }));
     return found.length > 0 ? found : [end === undefined ? this.get(key) : null];
   }

@@ -112,10 +112,10 @@ export class StoreModel {
       this.#sessions.set(index, { forgotten: 0, replies: new Map() });
       return { type: 'session', session: index };
     }
-    return command.request === null ? this.#write(command) : this.#once(command.request, command);
+    return command.request === null ? this.#write(command) : this.#applyOnce(command.request, command);
   }
 
-  #once({ session: id, sequence, acknowledged }: SessionRequestId, command: Write): KvCommandReply {
+  #applyOnce({ session: id, sequence, acknowledged }: SessionRequestId, command: Write): KvCommandReply {
     const session = this.#sessions.get(id);
     if (session === undefined) return EXPIRED;
     // Moves the client session to the end of the reference model's map, which is sorted by last use. The first one is dropped

@@ -72,7 +72,7 @@ function stepsOf(
   if (operation.type === 'delete') {
     return meant.map((key) => {
       const value = read.get(key);
-      // For a single key, the number of keys that the transaction deleted tells whether the key existed.
+      // For a single key, the number of keys that the transaction deleted shows whether the key existed.
       const deleted =
         value === undefined && meant.length === 1 && result?.type === 'delete' ? result.deleted > 0 : value !== null;
       const isReported = value !== undefined || (meant.length === 1 && result !== null);

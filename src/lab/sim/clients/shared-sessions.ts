@@ -19,7 +19,7 @@ const SHARE_OF_SEEDS = 0.12;
 const PAUSE_MS = 40;
 const BURST_MS = 20;
 
-/** Applies to some seeds. Uses a random stream of its own, so that the other draws do not change. */
+/** Applies to some seeds. Uses its own random stream, so that the other draws do not change. */
 export function randomizeSimSessionSharing<T extends SimSessionSharingOptions>(options: T, seed: number): T {
   const random = createSeededRandom(seed).fork('shared sessions');
   if (random.next() >= SHARE_OF_SEEDS) return options;

@@ -34,7 +34,7 @@ const LEASE_TTLS_MS: readonly [MillisecondRange, ...MillisecondRange[]] = [
   [1_000, 4_000],
 ];
 
-/** `wanted` overrides the draw. Uses a random stream of its own, so that the other draws do not change. */
+/** `wanted` overrides the draw. Uses its own random stream, so that the other draws do not change. */
 export function randomTransactionLoad(seed: number, wanted?: boolean): TransactionLoad | null {
   const random = createSeededRandom(seed).fork('transactions');
   const isDrawn = random.next() < SHARE_OF_SEEDS;

@@ -29,7 +29,7 @@ const USUAL = { heartbeatMs: LIMITS.heartbeatMs, electionMs: LIMITS.electionMs }
 
 /**
  * Draws configuration differences between simulated nodes. Timeouts differ more often in runs with leader leases, which depend on
- * them. Only one node has a wrong member list, so a majority refuses it. Uses a random stream of its own.
+ * them. Only one node has a wrong member list, so a majority refuses it. Uses its own random stream.
  */
 export function randomDifferences(seed: number, ids: readonly NodeId[], hasLeases: boolean): ConfigDifferences {
   const random = createSeededRandom(seed).fork('differences');

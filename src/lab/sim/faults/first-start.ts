@@ -15,7 +15,7 @@ export const SIM_IMMEDIATE_FIRST_START: SimClusterFirstStartPlan = { isConfirmed
 
 const LONGEST_DELAY_MS = 1_500;
 
-/** Draws how a new simulated cluster starts. Uses a random stream of its own, so that other draws of the seed do not change. */
+/** Draws how a new simulated cluster starts. Uses its own random stream, so that other draws of the seed do not change. */
 export function randomFirstStart(seed: number, nodes: number): SimClusterFirstStartPlan {
   const random = createSeededRandom(seed).fork('first start');
   if (random.next() < 0.5) return SIM_IMMEDIATE_FIRST_START;

@@ -43,7 +43,7 @@ export class SimFaultInjector {
         if (target === 'trigger') return this.#trigger;
         return target === 'leader' ? cluster.leader() : (cluster.nodes.get(target) ?? null);
       },
-      later: (delayMs, run) => this.#later(delayMs, run),
+      later: (delayMs, run) => this.#schedule(delayMs, run),
       disturbLinks: (faults, forMs) => this.#disturbLinks(faults, forMs),
     };
   }
@@ -54,7 +54,7 @@ export class SimFaultInjector {
 
   schedule(faults: readonly ScheduledSimFault[]): void {
     for (const fault of faults)
-      this.#later(fault.atMs, () => (fault.when === undefined ? this.#inject(fault) : this.#armed.push(fault)));
+      this.#schedule(fault.atMs, () => (fault.when === undefined ? this.#inject(fault) : this.#armed.push(fault)));
   }
 
   /** Messages arrive, disks work, quotas are lifted, clocks run alike and stopped nodes start. Flipped bits stay. */
@@ -101,24 +101,24 @@ export class SimFaultInjector {
     const hasCommitted = referee.isCommitted({ index: status.commitIndex, term: status.term });
     const configurations = referee.membership.heldBy(id);
     const inside = windowsOfLeader({ status, replica, configurations, hasCommitted, isQuotaFull: node.isQuotaFull });
-    for (const window of inside) if (!this.#inside.get(node)?.includes(window)) this.#entered(node, window);
+    for (const window of inside) if (!this.#inside.get(node)?.includes(window)) this.#onWindow(node, window);
     this.#inside.set(node, inside);
   }
 
   diskStepped(node: SimNode, step: PendingSimDiskOperation): void {
     const window = windowOfDisk(step);
-    if (window !== null) this.#entered(node, window);
+    if (window !== null) this.#onWindow(node, window);
   }
 
   /** Starts the faults that have waited longest for this window, before any virtual time passes. */
-  #entered(node: SimNode, window: Window): void {
+  #onWindow(node: SimNode, window: Window): void {
     this.windows[window].reached += 1;
     const first = this.#armed.find(({ when }) => when === window);
     if (first === undefined) return;
     this.windows[window].hit += 1;
     const due = this.#armed.filter(({ atMs, when }) => when === window && atMs === first.atMs);
     this.#armed = this.#armed.filter((fault) => !due.includes(fault));
-    this.#later(0, () => {
+    this.#schedule(0, () => {
       this.#options.note(node.id, `enters the window ${window}`);
       this.#trigger = node;
       for (const fault of due) this.#inject(fault);
@@ -138,7 +138,7 @@ export class SimFaultInjector {
   #disturbLinks(faults: readonly LinkFault[], forMs: number): void {
     this.#links.add(faults);
     this.#applyLinks();
-    this.#later(forMs, () => {
+    this.#schedule(forMs, () => {
       this.#links.delete(faults);
       this.#applyLinks();
     });
@@ -148,7 +148,7 @@ export class SimFaultInjector {
     this.#options.cluster.setLinks([...this.#links].flat());
   }
 
-  #later(delayMs: number, run: () => void): void {
+  #schedule(delayMs: number, run: () => void): void {
     this.#options.cluster.queue.after(delayMs, () => this.#healed || run());
   }
 }

@@ -10,7 +10,7 @@ import type { SimNode } from '../machine/node.ts';
 /**
  * Options of the simulated fault that makes leaders fail early. A node that becomes leader reaches each other node with
  * probability `reach`, and sometimes all. After `reignMs`, or at its first commit, it is killed or isolated for `awayMs`. So
- * entries of many terms lie on minorities (Raft figures 7 and 8).
+ * entries of many terms end up on minorities (Raft figures 7 and 8).
  */
 export interface SimLeaderChurnOptions {
   readonly reach: number;

@@ -8,7 +8,7 @@ import type { ScheduledSimFault } from './faults.ts';
 
 const MAX_CHANGES = 8;
 
-/** 0 in most seeds, unless `inEverySeed`. Uses a random stream of its own, so that the other draws do not change. */
+/** 0 in most seeds, unless `inEverySeed`. Uses its own random stream, so that the other draws do not change. */
 export function randomMemberChangeCount(seed: number, inEverySeed = false): number {
   const random = createSeededRandom(seed).fork('member changes');
   return random.next() < 0.35 || inEverySeed ? random.integer(1, MAX_CHANGES + 1) : 0;

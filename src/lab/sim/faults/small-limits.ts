@@ -42,7 +42,7 @@ const SHARE_OF_LIMITS = 0.5;
 
 /**
  * Replaces some limits of simulated nodes by small values in a share of the seeds. There, each kind of limit is small with
- * probability 1/2. Uses a random stream of its own, so that a seed's other options do not change.
+ * probability 1/2. Uses its own random stream, so that a seed's other options do not change.
  */
 export function randomizeSimSmallLimits<T extends ShrinkableSimOptions>(options: T, seed: number): T {
   const random = createSeededRandom(seed).fork('small limits');

@@ -41,7 +41,7 @@ export class SimDisk {
 
   constructor(options: SimDiskOptions) {
     this.#options = options;
-    this.#memory = this.#mounted(new CrashableMemoryDisk());
+    this.#memory = this.#mount(new CrashableMemoryDisk());
   }
 
   get port(): Disk {
@@ -117,10 +117,10 @@ export class SimDisk {
   #replace(memory: CrashableMemoryDisk): void {
     this.#stuck = [];
     this.#crashPoint = null;
-    this.#memory = this.#mounted(memory);
+    this.#memory = this.#mount(memory);
   }
 
-  #mounted(memory: CrashableMemoryDisk): CrashableMemoryDisk {
+  #mount(memory: CrashableMemoryDisk): CrashableMemoryDisk {
     memory.keepsTrace = false;
     memory.shortWrite = bytesInFullSectors;
     memory.onStep = (step) => this.#schedule(step);

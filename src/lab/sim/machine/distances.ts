@@ -23,7 +23,7 @@ const ENVELOPE_BYTES = 150;
 /** A round trip of this length doubles the time that a cluster may need to recover. */
 const DOUBLING_MS = 150;
 
-/** `isDistant` overrides the draw. Uses a random stream of its own, so that the other draws of the seed do not change. */
+/** `isDistant` overrides the draw. Uses its own random stream, so that the other draws of the seed do not change. */
 export function drawDistances(seed: number, isDistant: boolean | undefined): Distances | null {
   const random = createSeededRandom(seed).fork('distances');
   const isDrawn = random.next() < SHARE_OF_SEEDS;

@@ -2,7 +2,7 @@
 import { TimeOrderedHeap, type TimeOrderedHeapItem } from '../../../base/time-heap.ts';
 import type { CancelFunction } from '../../../store/replica/ports.ts';
 
-interface Scheduled extends TimeOrderedHeapItem {
+interface QueuedEvent extends TimeOrderedHeapItem {
   /** The callback of the simulated event; null once the event is cancelled. */
   run: (() => void) | null;
 }
@@ -10,14 +10,14 @@ interface Scheduled extends TimeOrderedHeapItem {
 export class VirtualTimeQueue {
   #now = 0;
   #order = 0;
-  readonly #heap = new TimeOrderedHeap<Scheduled>();
+  readonly #heap = new TimeOrderedHeap<QueuedEvent>();
 
   get now(): number {
     return this.#now;
   }
 
   after(delayMs: number, run: () => void): CancelFunction {
-    const scheduled: Scheduled = { at: this.#now + Math.max(0, delayMs), order: this.#order, run };
+    const scheduled: QueuedEvent = { at: this.#now + Math.max(0, delayMs), order: this.#order, run };
     this.#order += 1;
     this.#heap.push(scheduled);
     return () => {

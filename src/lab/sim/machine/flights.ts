@@ -15,7 +15,7 @@ export interface Route {
   readonly deliver: (message: RaftMessage) => void;
 }
 
-interface Tracked {
+interface TrackedFlight {
   readonly id: number;
   readonly message: RaftMessage;
   readonly sentAt: number;
@@ -30,7 +30,7 @@ interface Tracked {
 
 /** The receiver's object names its flight. A second entry in a WeakMap for each message would cost a tenth of a replay. */
 const FLIGHT = Symbol('flight');
-type ReceivedMessage = RaftMessage & { readonly [FLIGHT]?: Tracked };
+type ReceivedMessage = RaftMessage & { readonly [FLIGHT]?: TrackedFlight };
 
 export type FlightGate = (message: TracedMessage) => boolean;
 
@@ -44,9 +44,9 @@ export interface SimFlightsOptions {
 
 export class SimFlights {
   readonly #options: SimFlightsOptions;
-  readonly #open = new Map<number, Tracked>();
+  readonly #open = new Map<number, TrackedFlight>();
   /** By the sender's object. */
-  readonly #byMessage = new WeakMap<RaftMessage, Tracked>();
+  readonly #byMessage = new WeakMap<RaftMessage, TrackedFlight>();
   #nextId = 1;
   #gate: FlightGate | null = null;
   records = 0;
@@ -150,7 +150,7 @@ export class SimFlights {
     else if (tracked.route !== null) this.#schedule(this.#copy(tracked), tracked.route, this.#options.latency());
   }
 
-  #find(message: ReceivedMessage): Tracked | undefined {
+  #find(message: ReceivedMessage): TrackedFlight | undefined {
     return this.#byMessage.get(message) ?? message[FLIGHT];
   }
 
@@ -159,14 +159,14 @@ export class SimFlights {
     this.records += 1;
   }
 
-  #track(message: RaftMessage, sent: SentRecord | null): Tracked {
+  #track(message: RaftMessage, sent: SentRecord | null): TrackedFlight {
     const sentAt = this.#options.queue.now;
-    const tracked: Tracked = { id: this.#nextId++, message, sentAt, sent, route: null, arrivesAt: null, state: 'flying' };
+    const tracked: TrackedFlight = { id: this.#nextId++, message, sentAt, sent, route: null, arrivesAt: null, state: 'flying' };
     this.#open.set(tracked.id, tracked);
     return tracked;
   }
 
-  #copy(original: Tracked): Tracked {
+  #copy(original: TrackedFlight): TrackedFlight {
     const sent = sentRecordOf(original);
     const copy = this.#track(original.message, {
       ...sent,
@@ -177,7 +177,7 @@ export class SimFlights {
     return copy;
   }
 
-  #schedule(tracked: Tracked, route: Route, travelMs: number): void {
+  #schedule(tracked: TrackedFlight, route: Route, travelMs: number): void {
     tracked.route = route;
     tracked.arrivesAt = this.#options.queue.now + travelMs;
     this.#options.queue.after(travelMs, () => {
@@ -187,11 +187,11 @@ export class SimFlights {
     });
   }
 
-  #admits(tracked: Tracked): boolean {
+  #admits(tracked: TrackedFlight): boolean {
     return this.#gate?.(sentRecordOf(tracked).message) ?? true;
   }
 
-  #arrive(tracked: Tracked): void {
+  #arrive(tracked: TrackedFlight): void {
     if (tracked.route?.isOpen() !== true) {
       this.#drop(tracked, 'no-connection');
       return;
@@ -202,7 +202,7 @@ export class SimFlights {
     tracked.route.deliver(received);
   }
 
-  #drop(tracked: Tracked, reason: DropReason): void {
+  #drop(tracked: TrackedFlight, reason: DropReason): void {
     if (!this.#open.delete(tracked.id)) return;
     tracked.state = 'over';
     this.#record({ ...sentRecordOf(tracked), type: 'dropped', time: this.#options.queue.now, reason });
@@ -214,7 +214,7 @@ export class SimFlights {
   }
 }
 
-function sentRecordOf(tracked: Tracked): SentRecord {
+function sentRecordOf(tracked: TrackedFlight): SentRecord {
   tracked.sent ??= { type: 'sent', time: tracked.sentAt, message: traceMessage(tracked.message, tracked.id), isElection: false };
   return tracked.sent;
 }

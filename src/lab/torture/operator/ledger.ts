@@ -1,4 +1,4 @@
-/** The acknowledged writes of an operator run. Each has a key of its own. */
+/** The acknowledged writes of an operator run. Each has its own key. */
 import type { Written } from '../../../client/kv-client.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 

@@ -16,14 +16,14 @@ const WRITE_PAUSE_MS = 400;
 const CALL_MS = 5_000;
 const ERROR_PAUSE_MS = 1_000;
 
-interface Answered {
+interface ResponseCounts {
   writes: number;
   memberLists: number;
 }
 
 interface Writer {
   readonly client: ClusterClient;
-  readonly answered: Answered;
+  readonly answered: ResponseCounts;
   write(): Promise<void>;
 }
 
@@ -35,7 +35,7 @@ export class Programs {
   #writers = 0;
   #stops: (() => Promise<void>)[] = [];
   #clients: ClusterClient[] = [];
-  #answered: readonly Answered[] = [];
+  #answered: readonly ResponseCounts[] = [];
   #longLived: { readonly clients: LongLivedClients; readonly rest: () => Promise<void> } | null = null;
 
   constructor(operatorDir: string) {
@@ -117,7 +117,7 @@ export class Programs {
   }
 
   /** Returns a check of whether each long-lived writer has had another such call answered, apart from a write in flight. */
-  haveAll(calls: keyof Answered): () => Promise<boolean> {
+  haveAll(calls: keyof ResponseCounts): () => Promise<boolean> {
     const inFlight = calls === 'writes' ? 1 : 0;
     const before = this.#answered.map((answered) => answered[calls] + inFlight);
     return async () => this.#answered.every((answered, at) => answered[calls] > (before[at] ?? 0));

@@ -16,13 +16,13 @@ export interface ReplayedDisk {
 
 /** Replays all recorded disk operations of a node on a simulated disk. Throws if the records contradict each other. */
 export function replayDiskOperations(records: readonly DiskOperationRecord[]): ReplayedDisk {
-  const replay = new Replay(endedSyncs(records));
+  const replay = new Replay(finishedSyncs(records));
   for (const record of records) replay.step(record);
   return { disk: replay.disk, unsynced: replay.unsynced };
 }
 
 /** Ids of completed syncs, as `life/id`. `life` counts the node's starts, since ids restart with each process. */
-function endedSyncs(records: readonly DiskOperationRecord[]): ReadonlySet<string> {
+function finishedSyncs(records: readonly DiskOperationRecord[]): ReadonlySet<string> {
   const ended = new Set<string>();
   let life = 0;
   for (const { operation } of records) {
@@ -62,11 +62,11 @@ class Replay {
         this.disk.makeDir(at(operation.path), failIf);
         break;
       case 'create':
-        this.disk.create(at(operation.path), this.#opened(operation.file));
+        this.disk.create(at(operation.path), this.#onOpened(operation.file));
         this.#changed(dirOf(operation.path));
         break;
       case 'open':
-        this.disk.open(at(operation.path), this.#opened(operation.file));
+        this.disk.open(at(operation.path), this.#onOpened(operation.file));
         break;
       case 'rename':
         this.disk.rename(at(operation.from), at(operation.to), failIf);
@@ -120,7 +120,7 @@ class Replay {
     this.#changes.set(place, (this.#changes.get(place) ?? 0) + 1);
   }
 
-  #opened(number: number): ErrorFirstResultCallback<DiskFile> {
+  #onOpened(number: number): ErrorFirstResultCallback<DiskFile> {
     return (error, file) => {
       if (error !== null) throw error;
       this.#files.set(number, file);

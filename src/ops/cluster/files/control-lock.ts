@@ -17,13 +17,13 @@ export async function withClusterFolderLock<T>(dir: string, work: () => Promise<
 }
 
 async function acquire(dir: string): Promise<DirectoryLock> {
-  const giveUpAt = performance.now() + TIMEOUT_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   for (;;) {
     try {
       return await acquireDirectoryLock(dir, 'control');
     } catch (error) {
       if (!(error instanceof DirectoryLockHeldError)) throw error;
-      if (performance.now() > giveUpAt) {
+      if (performance.now() > deadline) {
         throw new ClusterError(`Another program has been changing the cluster in ${dir} for 10 s: ${error.message}`);
       }
       await sleep(RETRY_MS);

@@ -1,5 +1,5 @@
 /**
- * Ports and certificates with which the nodes of a local cluster serve etcd's API. That port has an authority of its own, since
+ * Ports and certificates with which the nodes of a local cluster serve etcd's API. That port has its own authority, since
  * kube-apiserver can log in only by a certificate.
  *
  *     default/etcd-api/{ca,node}.{crt,key}
@@ -42,11 +42,11 @@ export async function completeEtcdApi(dir: string, config: ClusterConfig, allDow
   const spare = free.filter((port) => config.nodes.every((node) => port !== node.port && port !== etcdApi.ports?.[node.id]));
   const ports: Record<string, number> = {};
   for (const { id } of config.nodes) {
-    const chosen = etcdApi.port === undefined ? undefined : etcdApi.port + Number(id.slice(1)) - 1;
-    const known = chosen ?? etcdApi.ports?.[id];
+    const selected = etcdApi.port === undefined ? undefined : etcdApi.port + Number(id.slice(1)) - 1;
+    const known = selected ?? etcdApi.ports?.[id];
     const isTaken = known !== undefined && allDown && !(await isPortFree(known));
-    if (chosen !== undefined && (isTaken || config.nodes.some(({ port }) => port === chosen)))
-      throw new ClusterError(`Port ${chosen} is in use. Choose another --etcd-port.`);
+    if (selected !== undefined && (isTaken || config.nodes.some(({ port }) => port === selected)))
+      throw new ClusterError(`Port ${selected} is in use. Choose another --etcd-port.`);
     ports[id] = known === undefined || isTaken ? (spare.pop() ?? 0) : known;
   }
   const isSame = JSON.stringify(ports) === JSON.stringify(etcdApi.ports);

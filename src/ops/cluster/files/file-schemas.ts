@@ -23,7 +23,7 @@ export const EtcdApiSettings = z.strictObject({ port: z.int().min(1).max(65_535)
 export const ClusterConfig = z.strictObject({
   name: z.string().refine(isClusterName),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
-  /** The cluster id in the data files. Default: `clusterId`. It differs in a copy that was given an id of its own. */
+  /** The cluster id in the data files. Default: `clusterId`. It differs in a copy that was given its own id. */
   dataId: z
     .string()
     .regex(/^[0-9a-f]{32}$/)

@@ -44,7 +44,7 @@ export async function readFolderSettings(
   return { ...resolved, etcdPorts, notes: describeResolution(resolved, running) };
 }
 
-/** A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest, its folder stands in. */
+/** A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest, its folder is used. */
 function guessSettings({ etcdApi, quotaBytes }: MemberStatus, folder: ClusterSettings = {}): ClusterSettings {
   const port = Number(URL.parse(etcdApi?.url ?? '')?.port) || DEFAULT_ETCD_PORT;
   return { ...folder, quotaBytes, etcdApi: etcdApi && (folder.etcdApi ?? { port }) };

@@ -11,7 +11,7 @@ const HOST = '127.0.0.1';
 export async function findFreePorts(count: number): Promise<readonly number[]> {
   const servers = await Promise.all(Array.from({ length: count }, () => listen(0)));
   const ports = servers.map(portOf);
-  await Promise.all(servers.map((server) => leaveInTimeWait(server).then(() => closed(server))));
+  await Promise.all(servers.map((server) => leaveInTimeWait(server).then(() => closeServer(server))));
   return ports;
 }
 
@@ -45,15 +45,15 @@ export async function reservePorts(): Promise<{ readonly basePort: number; reado
     if (server === null) continue;
     server.unref().on('connection', (socket) => socket.destroy());
     const areFree = await Promise.all(Array.from({ length: LIMITS.maxNodes }, (_, at) => isPortFree(port + 1 + at)));
-    if (areFree.every(Boolean)) return { basePort: port + 1, release: () => closed(server) };
-    await closed(server);
+    if (areFree.every(Boolean)) return { basePort: port + 1, release: () => closeServer(server) };
+    await closeServer(server);
   }
   throw new ClusterError(`There are no free ports on ${HOST} from ${BLOCKS.first} on.`);
 }
 
 export async function isPortFree(port: number): Promise<boolean> {
   try {
-    await closed(await listen(port));
+    await closeServer(await listen(port));
     return true;
   } catch {
     return false;
@@ -68,7 +68,7 @@ function listen(port: number): Promise<Server> {
   });
 }
 
-function closed(server: Server): Promise<void> {
+function closeServer(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 

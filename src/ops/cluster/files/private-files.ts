@@ -39,7 +39,7 @@ export async function createPrivateDir(path: string): Promise<void> {
   await mkdir(path, { mode: 0o700 });
 }
 
-/** Throws unless a folder that may contain tokens belongs to this user, is no symbolic link, and has mode 0700 or stricter. */
+/** Throws unless a folder that may contain tokens belongs to this user, is not a symbolic link, and has mode 0700 or stricter. */
 export async function assertPrivateDir(path: string): Promise<void> {
   const found = await lstat(path);
   if (found.isSymbolicLink()) {

@@ -190,11 +190,11 @@ export async function removeCluster(which: ClusterSelector): Promise<string> {
 
 export async function listClusters(home: string = defaultClustersHome()): Promise<readonly ClusterSummary[]> {
   const names = await listClusterNames(home);
-  const found = await Promise.all(names.map((name) => summarise(home, name)));
+  const found = await Promise.all(names.map((name) => summarize(home, name)));
   return found.filter((summary) => summary !== null);
 }
 
-async function summarise(home: string, name: string): Promise<ClusterSummary | null> {
+async function summarize(home: string, name: string): Promise<ClusterSummary | null> {
   const dir = clusterDirPath(home, name);
   try {
     const file = await readClusterConfig(dir);

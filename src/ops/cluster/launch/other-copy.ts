@@ -30,7 +30,7 @@ export async function assertNoRunningClusterCopy(
 async function findAnsweringNode(dir: string, nodes: readonly MemberWithProcess[]): Promise<MemberWithProcess | null> {
   if (nodes.length === 0) return null;
   const [token, { dialNode }] = await Promise.all([readAccessToken(dir, 'client'), import('../../../client/dial.ts')]);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     nodes.map(async (node) => {
       const request = { url: node.url, token, ca: null, timeoutMs: ASK_MS, onNotification: () => {}, onClose: () => {} };
       const connection = await dialNode(request).catch(() => null);
@@ -38,5 +38,5 @@ async function findAnsweringNode(dir: string, nodes: readonly MemberWithProcess[
       return connection === null ? null : node;
     }),
   );
-  return answers.find((node) => node !== null) ?? null;
+  return responses.find((node) => node !== null) ?? null;
 }

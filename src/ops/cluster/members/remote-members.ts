@@ -31,12 +31,12 @@ export async function changeRemoteClusterMembers(
   action: MembershipChangeAction,
 ): Promise<ClusterActionResult> {
   const dir = ('out' in action ? action.out : null) ?? control.operatorDir;
-  const [text = '', ...notes] = [await carryOut({ ...control, operatorDir: dir }, action)].flat();
+  const [text = '', ...notes] = [await execute({ ...control, operatorDir: dir }, action)].flat();
   return { text, notes, fault: null };
 }
 
 /** Resolves with what was done, followed by any notes. */
-async function carryOut(control: RemoteChangeOptions, action: MembershipChangeAction): Promise<string | readonly string[]> {
+async function execute(control: RemoteChangeOptions, action: MembershipChangeAction): Promise<string | readonly string[]> {
   switch (action.type) {
     case 'add-member':
       return add(control, action);

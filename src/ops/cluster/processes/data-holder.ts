@@ -20,7 +20,7 @@ const TIMEOUT_MS = 500;
  * that has just started opens its files a moment later, and one that is ending does not identify itself.
  */
 export async function findNodeDataLockHolder(data: string): Promise<NodeDataLockHolder | null> {
-  const giveUpAt = performance.now() + TIMEOUT_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   do {
     try {
       await assertDirectoryUnlocked(data, 'node');
@@ -33,6 +33,6 @@ export async function findNodeDataLockHolder(data: string): Promise<NodeDataLock
         return { pid: error.pid };
     }
     await sleep(RETRY_MS);
-  } while (performance.now() < giveUpAt);
+  } while (performance.now() < deadline);
   return { pid: null };
 }

@@ -97,7 +97,7 @@ function stateOf(letter: string): OsProcessInfo['state'] {
 export interface ListedProcess {
   readonly pid: number;
   readonly parent: number;
-  /** Null where the system does not tell. */
+  /** Null where the system does not report it. */
   readonly session: number | null;
   /** Grows with the start time. The unit depends on the system. */
   readonly started: number;
@@ -138,7 +138,7 @@ export async function commandLineOf(pid: number): Promise<string> {
   return ps(['command'], '-ww', '-p', String(pid)).catch(() => '');
 }
 
-/** Whether a process was started with this environment variable. Only Linux tells. */
+/** Whether a process was started with this environment variable. Works only on Linux. */
 export function hasVariable(pid: number, name: string): boolean {
   return `\0${procText(`${pid}/environ`)}`.includes(`\0${name}=`);
 }

@@ -66,7 +66,7 @@ export interface SpawnNodeOptions {
 }
 
 /**
- * Starts node `id` in a session of its own: signals of this terminal do not reach it, and its output goes only to its
+ * Starts node `id` in its own session: signals of this terminal do not reach it, and its output goes only to its
  * log file. Resolves as soon as the process exists. Throws if the node is already running.
  */
 export async function spawnNodeProcess(dir: string, id: string, options: SpawnNodeOptions = {}): Promise<NodeProcessRecord> {

@@ -30,7 +30,7 @@ export interface DetachedCliOptions {
 export const programFile = (): string => fileURLToPath(packageFileUrl('dist/cli/main.js'));
 
 /**
- * Starts `raftkv-tui ARGS` in a session of its own: signals of this terminal do not reach it, its output goes only to
+ * Starts `raftkv-tui ARGS` in its own session: signals of this terminal do not reach it, its output goes only to
  * `logFile`, and it may outlive this program. Resolves as soon as the process exists.
  */
 export async function spawnDetachedCli(args: readonly string[], options: DetachedCliOptions): Promise<DetachedCliProcess> {

@@ -68,7 +68,7 @@ export class ChecksRecorder {
     if (!key && !due && verdicts === this.#verdicts) return null;
     this.#verdicts = verdicts;
     this.#writtenAt = wall;
-    return recorded(checks);
+    return toRecorded(checks);
   }
 }
 
@@ -77,7 +77,7 @@ function verdictsOf({ promises, traffic }: SafetyChecks): string {
   return JSON.stringify([promises.map(({ state, detail: broken }) => [state, broken]), verdict, checked, unknown, contradiction]);
 }
 
-function recorded({ promises, coverage, traffic: { culprit, drawn, ...traffic } }: SafetyChecks): RecordedChecks {
+function toRecorded({ promises, coverage, traffic: { culprit, drawn, ...traffic } }: SafetyChecks): RecordedChecks {
   const lines = drawn ?? (culprit === null ? [] : renderTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
   const cut = (text: string | null): string | null => text?.slice(0, MAX_DETAIL) ?? null;
   return {

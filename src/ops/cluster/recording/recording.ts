@@ -10,7 +10,7 @@ import { ChecksRecorder, decodeRecordedChecks } from './recorded-checks.ts';
 /** Number of frames from one key frame of a recording to the next: at most this many frames are read to restore a moment. */
 const KEY_EVERY = 64;
 
-interface Kept {
+interface StoredFrame {
   readonly time: number;
   readonly line: string;
   readonly key: boolean;
@@ -28,7 +28,7 @@ export class ClusterRecording {
   readonly #limitBytes: number;
   readonly #writer = new FrameEncoder();
   readonly #checks = new ChecksRecorder();
-  #kept: Kept[] = [];
+  #frames: StoredFrame[] = [];
   /** Number of the oldest frame that the recording still holds. Older ones were discarded to limit its size. */
   #first = 0;
   #bytes = 0;
@@ -49,8 +49,8 @@ export class ClusterRecording {
 
   /** Wall-clock times of the recording's oldest and newest frame; null if it has no frames. */
   get span(): { readonly from: number; readonly to: number } | null {
-    const first = this.#kept[0];
-    const last = this.#kept.at(-1);
+    const first = this.#frames[0];
+    const last = this.#frames.at(-1);
     return first === undefined || last === undefined ? null : { from: first.time, to: last.time };
   }
 
@@ -74,9 +74,9 @@ export class ClusterRecording {
   /** Adds a line of a file and returns the status at that frame. Throws if it is not a frame that fits the others. */
   read(line: string): ClusterStatus {
     const frame = parseRecordingFrame(line);
-    const last = this.#kept.at(-1);
+    const last = this.#frames.at(-1);
     if (last === undefined && frame.key !== true) throw new SyntaxError('a recording begins with a key frame');
-    const before = frame.key === true || last === undefined ? null : this.statusAt(this.#first + this.#kept.length - 1);
+    const before = frame.key === true || last === undefined ? null : this.statusAt(this.#first + this.#frames.length - 1);
     const status = applyRecordingFrame(before, frame);
     const { time, key = false, events = [], checks, trace } = frame;
     if (trace !== undefined) {
@@ -85,29 +85,29 @@ export class ClusterRecording {
       return status;
     }
     this.#keep({ time, line, key, events, checks: checks !== undefined });
-    this.#decoded = { frame: this.#first + this.#kept.length - 1, status };
+    this.#decoded = { frame: this.#first + this.#frames.length - 1, status };
     return status;
   }
 
-  #keep(kept: Kept): void {
-    this.#kept.push(kept);
+  #keep(kept: StoredFrame): void {
+    this.#frames.push(kept);
     this.#bytes += kept.line.length;
     if (kept.events.length > 0) this.#events = null;
-    while (this.#bytes > this.#limitBytes && this.#kept.some(({ key }, i) => key && i > 0)) this.#forget();
+    while (this.#bytes > this.#limitBytes && this.#frames.some(({ key }, i) => key && i > 0)) this.#evict();
   }
 
   /** Discards the recording's oldest frames up to the next key frame, since the frames before that one depend on each other. */
-  #forget(): void {
-    const next = this.#kept.findIndex(({ key }, i) => key && i > 0);
-    for (const { line } of this.#kept.slice(0, next)) this.#bytes -= line.length;
-    this.#kept = this.#kept.slice(next);
+  #evict(): void {
+    const next = this.#frames.findIndex(({ key }, i) => key && i > 0);
+    for (const { line } of this.#frames.slice(0, next)) this.#bytes -= line.length;
+    this.#frames = this.#frames.slice(next);
     this.#first += next;
     this.#events = null;
   }
 
   /** All events in the recording, sorted by time. Events from before the recording began belong to its first frame. */
   events(): readonly RecordedClusterEvent[] {
-    this.#events ??= this.#kept
+    this.#events ??= this.#frames
       .flatMap(({ events }, i) => events.map((event) => ({ event, frame: this.#first + i })))
       .sort((a, b) => a.event.time - b.event.time || a.frame - b.frame);
     return this.#events;
@@ -115,18 +115,18 @@ export class ClusterRecording {
 
   /** Returns the number of the recording's newest frame that is not after `time`, or of the oldest frame if all are later. */
   frameAt(time: number): number {
-    const found = this.#kept.findLastIndex((kept) => kept.time <= time);
+    const found = this.#frames.findLastIndex((kept) => kept.time <= time);
     return this.#first + Math.max(0, found);
   }
 
   /** Times in the result are milliseconds since 1970. For a discarded frame, returns the oldest remaining status. */
   statusAt(frame: number): ClusterStatus {
-    const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
-    const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
+    const at = Math.min(this.#frames.length - 1, Math.max(0, frame - this.#first));
+    const key = this.#frames.findLastIndex((kept, i) => kept.key && i <= at);
     const known = this.#decoded !== null ? this.#decoded.frame - this.#first : -1;
     const reuse = this.#decoded !== null && known >= key && known <= at;
     let status = reuse ? (this.#decoded?.status ?? null) : null;
-    for (const { line } of this.#kept.slice(reuse ? known + 1 : key, at + 1))
+    for (const { line } of this.#frames.slice(reuse ? known + 1 : key, at + 1))
       status = applyRecordingFrame(status, parseRecordingFrame(line));
     if (status === null) throw new RangeError('the recording is empty');
     this.#decoded = { frame: this.#first + at, status };
@@ -134,15 +134,15 @@ export class ClusterRecording {
   }
 
   checksAt(frame: number): SafetyChecks | null {
-    const at = Math.min(this.#kept.length - 1, Math.max(0, frame - this.#first));
-    const key = this.#kept.findLastIndex((kept, i) => kept.key && i <= at);
-    const withChecks = this.#kept.findLast((kept, i) => kept.checks && i <= at && i >= key);
+    const at = Math.min(this.#frames.length - 1, Math.max(0, frame - this.#first));
+    const key = this.#frames.findLastIndex((kept, i) => kept.key && i <= at);
+    const withChecks = this.#frames.findLast((kept, i) => kept.checks && i <= at && i >= key);
     const checks = withChecks === undefined ? undefined : parseRecordingFrame(withChecks.line).checks;
     return checks === undefined ? null : decodeRecordedChecks(checks);
   }
 
   lines(): readonly string[] {
-    const lines = this.#kept.map(({ line }) => line);
+    const lines = this.#frames.map(({ line }) => line);
     const time = this.span?.to;
     const all = time === undefined ? [] : recordsOf(this.messages.rows);
     for (let at = 0; at < all.length; at += LIMITS.traceRecords) {

@@ -43,7 +43,7 @@ export interface DebuggerStatus {
   readonly timeMs: number;
   /** Number of steps and actions so far. */
   readonly step: number;
-  /** The same with those that were undone or that a scenario has yet to take. */
+  /** The same, including undone steps and the remaining steps of a scenario. */
   readonly lastStep: number;
   /** Counts the moves back in time. What was read before one is void. */
   readonly rewinds: number;
@@ -94,7 +94,7 @@ export interface SentCommandResult {
 
 export interface ClusterDebugger {
   status(): DebuggerStatus;
-  /** Requests are carried out in order. Resolves with a line for the user, which may be empty. */
+  /** Requests are executed in order. Resolves with a line for the user, which may be empty. */
   request(request: DebuggerRequest): Promise<string>;
   /** Sends a command on keys as a client would. Resolves when enough virtual time has passed, or when `signal` aborts. */
   send(line: string, signal: AbortSignal, emit: (lines: readonly string[]) => void): Promise<SentCommandResult>;

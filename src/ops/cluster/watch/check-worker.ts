@@ -38,9 +38,9 @@ export class CheckWorker {
     this.#thread ??= this.#start();
     this.#thread.postMessage(request);
     this.#thread.ref();
-    const answer = Promise.withResolvers();
-    this.#waiting.push(answer);
-    return answer.promise;
+    const response = Promise.withResolvers();
+    this.#waiting.push(response);
+    return response.promise;
   }
 
   #start(): Worker {

@@ -98,11 +98,11 @@ export class CommittedReader {
     const waitForPageMs = this.#readAt + WHOLE_PAGE_MS - performance.now();
     this.#waits = waitForPageMs > 0 && !this.#isWhole(this.#status);
     if (this.#waits) {
-      this.#later(waitForPageMs, () => this.#begin());
+      this.#schedule(waitForPageMs, () => this.#begin());
       return;
     }
     const waitMs = this.#options.turn?.() ?? 0;
-    if (waitMs > 0) this.#later(waitMs, () => void this.#readPage());
+    if (waitMs > 0) this.#schedule(waitMs, () => void this.#readPage());
     else void this.#readPage();
   }
 
@@ -126,7 +126,7 @@ export class CommittedReader {
       this.#upTo = last.index;
       this.#previous = last.term;
     }
-    this.#later(last === undefined ? AFTER_FAILURE_MS : PAGE_EVERY_MS, () => this.#begin());
+    this.#schedule(last === undefined ? AFTER_FAILURE_MS : PAGE_EVERY_MS, () => this.#begin());
   }
 
   #skipTo({ commitIndex, compactedIndex }: MemberStatus): void {
@@ -138,7 +138,7 @@ export class CommittedReader {
     this.#previous = null;
   }
 
-  #later(afterMs: number, run: () => void): void {
+  #schedule(afterMs: number, run: () => void): void {
     this.#timer = setTimeout(() => {
       this.#timer = null;
       this.#waits = false;

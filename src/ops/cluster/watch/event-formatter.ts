@@ -1,4 +1,4 @@
-/** Describes Raft events in words. Remembers candidates and leaders, to describe how an election ended. */
+/** Describes Raft events as text. Remembers candidates and leaders, to describe how an election ended. */
 
 import type { NodeId, Term } from '../../../base/brand.ts';
 import { formatElectionReason } from '../../../base/text/election-reason.ts';
@@ -32,11 +32,11 @@ export class RaftEventFormatter {
   describe(node: NodeId, time: number, event: RaftEvent, voters: number | null): ClusterEventDescription | null {
     switch (event.type) {
       case 'role':
-        return this.#role(node, time, event, voters);
+        return this.#describeRole(node, time, event, voters);
       case 'election':
-        return this.#election(node, time, event);
+        return this.#describeElection(node, time, event);
       case 'vote-received':
-        return this.#vote(node, event);
+        return this.#describeVote(node, event);
       case 'vote-cast':
         // A cast vote is not described: the candidate reports the same vote when the reply arrives.
         return null;
@@ -61,7 +61,7 @@ export class RaftEventFormatter {
     this.#learners.delete(node);
   }
 
-  #role(
+  #describeRole(
     node: NodeId,
     time: number,
     event: RaftEvent & { readonly type: 'role' },
@@ -73,7 +73,7 @@ export class RaftEventFormatter {
     switch (role) {
       case 'leader':
         this.#leaders.add(node);
-        return info('role', this.#victory(node, time, term, voters));
+        return info('role', this.#describeWin(node, time, term, voters));
       case 'follower': {
         // The event that names the new leader follows, and says it all.
         if (leader === null && !led && reason.endsWith(' leads')) return null;
@@ -94,14 +94,14 @@ export class RaftEventFormatter {
     }
   }
 
-  #election(node: NodeId, time: number, event: RaftEvent & { readonly type: 'election' }): ClusterEventDescription {
+  #describeElection(node: NodeId, time: number, event: RaftEvent & { readonly type: 'election' }): ClusterEventDescription {
     const { term, preVote, reason } = event;
     if (preVote) return info('election', `asks for pre-votes for term ${term}${because(reason, node)}`);
     this.#candidacies.set(node, { term, since: time, votes: new Set([node]) });
     return info('election', `starts an election for term ${term}${because(reason, node)}`);
   }
 
-  #vote(node: NodeId, event: RaftEvent & { readonly type: 'vote-received' }): ClusterEventDescription {
+  #describeVote(node: NodeId, event: RaftEvent & { readonly type: 'vote-received' }): ClusterEventDescription {
     const { from, term, preVote, granted, refusal } = event;
     if (granted && !preVote) this.#candidacies.get(node)?.votes.add(from);
     const what = preVote ? `pre-vote for term ${term}` : `vote for term ${term}`;
@@ -109,7 +109,7 @@ export class RaftEventFormatter {
     return info('vote', `${what}: refused by ${from}${refusal === null ? '' : ` (${REFUSALS[refusal]})`}`);
   }
 
-  #victory(node: NodeId, time: number, term: Term, voters: number | null): string {
+  #describeWin(node: NodeId, time: number, term: Term, voters: number | null): string {
     const candidacy = this.#candidacies.get(node);
     this.#candidacies.delete(node);
     if (candidacy === undefined || candidacy.term !== term) return `leads in term ${term}`;

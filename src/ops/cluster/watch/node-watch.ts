@@ -68,13 +68,13 @@ export class NodeWatch {
       await client.subscribe(
         node,
         TOPICS,
-        { onEvent: (event) => this.#received(event), onEnd: () => this.#ended() },
+        { onEvent: (event) => this.#onEvent(event), onEnd: () => this.#onEnd() },
         { deadlineMs: SUBSCRIBE_MS, retry: false },
       );
       this.#connecting = false;
       // The connection to the node may have closed before the response to the subscription was processed. It is then opened again
       // later.
-      if (this.#lost) return this.#later();
+      if (this.#lost) return this.#retryLater();
       this.#pauseMs = FIRST_PAUSE_MS;
       this.#connected = true;
       this.#options.onConnected(true);
@@ -82,11 +82,11 @@ export class NodeWatch {
       if (isOtherCluster(error)) this.#options.onOtherCluster();
       if (!this.#stopped) this.#options.onFailure(error);
       this.#connecting = false;
-      this.#later();
+      this.#retryLater();
     }
   }
 
-  #received(event: NodeEvent): void {
+  #onEvent(event: NodeEvent): void {
     if (this.#stopped) return;
     this.#heardAt = performance.now();
     // If this program was the one that stalled, the node's events are read before the check.
@@ -103,16 +103,16 @@ export class NodeWatch {
     if (!this.#stopped && this.#connected && performance.now() - this.#heardAt > LATE_MS / 2) this.#options.onLate();
   }
 
-  #ended(): void {
+  #onEnd(): void {
     this.#lost = true;
     if (this.#stopped) return;
     const wasConnected = this.#connected;
     this.#connected = false;
     if (wasConnected) this.#options.onConnected(false);
-    this.#later();
+    this.#retryLater();
   }
 
-  #later(): void {
+  #retryLater(): void {
     if (this.#stopped || this.#timer !== null) return;
     this.#timer = setTimeout(() => {
       this.#timer = null;

@@ -46,17 +46,17 @@ export class WriteCounter {
       this.#counts.push((this.#counts.at(-1) ?? 0) + (this.#isNew(row) ? 1 : 0));
     }
     if (this.#counts.length > 2 * KEPT) this.#trim();
-    this.#judgeWaiting();
+    this.#checkWaiting();
   }
 
   /** Compares a node's revision after entry `index` with the number of distinct writes. */
   applied(index: number, revision: number): void {
     if (index <= (this.#waiting.at(-1)?.index ?? this.#reference?.index ?? -1)) return;
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ index, revision });
-    this.#judgeWaiting();
+    this.#checkWaiting();
   }
 
-  #judgeWaiting(): void {
+  #checkWaiting(): void {
     const end = this.#base + this.#counts.length - 1;
     const ready = this.#waiting.filter(({ index }) => index <= end);
     if (ready.length === 0) return;

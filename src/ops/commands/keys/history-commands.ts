@@ -51,7 +51,7 @@ const history = defineCommand({
     const max = args.flags.limit ?? DEFAULT_VERSIONS;
     const { versions, ...last } = await versionsOf(context, args, key, max === 0 ? Number.POSITIVE_INFINITY : max);
     const json = { key, versions: versions.map(keyVersionToJson), ...last };
-    const trailer = `rev ${last.revision}  ${reach(last)}  ${formatElapsedTime(performance.now() - started)}`;
+    const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatElapsedTime(performance.now() - started)}`;
     if (versions.length === 0) return { lines: ['(nothing)'], raw: '', json, exit: 3, trailer };
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
     const isCut = last.more && args.flags.limit === null;
@@ -82,7 +82,7 @@ async function versionsOf(
   }
 }
 
-function reach({ more, compactedBelow }: Pick<KeyHistoryWithOptionalOrigins, 'more' | 'compactedBelow'>): string {
+function describeExtent({ more, compactedBelow }: Pick<KeyHistoryWithOptionalOrigins, 'more' | 'compactedBelow'>): string {
   if (more) return 'older versions exist: raise --limit';
   return compactedBelow === 0 ? 'all versions' : `versions replaced before rev ${compactedBelow} are compacted`;
 }
@@ -146,7 +146,7 @@ const watch = defineCommand({
       await emit?.({ lines: [eventLine(event)], raw: `${formatTsvRow(eventFields(event))}\n`, json: watchEventToJson(event) });
       if (events >= max) break;
     }
-    return { lines: [], raw: '', json: null, exit: 0, trailer: seen(events, last) } satisfies CommandResult;
+    return { lines: [], raw: '', json: null, exit: 0, trailer: summarizeEvents(events, last) } satisfies CommandResult;
   },
 });
 
@@ -176,7 +176,7 @@ function eventFields({ type, key, revision, kv }: WatchEvent): readonly string[]
   return [String(revision), type, key, kv?.value ?? ''];
 }
 
-function seen(events: number, last: number): string {
+function summarizeEvents(events: number, last: number): string {
   return events === 0 ? 'nothing changed' : `${events} ${events === 1 ? 'change' : 'changes'}, the last at rev ${last}`;
 }
 

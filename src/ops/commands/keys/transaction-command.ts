@@ -1,4 +1,4 @@
-/** The `txn` command: compares keys, then carries out one of two lists of operations in one revision. */
+/** The `txn` command: compares keys, then executes one of two lists of operations in one revision. */
 
 import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';

@@ -43,7 +43,7 @@ export async function readEtcdKeyTreeLevel(kv: Pick<KvClient, 'range'>, parent: 
   return reportOf(rows);
 }
 
-/** Reads every value of the level, since etcd tells no sizes. The largest prefix comes first. */
+/** Reads every value of the level, since etcd reports no sizes. The largest prefix comes first. */
 export async function measureEtcdKeyTreeLevel(
   kv: Pick<KvClient, 'range'>,
   parent: string,

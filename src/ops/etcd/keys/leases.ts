@@ -12,7 +12,7 @@ import { decodeLease, encodeLease, revisionOf } from './key-codec.ts';
 
 type Lease = Required<RpcMethodResult<'lease.timeToLive'>>;
 
-/** etcd needs a call for each lease. So many are in flight at once. */
+/** etcd needs a call for each lease. At most this many are in flight. */
 const PARALLEL_CALLS = 16;
 
 const toMs = (seconds: Int64): Lease['ttlMs'] => asMillis(1_000 * Number(seconds));
@@ -26,7 +26,7 @@ export function leaseCalls(caller: EtcdCaller): CallTable {
     },
     'lease.revoke': async ({ lease }, options) => {
       const ID = encodeLease(lease);
-      // etcd does not tell how many keys a revocation deletes.
+      // etcd does not report how many keys a revocation deletes.
       const before = await caller.call('LeaseTimeToLive', { ID, keys: true }, { ...options, needsLeader: true });
       try {
         const response = await caller.call('LeaseRevoke', { ID }, { ...options, changes: true, needsLeader: true });

@@ -24,7 +24,7 @@ export async function* watchEtcdKeys(
   const range = encodeRange(query);
   // A key of the watch itself, since the user may be denied all others.
   const ownKey = { key: range.key, count_only: true };
-  let giveUpAt = performance.now() + deadlineMs;
+  let deadline = performance.now() + deadlineMs;
   /** The first revision that was not yielded. Without a given start, the watch begins after all acknowledged writes. */
   let next = query.fromRevision ?? revisionOf(await caller.call('Range', ownKey, { deadlineMs, signal, needsLeader })) + 1;
   while (!isAborted()) {
@@ -52,8 +52,8 @@ export async function* watchEtcdKeys(
     } catch (error) {
       if (isAborted()) return;
       const failure = classifyEtcdFailure(error, false);
-      if (isServed) giveUpAt = performance.now() + maxOutageMs;
-      if (!failure.mayRetry || performance.now() > giveUpAt) throw failure.error;
+      if (isServed) deadline = performance.now() + maxOutageMs;
+      if (!failure.mayRetry || performance.now() > deadline) throw failure.error;
       caller.noteFailure(address.url);
       options.onTrouble?.(failure.error, next - 1);
       await pause(RETRY_MS, signal);
@@ -69,8 +69,8 @@ function cancellationOf({ compact_revision, cancel_reason }: WatchResponse): Err
 
 function decodeEvent({ kv, prev_kv, type }: Event, { previous }: WatchQuery): readonly WatchEvent[] {
   if (kv === undefined) return [];
-  const place = { key: bytesToText(kv.key), revision: Number(kv.mod_revision) };
+  const position = { key: bytesToText(kv.key), revision: Number(kv.mod_revision) };
   const event: WatchEvent =
-    type === 'DELETE' ? { type: 'delete', ...place, kv: null } : { type: 'put', ...place, kv: decodeKeyValue(kv) };
+    type === 'DELETE' ? { type: 'delete', ...position, kv: null } : { type: 'put', ...position, kv: decodeKeyValue(kv) };
   return [previous === true ? { ...event, previous: prev_kv === undefined ? null : decodeKeyValue(prev_kv) } : event];
 }

@@ -1,4 +1,4 @@
-/** Converts failed calls of etcd to errors of this program, which tell whether the outcome is known. */
+/** Converts failed calls of etcd to errors of this program, which say whether the outcome is known. */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../../../base/errors.ts';
 
@@ -14,7 +14,7 @@ export const GRPC_CODES = {
   unauthenticated: 16,
 } as const;
 
-interface CallFacts {
+interface CallDetails {
   /** False if the member cannot have received the request. */
   readonly wasSent: boolean;
   /** The status with which etcd answered. */
@@ -27,9 +27,9 @@ export class EtcdCallError extends Error {
   override readonly name = 'EtcdCallError';
   readonly wasSent: boolean;
   readonly grpcCode: number | null;
-  readonly problem: NonNullable<CallFacts['problem']> | null;
+  readonly problem: NonNullable<CallDetails['problem']> | null;
 
-  constructor(message: string, { wasSent, grpcCode = null, problem = null }: CallFacts) {
+  constructor(message: string, { wasSent, grpcCode = null, problem = null }: CallDetails) {
     super(message);
     this.wasSent = wasSent;
     this.grpcCode = grpcCode;

@@ -19,7 +19,7 @@ export interface OpenChannel {
 export async function openChannel(url: string, tls: TlsOptions, http: HttpClient, timing: Timing): Promise<OpenChannel> {
   const first = await tryGrpc(url, tls, timing);
   if (first !== null) return first;
-  // If this fails too, its error names the cause. The gRPC library does not tell it.
+  // If this fails too, its error names the cause. The gRPC library does not report it.
   await http.read(url, '/version', timing);
   // The member may have started between the two attempts.
   const second = await tryGrpc(url, tls, timing);
@@ -50,7 +50,7 @@ async function tryGrpc(url: string, tls: TlsOptions, timing: Timing): Promise<Op
   return null;
 }
 
-/** Some releases tell their status only after a login, and learners do not list the members. */
+/** Some releases report their status only after a login, and learners do not list the members. */
 export async function identify(channel: Channel, timing: ChannelOptions): Promise<OpenChannel> {
   const response = await channel.call('Status', {}, timing).catch((error: unknown) => {
     if (!isRefusal(error) || isMissing(error) || !error.wasSent || !/etcdserver: |auth: /.test(error.message)) throw error;

@@ -40,7 +40,7 @@ export function reportOn(node: ObservedNode, peer: NodeId): MemberStatus['links'
 
 const OBSERVED = new WeakMap<ClusterStatus, ClusterConnectivity>();
 
-/** Which nodes run and reach each other now. `computeConnectivity` tells what the injected faults will lead to. */
+/** Which nodes run and reach each other now. `computeConnectivity` predicts what the injected faults will lead to. */
 export function observeConnectivity(cluster: ClusterStatus): ClusterConnectivity {
   const known = OBSERVED.get(cluster);
   if (known !== undefined) return known;

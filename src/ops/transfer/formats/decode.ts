@@ -75,7 +75,7 @@ export function findInvalidUtf8(head: Buffer, isWhole: boolean): Doubt | null {
   return null;
 }
 
-/** Bytes do not tell their encoding, so the message shows how the common ones read them. */
+/** Bytes do not reveal their encoding, so the message shows how the common ones read them. */
 export function describeInvalid(line: Uint8Array, encoding: string): string {
   const start = Math.max(0, line.findIndex((byte) => byte >= 0x80) - 4);
   const readings = COMMON_ENCODINGS.filter((name) => name !== encoding).flatMap((name) => {

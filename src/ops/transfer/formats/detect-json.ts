@@ -1,4 +1,4 @@
-/** Tells the JSON formats apart by the members of their first records, in any order and with any whitespace. */
+/** Distinguishes the JSON formats by the members of their first records, in any order and with any whitespace. */
 import { isUtf8 } from 'node:buffer';
 import { fromBase64, type ImportFormat, type Sample } from './items.ts';
 import { ETCD_MEMBERS, type JsonObject, parseObject, parseRecord } from './json.ts';
@@ -10,7 +10,7 @@ const STEP = 4_096;
 const WORD_OR_NUMBER = /^(?:[A-Z]?[a-z/]+|\d+|[A-Z]{4})$/;
 
 /** One format, or those between which the user must choose. */
-type Found = ImportFormat | readonly ImportFormat[];
+type Detection = ImportFormat | readonly ImportFormat[];
 
 function firstParts({ text, isWhole }: Sample, options: SplitOptions = {}): readonly Part[] {
   const splitter = new JsonSplitter(options);
@@ -22,7 +22,7 @@ function firstParts({ text, isWhole }: Sample, options: SplitOptions = {}): read
   return isWhole ? [...parts, ...splitter.end()] : parts;
 }
 
-export function detectJson(sample: Sample, isNamedNdjson: boolean): Found {
+export function detectJson(sample: Sample, isNamedNdjson: boolean): Detection {
   if (/^\s*\[/.test(sample.text)) return byRecords(elements(sample, false), 'json');
   const objects = elements(sample, true);
   const [first = ''] = objects;
@@ -54,7 +54,7 @@ function isEtcdRecord(each: JsonObject): boolean {
   return key !== null && isUtf8(key) && ('mod_revision' in each || 'create_revision' in each);
 }
 
-function byRecords(texts: readonly string[], plain: ImportFormat): Found {
+function byRecords(texts: readonly string[], plain: ImportFormat): Detection {
   const votes = new Set(texts.map((text) => voteOf(objectOf(text))));
   const dump = (['etcd', 'consul'] as const).find((format) => votes.has(format));
   if (dump === undefined) return votes.has('empty') && !votes.has('plain') && !votes.has('word') ? 'consul' : plain;
@@ -74,7 +74,7 @@ function voteOf(each: JsonObject): 'etcd' | 'consul' | 'plain' | 'empty' | 'word
 }
 
 /** Null unless the object may be a dump of etcd. */
-function byMembers(sample: Sample): Found | null {
+function byMembers(sample: Sample): Detection | null {
   const parts = firstParts(sample, { inner: 'kvs' });
   const members = parts.flatMap(({ type, text }) => (type === 'member' ? (splitMember(text) ?? []) : []));
   const header = objectOf(members.find(({ name }) => name === 'header')?.source);

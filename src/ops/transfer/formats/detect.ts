@@ -6,10 +6,10 @@ import type { ImportFormat, Sample } from './items.ts';
 import { firstLines } from './lines.ts';
 
 /** Formats that are recognised but not read. */
-type Foreign = 'YAML' | 'TOML or INI' | 'XML';
-type Found = ImportFormat | Foreign | readonly ImportFormat[];
+type ForeignFormat = 'YAML' | 'TOML or INI' | 'XML';
+type Detection = ImportFormat | ForeignFormat | readonly ImportFormat[];
 
-const BY_NAME: readonly (readonly [RegExp, ImportFormat | Foreign])[] = [
+const BY_NAME: readonly (readonly [RegExp, ImportFormat | ForeignFormat])[] = [
   [/\.(?:ndjson|jsonl)$/i, 'ndjson'],
   [/\.json$/i, 'json'],
   [/\.(?:tsv|tab)$/i, 'tsv'],
@@ -20,7 +20,7 @@ const BY_NAME: readonly (readonly [RegExp, ImportFormat | Foreign])[] = [
   [/\.env(?:\.|$)/i, 'env'],
 ];
 
-const CONVERSIONS: Readonly<Record<Foreign, string>> = {
+const CONVERSIONS: Readonly<Record<ForeignFormat, string>> = {
   // `-r @json` works in both programs that are called yq.
   YAML: 'yq -r @json FILE | raftkv-tui import - --format json FLAGS',
   'TOML or INI': 'tomlq . FILE | raftkv-tui import - FLAGS (INI: jc --ini < FILE | raftkv-tui import - FLAGS)',
@@ -50,7 +50,7 @@ export function detectFormat(name: string, sample: Sample, advise: (command: str
   });
 }
 
-function candidates(named: ImportFormat | Foreign | undefined, sample: Sample): Found {
+function candidates(named: ImportFormat | ForeignFormat | undefined, sample: Sample): Detection {
   if (named === 'csv' || named === 'tsv') return named;
   const hasBracket = /^\s*[{[]/.test(sample.text);
   if (hasBracket && (named === 'ndjson' || named === 'json')) return detectJson(sample, named === 'ndjson');
@@ -66,14 +66,14 @@ function candidates(named: ImportFormat | Foreign | undefined, sample: Sample): 
   return named === 'json' && first.includes('\t') ? 'tsv' : (named ?? byLines(lines));
 }
 
-function asExported(lines: readonly string[], named: Found): Found | null {
+function asExported(lines: readonly string[], named: Detection): Detection | null {
   if (/^key,value(?:,|$)/.test(lines[0] ?? '')) return 'csv';
   if (lines.length === 0 || !lines.every((line) => TSV_ROW.test(line))) return null;
   // A tab separates key and value in .properties too, but the escapes differ.
   return named === 'properties' && lines.some((line) => /\\(?![tnr])/.test(line.replaceAll('\\\\', ''))) ? null : 'tsv';
 }
 
-function byLines(lines: readonly string[]): Found {
+function byLines(lines: readonly string[]): Detection {
   const data = lines.filter((line) => !COMMENT.test(line));
   const [first = ''] = data;
   if (lines.every((line) => line.includes('\t'))) {
@@ -89,7 +89,7 @@ function byLines(lines: readonly string[]): Found {
   return data.find((line) => /[\t,;]/.test(line))?.includes('\t') === false ? 'csv' : 'tsv';
 }
 
-function byAssignments(lines: readonly string[]): Found {
+function byAssignments(lines: readonly string[]): Detection {
   if (lines.some((line) => SECTION.test(line))) return 'TOML or INI';
   const names = lines.flatMap((line) => ASSIGNMENT.exec(line)?.[0] ?? []);
   const likely = names.some((name) => name.includes('.')) ? 'properties' : 'env';

@@ -11,7 +11,7 @@ export interface Row {
   readonly line: number;
 }
 
-/** From --key-column and --value-column; null stands for `key` and `value`. */
+/** From --key-column and --value-column; null means `key` and `value`. */
 export interface ColumnNames {
   readonly key: string | null;
   readonly value: string | null;

@@ -98,9 +98,11 @@ export function parseRecord(text: string): Parsed | null {
   if (key === undefined || !(hasBytes || value !== undefined)) return problem('not an object with "key" and "value"', key);
   if (typeof key !== 'string') return problem('"key" is not a string');
   if (!hasBytes)
-    return record(key, typeof value === 'string' ? value : sourceOf(text, 'value'), others(parsed, ['key', 'value']));
+    return record(key, typeof value === 'string' ? value : sourceOf(text, 'value'), unknownFields(parsed, ['key', 'value']));
   const bytes = fromBase64(base64);
-  return bytes === null ? problem('"base64" is not base64', key) : record(key, bytes, others(parsed, ['key', 'value', 'base64']));
+  return bytes === null
+    ? problem('"base64" is not base64', key)
+    : record(key, bytes, unknownFields(parsed, ['key', 'value', 'base64']));
 }
 
 function parseMember(text: string): Parsed {
@@ -129,7 +131,7 @@ function parseEtcdRecord(text: string): Parsed {
   return record(bytesToText(key), value, [
     ...remarkIf(isSet(parsed['lease']), 'lease'),
     ...remarkIf(parsed['value'] === undefined, 'no-value'),
-    ...others(parsed, ETCD_RECORD_MEMBERS),
+    ...unknownFields(parsed, ETCD_RECORD_MEMBERS),
   ]);
 }
 
@@ -142,13 +144,13 @@ function parseConsulRecord(text: string): Parsed {
   if (value === null) return problem('the value is not in base64, as consul writes it', key);
   return record(key, value, [
     ...remarkIf(parsed['value'] === undefined, 'no-value'),
-    ...others(parsed, isSet(flags) ? ['key', 'value'] : ['key', 'value', 'flags']),
+    ...unknownFields(parsed, isSet(flags) ? ['key', 'value'] : ['key', 'value', 'flags']),
   ]);
 }
 
 const isSet = (number: unknown): boolean => number !== undefined && number !== 0 && number !== '0';
 
-const others = (object: JsonObject, known: readonly string[]): Remark[] =>
+const unknownFields = (object: JsonObject, known: readonly string[]): Remark[] =>
   dropped(Object.keys(object).filter((name) => !known.includes(name)));
 
 /** Returns a message for anything but an object. */

@@ -9,7 +9,7 @@ import { assert } from '../../../base/assert.ts';
 /** A page holds a number of blocks that is a power of two. A larger block has a page to itself. */
 const PAGE_BYTES = 128 * 1_024;
 const SHARED_BYTES = PAGE_BYTES / 2;
-/** Size in bytes of the owner number at the start of each block of off-heap memory. It tells whose block has moved. */
+/** Size in bytes of the owner number at the start of each block of off-heap memory. It identifies the owner of a moved block. */
 export const MEMORY_BLOCK_OWNER_ID_BYTES = 4;
 const STEP_BYTES = 8;
 /** Block sizes up to this are multiples of STEP_BYTES. Above, there are 32 sizes from one power of two to the next. */

@@ -1,6 +1,6 @@
 /**
  * Stores the older key changes of the store's history as bytes outside of V8's heap, in the order of their revisions, so the
- * garbage collector does not visit them. A change is read as it was added. Numbers are little-endian; -1 stands for null. Each
+ * garbage collector does not visit them. A change is read as it was added. Numbers are little-endian; -1 means null. Each
  * field has this byte offset:
  *
  *     0 index   8 time   16 session   24 deleted at   32 created   40 version, f64 each
@@ -9,7 +9,7 @@
  *     88 kind u8   89 key, value, previous value
  *
  * If the written or the previous version has a lease, `kind` has a flag for it, and the ids of both leases follow the texts, f64
- * each; 0 stands for none. Large and binary values are not copied into the record: `#values` refers to them.
+ * each; 0 means none. Large and binary values are not copied into the record: `#values` refers to them.
  *
  * History files store these records as they are (../history-records.ts), so a change of the layout is a new stored format.
  */
@@ -132,7 +132,7 @@ export class PackedKeyChanges {
     const orNull = (offset: number): number | null => (number(offset) === NULL ? null : number(offset));
     const origin = { index: asLogIndex(number(0)), time: asWallClockTime(number(TIME_AT)), session: orNull(SESSION_AT) };
     const key = keyOf(spot);
-    const [value, former] = keysOnly ? ['', ''] : (this.#values.get(this.#dropped + place) ?? [written(spot), formerOf(spot)]);
+    const [value, former] = keysOnly ? ['', ''] : (this.#values.get(this.#dropped + place) ?? [readValue(spot), formerOf(spot)]);
     const previous = previousOf(spot, key, former);
     if (isDeletion(spot)) {
       assert(previous !== null, 'what was deleted was there', () => at);
@@ -206,7 +206,7 @@ function keyOf(spot: PackedRecordLocation): string {
   return readPackedRecordText(spot, spot.at + TEXTS_AT, spot.view.getUint32(spot.at + KEY_SIZE_AT, true));
 }
 
-function written(spot: PackedRecordLocation): string {
+function readValue(spot: PackedRecordLocation): string {
   const { view, at } = spot;
   const keyBytes = byteLengthFromPackedTextSize(view.getUint32(at + KEY_SIZE_AT, true));
   return readPackedRecordText(spot, at + TEXTS_AT + keyBytes, view.getUint32(at + VALUE_SIZE_AT, true));

@@ -24,6 +24,6 @@ export function packKeyValue(kv: StoredKeyValue): PackedKeyValue {
   const { key, createRevision, modRevision, version, lease = 0 } = kv;
   const value = kv.value;
   const bytes = bytesOf(value);
-  const place = { bytes, valueAt: 0, valueBytes: bytes.length, isText: !isBinary(value) };
-  return { key, createRevision, modRevision, version, lease, ...place };
+  const position = { bytes, valueAt: 0, valueBytes: bytes.length, isText: !isBinary(value) };
+  return { key, createRevision, modRevision, version, lease, ...position };
 }

@@ -7,7 +7,7 @@
  *     32 checksum of the key's part of the state hash, two i32   40 value
  *
  * The two highest bits of the size are flags: one for a value that is not UTF-8, and one for a key with a lease, whose
- * id is before the value as f64. A value above MAX_COPIED_BYTES is not in its block, but in a buffer of its own.
+ * id is before the value as f64. A value above MAX_COPIED_BYTES is not in its block, but in its own buffer.
  */
 
 import { asRevision } from '../../../base/brand.ts';

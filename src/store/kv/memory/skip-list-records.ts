@@ -1,5 +1,5 @@
 /**
- * Stores the links of a skip list in one Int32Array, so that a million keys are no work for the garbage collector.
+ * Stores the links of a skip list in one Int32Array, so that a million keys cause no work for the garbage collector.
  *
  *     record:  slot * 32 + height | previous | next[0] width[0] | next[1] width[1] | ...
  *

@@ -36,7 +36,7 @@ export interface PublicHandlerOptions {
   readonly admin: NodeAdminService;
   /** Null: the node neither forwards a call nor waits for a leader. */
   readonly forwarder: Pick<LeaderForwarder, 'call'> | null;
-  /** Default: reads are answered at once. */
+  /** Default: reads are answered immediately. */
   readonly pace?: PaceRead;
   /** Default: the trace is empty. */
   readonly trace?: TraceService;
@@ -44,7 +44,7 @@ export interface PublicHandlerOptions {
   readonly credentials?: () => readonly CredentialFingerprint[];
   /** The least time between a client's background calls. Default: clients poll at their own pace. */
   readonly pollMs?: () => number;
-  /** Default: a registry of its own. */
+  /** Default: a new registry. */
   readonly watches?: KeyWatchRegistry;
 }
 

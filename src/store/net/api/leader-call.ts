@@ -22,7 +22,7 @@ class LeaderWaitQueue {
     this.#isKnown = isKnown;
   }
 
-  /** Resolves with true once a leader is known, or false at `until`. Never at once, so a retry loop cannot block. */
+  /** Resolves with true once a leader is known, or false at `until`. Never immediately, so a retry loop cannot block. */
   wait(until: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#waiters.push({ until, done: resolve });
@@ -66,7 +66,7 @@ export class LeaderCallRouter {
   readonly #service: Pick<NodeKvService, 'leader'>;
   readonly #forwarder: Pick<LeaderForwarder, 'call'>;
   readonly #leaderWait: LeaderWaitQueue;
-  /** Whether the last local attempt was refused because another node leads. Calls are then forwarded at once. */
+  /** Whether the last local attempt was refused because another node leads. Calls are then forwarded immediately. */
   #refusedHere = true;
 
   constructor(self: NodeId, service: Pick<NodeKvService, 'leader'>, forwarder: Pick<LeaderForwarder, 'call'>) {
@@ -87,7 +87,7 @@ export class LeaderCallRouter {
     const deadlineMs = params.deadlineMs ?? LIMITS.requestDeadlineMs;
     const until = performance.now() + deadlineMs;
     try {
-      // The first attempt to answer a call is made outside of the retry loop, because nearly every call succeeds at once.
+      // The first attempt to answer a call is made outside of the retry loop, because nearly every call succeeds immediately.
       return await (effect === 'read' && params.forward ? local(deadlineMs) : this.#attempt(call, deadlineMs));
     } catch (error) {
       if (!mayAskAgain(error, call)) throw error;
@@ -118,9 +118,9 @@ export class LeaderCallRouter {
       return this.#forwarder.call(leader, method, forwarded, remainingMs);
     }
     try {
-      const answer = await local(remainingMs);
+      const response = await local(remainingMs);
       this.#refusedHere = false;
-      return answer;
+      return response;
     } catch (error) {
       this.#refusedHere = error instanceof RpcError && error.kind === 'NOT_LEADER';
       throw error;

@@ -79,7 +79,7 @@ export class RangeIndex<Item extends KeyRangeBounds> {
   #findEnds(from: number, to: number): string | null {
     if (from >= to) return '';
     const root = (from + to) >>> 1;
-    const end = later(this.#tree[root]?.end ?? null, later(this.#findEnds(from, root), this.#findEnds(root + 1, to)));
+    const end = maxEnd(this.#tree[root]?.end ?? null, maxEnd(this.#findEnds(from, root), this.#findEnds(root + 1, to)));
     this.#ends[root] = end;
     return end;
   }
@@ -96,7 +96,7 @@ function hasKey(keys: readonly string[], start: string, end: string | null): boo
   return key !== undefined && (end === null || compareKeys(key, end) < 0);
 }
 
-function later(a: string | null, b: string | null): string | null {
+function maxEnd(a: string | null, b: string | null): string | null {
   if (a === null || b === null) return null;
   return compareKeys(a, b) < 0 ? b : a;
 }

@@ -58,7 +58,7 @@ export class WatchCursor {
     );
   }
 
-  /** Reads the next events without moving. A revision is split only if it does not fit into a notification of its own. */
+  /** Reads the next events without moving. A revision is split only if it does not fit into its own notification. */
   read(history: ReadonlyRevisionHistory, indexed: number): EventBatch {
     const events: WatchEvent[] = [];
     let bytes = 0;

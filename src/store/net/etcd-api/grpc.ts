@@ -56,7 +56,7 @@ export class GrpcServer {
       onCall();
       const call = new GrpcCall(stream, headers);
       const method = METHOD_BY_PATH.get(headers[':path'] ?? '');
-      this.#answer(method, call, connection).catch((error) => call.end(this.#api.explain(error)));
+      this.#respond(method, call, connection).catch((error) => call.end(this.#api.explain(error)));
       if (!connection.isAdmitted) {
         open.pending += 1;
         this.#pendingCalls += 1;
@@ -77,7 +77,7 @@ export class GrpcServer {
     });
   }
 
-  async #answer(method: MethodName | undefined, call: GrpcCall, connection: EtcdConnection): Promise<void> {
+  async #respond(method: MethodName | undefined, call: GrpcCall, connection: EtcdConnection): Promise<void> {
     const { ':path': path = '', 'content-type': type } = call.headers;
     if (type?.startsWith('application/grpc') !== true) return call.stream.respond({ ':status': 415 }, { endStream: true });
     if (path === '/grpc.health.v1.Health/Check') return checkHealth(call);
@@ -116,7 +116,7 @@ export class GrpcServer {
   async #serveStream(method: StreamMethod, call: GrpcCall, context: Call): Promise<void> {
     const closed = new AbortController();
     const abort = (): void => closed.abort(null);
-    // A cancelled stream closes only after its requests were read, but is aborted at once.
+    // A cancelled stream closes only after its requests were read, but is aborted immediately.
     call.stream.once('aborted', abort).once('close', abort);
     const stream = {
       requests: call.readAll(MAX_MESSAGE_BYTES, (message) => decode(method, message)),

@@ -1,4 +1,4 @@
-/** The port for etcd's clients. The first bytes of a connection tell whether it is TLS, gRPC or HTTP/1. */
+/** The port for etcd's clients. The first bytes of a connection show whether it is TLS, gRPC or HTTP/1. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
@@ -74,9 +74,9 @@ export class EtcdPort {
       if (connection === undefined) response.destroy();
       else void serveGateway(gateway, connection, request, response);
     });
-    // A client that offers both is no gRPC client, and the gateway speaks HTTP/1 only.
+    // A client that offers both is not a gRPC client, and the gateway speaks HTTP/1 only.
     const choice = { ALPNProtocols: ['http/1.1', 'h2'], requestCert: true, rejectUnauthorized: false };
-    this.#tls = options.tls && createTlsServer({ ...options.tls, ...choice }, (socket) => this.#secured(socket));
+    this.#tls = options.tls && createTlsServer({ ...options.tls, ...choice }, (socket) => this.#onSecure(socket));
     this.#tls?.on('tlsClientError', (_, socket) => socket.destroy());
   }
 
@@ -131,13 +131,13 @@ export class EtcdPort {
     socket.once('close', () => {
       if (this.#connections.get(peer) === connection) this.#connections.delete(peer);
     });
-    this.#sniff(socket);
+    this.#detectProtocol(socket);
   }
 
-  #sniff(socket: Socket): void {
+  #detectProtocol(socket: Socket): void {
     socket.once('readable', () => {
       const first: Buffer | null = socket.read(HTTP2_PREFACE.length);
-      if (first === null) return this.#sniff(socket);
+      if (first === null) return this.#detectProtocol(socket);
       if (first.length < HTTP2_PREFACE.length) return void socket.destroy();
       socket.unshift(first);
       if (first[0] !== TLS_HANDSHAKE) this.#serve(socket, first.toString('latin1') === HTTP2_PREFACE);
@@ -146,7 +146,7 @@ export class EtcdPort {
     });
   }
 
-  #secured(socket: TLSSocket): void {
+  #onSecure(socket: TLSSocket): void {
     socket.on('error', noteClientWork);
     this.#connections.get(peerOf(socket))?.secured(socket);
     this.#serve(socket, socket.alpnProtocol === 'h2');

@@ -26,7 +26,7 @@ const PROBES: Readonly<Record<string, readonly Check[]>> = {
   '/livez': ['serializable_read'],
   '/readyz': ['data_corruption', 'serializable_read', 'linearizable_read'],
 };
-/** Each check also has a path of its own. */
+/** Each check also has its own path. */
 const CHECKS_BY_PATH = new Map(
   Object.entries(PROBES).flatMap(([path, checks]) => [
     [path, checks] as const,

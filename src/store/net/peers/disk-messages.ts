@@ -1,5 +1,5 @@
 /**
- * What peers tell each other about their disks: a claim in the handshake, a refusal in its response, and reports on the open
+ * What peers report to each other about their disks: a claim in the handshake, a refusal in its response, and reports on the open
  * connection. Older releases ignore all three (docs/decisions/0017-one-disk.md).
  */
 import { z } from 'zod';
@@ -39,7 +39,7 @@ export const diskHistorySchema = lazyValue(() =>
     disk: idSchema(),
     /** False if the id was given to existing data, as after an upgrade. */
     beganEmpty: z.boolean(),
-    /** The newest starts of the node with this disk, oldest first, and where the disk stood at each. */
+    /** The newest starts of the node with this disk, oldest first, and the position of the disk at each. */
     runs: z.array(z.object({ number: nonNegativeIntSchema, id: idSchema(), ...position })).max(MAX_RUNS),
   }),
 );

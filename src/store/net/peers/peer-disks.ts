@@ -22,7 +22,7 @@ export interface PeerDisksOptions {
   readonly known: ReadonlyMap<NodeId, KnownDisk>;
   readonly now: () => number;
   readonly view: (peer: NodeId) => JudgeView;
-  /** Called when `known` should be saved at once: a peer has begun a new run, or its connection has ended. */
+  /** Called when `known` should be saved immediately: a peer has begun a new run, or its connection has ended. */
   readonly onMilestone: () => void;
   readonly onRoom: (peer: NodeId, room: DiskRoom) => void;
 }
@@ -36,7 +36,7 @@ export interface AdmittedProcess {
   disk: KnownDisk | null;
 }
 
-interface Refused {
+interface Refusal {
   readonly process: string;
   readonly firstAt: number;
   readonly lastAt: number;
@@ -47,7 +47,7 @@ export class PeerDisks {
   readonly #options: PeerDisksOptions;
   readonly #known: Map<NodeId, KnownDisk>;
   readonly #admitted = new Map<NodeId, AdmittedProcess>();
-  readonly #refused = new Map<NodeId, readonly Refused[]>();
+  readonly #refused = new Map<NodeId, readonly Refusal[]>();
 
   constructor(options: PeerDisksOptions) {
     this.#options = options;
@@ -100,22 +100,22 @@ export class PeerDisks {
       peer,
       this.#recent(peer).filter(({ process }) => process !== processOf(applicant)),
     );
-    if (applicant.claim === null) this.#reached(peer, admitted, { term: 0, index: 0 });
+    if (applicant.claim === null) this.#onReached(peer, admitted, { term: 0, index: 0 });
     return admitted;
   }
 
   /** Notes what a message promises about the sender's disk. */
   received(admitted: AdmittedProcess, message: RaftMessage): void {
     if (message.type === 'append-reply' && message.matched !== null)
-      this.#reached(message.from, admitted, { term: message.term, index: message.matched });
+      this.#onReached(message.from, admitted, { term: message.term, index: message.matched });
     else if (message.type === 'vote-reply' && message.granted && !message.preVote)
-      this.#reached(message.from, admitted, { term: message.term, index: 0 });
+      this.#onReached(message.from, admitted, { term: message.term, index: 0 });
   }
 
   reported(peer: NodeId, admitted: AdmittedProcess, report: DiskReport): void {
     if (report.room !== roomOf(admitted)) this.#options.onRoom(peer, report.room);
     admitted.report = report;
-    if (report.state !== 'empty') this.#reached(peer, admitted, report);
+    if (report.state !== 'empty') this.#onReached(peer, admitted, report);
   }
 
   closed(peer: NodeId, admitted: AdmittedProcess): void {
@@ -148,7 +148,7 @@ export class PeerDisks {
     return this.#options.now() - admitted.heardAt > MAX_SILENT_MS ? null : admitted;
   }
 
-  #reached(peer: NodeId, admitted: AdmittedProcess, position: DiskPosition): void {
+  #onReached(peer: NodeId, admitted: AdmittedProcess, position: DiskPosition): void {
     const { applicant, disk } = admitted;
     if (disk === null) {
       const before = this.#known.get(peer);
@@ -164,11 +164,11 @@ export class PeerDisks {
     }
   }
 
-  #recent(peer: NodeId): readonly Refused[] {
+  #recent(peer: NodeId): readonly Refusal[] {
     return (this.#refused.get(peer) ?? []).filter(({ lastAt }) => this.#options.now() - lastAt < COPY_SHOWN_MS);
   }
 
-  #noteRefusal(peer: NodeId, applicant: Applicant, earlier: Refused | undefined, copy: RefusedCopy | null): void {
+  #noteRefusal(peer: NodeId, applicant: Applicant, earlier: Refusal | undefined, copy: RefusedCopy | null): void {
     const lastAt = this.#options.now();
     const noted = { process: processOf(applicant), firstAt: earlier?.firstAt ?? lastAt, lastAt, copy };
     const recent = this.#recent(peer);

@@ -207,7 +207,7 @@ export class CallAdmissionController {
       const earnedMs = (now - this.#refusedAt) * refusalShare;
       this.#refusalBudgetMs = Math.min(turnMs * refusalShare, this.#refusalBudgetMs + earnedMs);
       if (this.#refusalBudgetMs > 0) this.#refuseLate(now);
-      // The refusals are sent at once so that the measured time includes it: sending them takes as long as creating them.
+      // The refusals are sent immediately so that the measured time includes it: sending them takes as long as creating them.
       flushQueuedWebSocketFrames();
       const spentMs = this.#clock.now() - now;
       this.#refusalBudgetMs -= spentMs;

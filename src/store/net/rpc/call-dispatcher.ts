@@ -47,22 +47,22 @@ export class CallDispatcher {
       return;
     }
     for (const call of calls) {
-      void this.#server.receive(call, this.#options.context).then((answer) => {
+      void this.#server.receive(call, this.#options.context).then((response) => {
         onEnd(1);
-        if (answer !== null) this.#reply(answer, true);
+        if (response !== null) this.#reply(response, true);
       });
     }
     for (const problem of refused) this.#reply(refusalOf(problem), true);
   }
 
   refuse({ calls, batch, refused = [] }: RpcCallFrame, kind: ErrorKind, data: ErrorData): void {
-    const answers = [
+    const responses = [
       ...calls.flatMap(({ id }) => (id === undefined ? [] : [errorResponse(id, kind, data)])),
       ...refused.map(refusalOf),
     ];
     if (batch && !this.#options.answersSingly) {
-      if (answers.length > 0) this.#reply(answers, false);
-    } else for (const answer of answers) this.#reply(answer, true);
+      if (responses.length > 0) this.#reply(responses, false);
+    } else for (const response of responses) this.#reply(response, true);
   }
 
   /** A method is registered at its first call, since each one costs memory on every connection. */
@@ -72,17 +72,17 @@ export class CallDispatcher {
   }
 
   async #answerBatch(calls: readonly JsonRpcRequest[], refused: readonly InvalidJsonRpcRequest[]): Promise<void> {
-    const answers = calls.length === 0 ? null : await this.#server.receive([...calls], this.#options.context);
-    const all = [answers ?? [], refused.map(refusalOf)].flat(2);
+    const responses = calls.length === 0 ? null : await this.#server.receive([...calls], this.#options.context);
+    const all = [responses ?? [], refused.map(refusalOf)].flat(2);
     // The response to a JSON-RPC batch is an array, even if only one call gets a response. A batch of notifications gets none.
     if (all.length > 0) this.#reply(withinFrame(all), false);
   }
 
-  #reply(answer: object, joins: boolean): void {
+  #reply(response: object, joins: boolean): void {
     const { log, onBug, onUnwritable, reply } = this.#options;
     let text: string;
     try {
-      text = JSON.stringify(answer);
+      text = JSON.stringify(response);
     } catch (error) {
       log('error', 'an answer could not be written', { detail: String(error) });
       onBug?.(error);
@@ -104,14 +104,14 @@ export class CallDispatcher {
 }
 
 /** Replaces the responses of a batch that do not fit into its one frame. Their calls have run, so the error is not definite. */
-function withinFrame(answers: readonly JSONRPCResponse[]): readonly JSONRPCResponse[] {
+function withinFrame(responses: readonly JSONRPCResponse[]): readonly JSONRPCResponse[] {
   const detail = 'The responses of this batch do not fit into one frame: send this call by itself.';
   let roomBytes = LIMITS.replyFrameBytes - LIMITS.syntaxBytes;
-  return answers.map((answer) => {
-    const units = estimateJsonUnits(answer);
-    if (units <= SMALL_RESPONSE_UNITS) return answer;
-    roomBytes -= units > roomBytes ? units : Buffer.byteLength(JSON.stringify(answer));
-    return roomBytes >= 0 ? answer : errorResponse(answer.id, 'UNKNOWN_OUTCOME', { detail });
+  return responses.map((response) => {
+    const units = estimateJsonUnits(response);
+    if (units <= SMALL_RESPONSE_UNITS) return response;
+    roomBytes -= units > roomBytes ? units : Buffer.byteLength(JSON.stringify(response));
+    return roomBytes >= 0 ? response : errorResponse(response.id, 'UNKNOWN_OUTCOME', { detail });
   });
 }
 

@@ -29,7 +29,7 @@ export class ConnectionQueue {
   #next = 0;
   #calls = 0;
   #closed = false;
-  /** Since when unread data may lie in system buffers, which counts as waiting; null if they are known to be empty. */
+  /** Since when unread data may be in system buffers, which counts as waiting; null if they are known to be empty. */
   #unreadSince: number | null = null;
   #pauses = 0;
 
@@ -54,7 +54,7 @@ export class ConnectionQueue {
     return this.#handlers.hasRoom();
   }
 
-  /** Whether this connection's next frame may be served at once. If not, it must be passed to `hold`. */
+  /** Whether this connection's next frame may be served immediately. If not, it must be passed to `hold`. */
   admits(): boolean {
     return !this.#closed && !this.isWaiting && this.#controller.admits(this);
   }

@@ -1,4 +1,4 @@
-/** Decides whether the frames of one connection are served at once or wait, and pauses the WebSocket for backpressure. */
+/** Decides whether the frames of one connection are served immediately or wait, and pauses the WebSocket for backpressure. */
 import type { WebSocket } from 'ws';
 import { LIMITS } from '../../../base/limits.ts';
 import type { CallAdmissionController } from './call-admission.ts';

@@ -18,7 +18,7 @@ interface Batch {
 /** Connections with unsent frames, which are sent at the end of the current turn of the event loop. */
 const waiting = { peers: [] as WebSocketFrameWriter[], clients: [] as WebSocketFrameWriter[] };
 
-/** Sends the written frames of all connections at once, instead of at the end of the current turn of the event loop. */
+/** Sends the written frames of all connections immediately, instead of at the end of the current turn of the event loop. */
 export function flushQueuedWebSocketFrames(): void {
   // Peers come first, since thousands of clients may wait.
   for (const writer of waiting.peers.splice(0)) writer.flush();

@@ -117,7 +117,7 @@ export class RpcSocket {
     return this.#send(JSON.stringify({ jsonrpc: '2.0', method, params }), false);
   }
 
-  /** Calls `listener` once when the connection has closed, or at once if it is already closed. */
+  /** Calls `listener` once when the connection has closed, or immediately if it is already closed. */
   whenClosed(listener: () => void): void {
     if (this.#socket.readyState === this.#socket.CLOSED) listener();
     else this.#closeListeners.push(listener);
@@ -142,7 +142,7 @@ export class RpcSocket {
     });
     // A protocol error of the other end is only logged: the socket then closes, which is handled by the listener for `close`.
     this.#socket.on('error', (error) => log('debug', 'socket error', { role, error: error.message }));
-    this.#socket.on('close', (code, reason) => this.#closed(code, reason.toString()));
+    this.#socket.on('close', (code, reason) => this.#onClosed(code, reason.toString()));
   }
 
   #read(data: Buffer, onCalls: (calls: RpcCallFrame) => void): void {
@@ -211,7 +211,7 @@ export class RpcSocket {
     this.#socket.terminate();
   }
 
-  #closed(code: number, reason: string): void {
+  #onClosed(code: number, reason: string): void {
     this.#liveness.stop();
     this.#admission.close();
     this.#calls.close();

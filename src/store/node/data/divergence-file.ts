@@ -22,7 +22,7 @@ export function readDivergenceFile(dataDir: string): StateDivergence | null {
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     text = '';
   }
-  const { index, from } = parsed(text);
+  const { index, from } = parseFile(text);
   return {
     index: asLogIndex(Number.isSafeInteger(index) ? Number(index) : 0),
     from: Array.isArray(from) ? from.map((id) => asNodeId(String(id))) : [],
@@ -40,7 +40,7 @@ export function writeDivergenceFile(
   writeFileAtomically(disk, dataDir, NAME, Buffer.from(`${JSON.stringify({ index, from })}\n`), done);
 }
 
-function parsed(text: string): { readonly index?: unknown; readonly from?: unknown } {
+function parseFile(text: string): { readonly index?: unknown; readonly from?: unknown } {
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null ? value : {};

@@ -11,7 +11,7 @@ import type { NeededFile } from '../../storage/open-log-store.ts';
 const SAMPLE_BYTES = 64;
 const GONE: readonly string[] = ['ENOENT', 'ENOTDIR', 'ESTALE'];
 
-interface Seen {
+interface FileState {
   readonly inode: string;
   readonly sizeBytes: number;
   /** The last bytes of the log at that time. They show a file that was overwritten in place, as `cp` does. */
@@ -20,7 +20,7 @@ interface Seen {
 
 export class FileWatch {
   readonly #needed: () => readonly NeededFile[];
-  readonly #seen = new Map<string, Seen>();
+  readonly #seen = new Map<string, FileState>();
   #checking: Promise<Halt | null> | null = null;
 
   constructor(needed: () => readonly NeededFile[]) {

@@ -51,12 +51,12 @@ export class FaultyDisk implements Disk {
   create(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
     this.#enter(() => {
       this.#used.set(path, 0);
-      this.#options.inner.create(path, this.#wrapped(path, done));
+      this.#options.inner.create(path, this.#wrapOnOpen(path, done));
     });
   }
 
   open(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
-    this.#options.inner.open(path, this.#wrapped(path, done));
+    this.#options.inner.open(path, this.#wrapOnOpen(path, done));
   }
 
   read(path: string, done: ErrorFirstResultCallback<Buffer>): void {
@@ -97,14 +97,14 @@ export class FaultyDisk implements Disk {
     );
   }
 
-  #wrapped(path: string, done: ErrorFirstResultCallback<DiskFile>): ErrorFirstResultCallback<DiskFile> {
+  #wrapOnOpen(path: string, done: ErrorFirstResultCallback<DiskFile>): ErrorFirstResultCallback<DiskFile> {
     return (error, file) => {
-      if (error === null) done(null, this.#file(path, file));
+      if (error === null) done(null, this.#wrapFile(path, file));
       else done(error, null);
     };
   }
 
-  #file(path: string, inner: DiskFile): DiskFile {
+  #wrapFile(path: string, inner: DiskFile): DiskFile {
     const file: DiskFile = {
       path: inner.path,
       write: (bytes, at, done) => this.#enter(() => this.#write(path, inner, bytes, at, done)),

@@ -26,15 +26,15 @@ export class OperationRecordingDisk implements Disk {
   }
 
   makeDir(path: string, done: ErrorFirstCallback): void {
-    this.#inner.makeDir(path, this.#noted({ op: 'makeDir', path: this.#relative(path) }, done));
+    this.#inner.makeDir(path, this.#recordOnDone({ op: 'makeDir', path: this.#relative(path) }, done));
   }
 
   create(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
-    this.#inner.create(path, this.#opened('create', path, done));
+    this.#inner.create(path, this.#onOpened('create', path, done));
   }
 
   open(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
-    this.#inner.open(path, this.#opened('open', path, done));
+    this.#inner.open(path, this.#onOpened('open', path, done));
   }
 
   read(path: string, done: ErrorFirstResultCallback<Buffer>): void {
@@ -46,11 +46,11 @@ export class OperationRecordingDisk implements Disk {
   }
 
   rename(from: string, to: string, done: ErrorFirstCallback): void {
-    this.#inner.rename(from, to, this.#noted({ op: 'rename', from: this.#relative(from), to: this.#relative(to) }, done));
+    this.#inner.rename(from, to, this.#recordOnDone({ op: 'rename', from: this.#relative(from), to: this.#relative(to) }, done));
   }
 
   unlink(path: string, done: ErrorFirstCallback): void {
-    this.#inner.unlink(path, this.#noted({ op: 'unlink', path: this.#relative(path) }, done));
+    this.#inner.unlink(path, this.#recordOnDone({ op: 'unlink', path: this.#relative(path) }, done));
   }
 
   freeBytes(path: string, done: ErrorFirstResultCallback<number>): void {
@@ -60,19 +60,19 @@ export class OperationRecordingDisk implements Disk {
   syncDir(path: string, done: ErrorFirstCallback): void {
     const id = this.#log.nextSync();
     this.#log.note({ op: 'syncDir', path: this.#relative(path), id });
-    this.#inner.syncDir(path, this.#noted({ op: 'synced', id }, done));
+    this.#inner.syncDir(path, this.#recordOnDone({ op: 'synced', id }, done));
   }
 
-  #opened(op: 'create' | 'open', path: string, done: ErrorFirstResultCallback<DiskFile>): ErrorFirstResultCallback<DiskFile> {
+  #onOpened(op: 'create' | 'open', path: string, done: ErrorFirstResultCallback<DiskFile>): ErrorFirstResultCallback<DiskFile> {
     return (error, inner) => {
       if (error !== null) return done(error, null);
       const file = this.#log.nextFile();
       this.#log.note({ op, path: this.#relative(path), file });
-      done(null, this.#file(inner, file));
+      done(null, this.#wrapFile(inner, file));
     };
   }
 
-  #file(inner: DiskFile, file: number): DiskFile {
+  #wrapFile(inner: DiskFile, file: number): DiskFile {
     return {
       path: inner.path,
       write: (bytes, at, done) =>
@@ -94,14 +94,15 @@ export class OperationRecordingDisk implements Disk {
       sync: (done) => {
         const id = this.#log.nextSync();
         this.#log.note({ op: 'sync', file, id });
-        inner.sync(this.#noted({ op: 'synced', id }, done));
+        inner.sync(this.#recordOnDone({ op: 'synced', id }, done));
       },
-      truncate: (sizeBytes, done) => inner.truncate(sizeBytes, this.#noted({ op: 'truncate', file, size: sizeBytes }, done)),
+      truncate: (sizeBytes, done) =>
+        inner.truncate(sizeBytes, this.#recordOnDone({ op: 'truncate', file, size: sizeBytes }, done)),
       close: (done) => inner.close(done),
     };
   }
 
-  #noted(operation: DiskOperation, done: ErrorFirstCallback): ErrorFirstCallback {
+  #recordOnDone(operation: DiskOperation, done: ErrorFirstCallback): ErrorFirstCallback {
     return (error, nothing) => {
       if (error === null) this.#log.note(operation);
       done(error, nothing);

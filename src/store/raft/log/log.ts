@@ -36,7 +36,7 @@ export class RaftLog {
   /**
    * Creates the log from recovered entries. They must be contiguous after `offset`, with terms that never decrease; anything else
    * is a defect of the storage. `offsetTime` is the time of the entry at `offset`, or of a later one. The log takes over a packed
-   * sequence without a copy, so the caller must not use it any more.
+   * sequence without a copy, so the caller must not use it afterwards.
    */
   constructor(
     entries: LogEntrySequence,
@@ -78,17 +78,17 @@ export class RaftLog {
   /** The term of the log entry at `index`; null if it is compacted or beyond the end. */
   termAt(index: LogIndex): Term | null {
     if (index === this.#offset.index) return this.#offset.term;
-    return this.#isPacked(index) ? this.#packed.termAt(this.#placeOf(index)) : (this.entry(index)?.term ?? null);
+    return this.#isPacked(index) ? this.#packed.termAt(this.#offsetOf(index)) : (this.entry(index)?.term ?? null);
   }
 
   entry(index: LogIndex): LogEntry | null {
-    if (this.#isPacked(index)) return this.#packed.get(this.#placeOf(index), index);
+    if (this.#isPacked(index)) return this.#packed.get(this.#offsetOf(index), index);
     return this.#entries[index - this.#packedTo - 1] ?? null;
   }
 
   /** Size of the log entry at `index`: UTF-16 units of its data; null if it is compacted or beyond the end. */
   unitsAt(index: LogIndex): number | null {
-    return this.#isPacked(index) ? this.#packed.unitsAt(this.#placeOf(index)) : (this.entry(index)?.data.length ?? null);
+    return this.#isPacked(index) ? this.#packed.unitsAt(this.#offsetOf(index)) : (this.entry(index)?.data.length ?? null);
   }
 
   holds(id: LogEntryId): boolean {
@@ -221,7 +221,7 @@ export class RaftLog {
     return index > this.#offset.index && index <= this.#packedTo;
   }
 
-  #placeOf(index: LogIndex): number {
+  #offsetOf(index: LogIndex): number {
     return index - this.#offset.index - 1;
   }
 }

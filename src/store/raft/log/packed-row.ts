@@ -1,4 +1,4 @@
-/** Log entries that a starting node has read from disk. They are packed as bytes at once, without an object for each. */
+/** Log entries that a starting node has read from disk. They are packed as bytes immediately, without an object for each. */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
@@ -24,13 +24,13 @@ export class PackedLogEntrySequence implements LogEntrySequence {
   }
 
   *[Symbol.iterator](): IterableIterator<LogEntry> {
-    for (let place = 0; place < this.length; place += 1) yield this.#entry(place);
+    for (let position = 0; position < this.length; position += 1) yield this.#entry(position);
   }
 
   /** Iterates over the entries that change the member configuration, of which there are few. */
   *configurations(): IterableIterator<LogEntry> {
-    for (let place = 0; place < this.length; place += 1) {
-      if (this.packed.kindAt(place) === 'config') yield this.#entry(place);
+    for (let position = 0; position < this.length; position += 1) {
+      if (this.packed.kindAt(position) === 'config') yield this.#entry(position);
     }
   }
 
@@ -46,14 +46,14 @@ export class PackedLogEntrySequence implements LogEntrySequence {
   check(offset: LogEntryId): void {
     assert(this.before === offset.index, 'the recovered log has no gap', () => [offset, this.before]);
     let previous = offset.term;
-    for (let place = 0; place < this.length; place += 1) {
-      const at = this.packed.termAt(place);
-      assert(at >= previous, 'terms in the recovered log never fall', () => [previous, this.before + 1 + place]);
+    for (let position = 0; position < this.length; position += 1) {
+      const at = this.packed.termAt(position);
+      assert(at >= previous, 'terms in the recovered log never fall', () => [previous, this.before + 1 + position]);
       previous = at;
     }
   }
 
-  #entry(place: number): LogEntry {
-    return this.packed.get(place, asLogIndex(this.before + 1 + place));
+  #entry(position: number): LogEntry {
+    return this.packed.get(position, asLogIndex(this.before + 1 + position));
   }
 }

@@ -3,7 +3,7 @@ import { asMillis, type Millis, type NodeId, type Term } from '../../../base/bra
 import type { ReadIndexReply, ReadIndexTicket } from '../messages.ts';
 import type { RaftState } from '../state.ts';
 
-interface Question {
+interface PendingRequest {
   readonly askedAt: Millis;
   readonly tickets: readonly ReadIndexTicket[];
 }
@@ -12,7 +12,7 @@ export class FollowerReadIndexRequests {
   readonly #state: RaftState;
   #waiting: ReadIndexTicket[] = [];
   /** Unanswered read-index requests to the leader by number, oldest first. */
-  readonly #asked = new Map<number, Question>();
+  readonly #asked = new Map<number, PendingRequest>();
   /** The leader to which the unanswered read-index requests were sent. `#term` is its term. */
   #leader: NodeId | null = null;
   #term: Term | null = null;

@@ -138,11 +138,11 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
 
   #heard(leader: NodeId): void {
     const state = this.#state;
-    const isNews = state.leaderHint === null;
+    const isNew = state.leaderHint === null;
     state.acknowledgeLeader(leader);
     state.isNeededLearner = false;
     state.timer.restart(state.now);
-    if (isNews) state.tellRole('follower', `${leader} leads term ${state.term}`);
+    if (isNew) state.tellRole('follower', `${leader} leads term ${state.term}`);
   }
 
   #contradictsCommitted({ previous, entries }: AppendRequest): boolean {

@@ -12,7 +12,7 @@ import type { PeerReplicationMode, PeerReplicationStatus } from '../messages.ts'
 import type { LogEntryId, SnapshotContentId } from '../stored-state.ts';
 
 /** Progress of sending a snapshot to a peer, in bytes: how many the peer has, and how many were sent. */
-interface Sending {
+interface SnapshotTransfer {
   readonly snapshot: SnapshotContentId;
   acknowledged: number;
   /** Offset at which the peer's newest answer wanted the next piece of the snapshot to begin. */
@@ -50,7 +50,7 @@ export class PeerReplicationTracker {
   /** The match index when the peer first rejected an entry that it had acknowledged, and the newest read round sent by then. */
   #doubt: { readonly matchIndex: LogIndex; readonly readRound: number } | null = null;
   #commitSent = asLogIndex(0);
-  #sending: Sending | null = null;
+  #sending: SnapshotTransfer | null = null;
 
   constructor(id: NodeId, nextIndex: LogIndex, now: Millis) {
     this.id = id;
@@ -108,7 +108,7 @@ export class PeerReplicationTracker {
     return this.#state === 'replicate' && this.#commitSent < commit;
   }
 
-  /** Whether the peer has not acknowledged the log entry at `index`, or was not yet told that it is committed. */
+  /** Whether the peer has not acknowledged the log entry at `index`, or does not know yet that it is committed. */
   lacksCommitOf(index: LogIndex): boolean {
     return this.#matchIndex < index || this.#commitSent < index;
   }

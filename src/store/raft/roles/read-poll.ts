@@ -61,17 +61,17 @@ export class ReadQuorumSelector {
 
   /** Whether the leader should ask `peer` now to confirm the newest read round. */
   asks(peer: NodeId, self: NodeId, { voters, outgoing }: MembershipConfiguration, now: Millis): boolean {
-    // In a joint configuration, or without a vote of its own, the leader asks all voters to confirm the read round: finding a
+    // In a joint configuration, or without its own vote, the leader asks all voters to confirm the read round: finding a
     // smallest sufficient set is not worth it.
     if (now >= this.#waitUntil || outgoing.length > 0 || !voters.includes(self)) return true;
     let others = 0;
-    let place = -1;
+    let position = -1;
     for (const id of this.#order) {
       if (!voters.includes(id)) continue;
-      if (id === peer) place = others;
+      if (id === peer) position = others;
       others += 1;
     }
     if (others < voters.length - 1) return true;
-    return place >= 0 && place < voters.length >> 1;
+    return position >= 0 && position < voters.length >> 1;
   }
 }

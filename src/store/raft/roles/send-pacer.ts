@@ -1,6 +1,6 @@
 /**
  * Decides when a leader sends what no client waits for: the commit index, and entries for followers beyond a majority. While
- * writes follow each other closely, these wait for a few milliseconds and share a message. Otherwise they are sent at once.
+ * writes follow each other closely, these wait for a few milliseconds and share a message. Otherwise they are sent immediately.
  */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';

@@ -1,4 +1,4 @@
-/** Transfers leadership to a chosen member (dissertation §3.10): brings it up to date, then tells it to campaign at once. */
+/** Transfers leadership to a chosen member (dissertation §3.10): brings it up to date, then tells it to campaign immediately. */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { PeerReplicationTracker } from './progress.ts';
@@ -32,7 +32,7 @@ export class LeadershipTransfer {
     this.abort();
     this.#target = target;
     this.#giveUpAt = asMillis(now + electionMs);
-    this.#tell('started');
+    this.#emit('started');
     this.caughtUp(progress);
   }
 
@@ -40,7 +40,7 @@ export class LeadershipTransfer {
   caughtUp(progress: PeerReplicationTracker): void {
     if (progress.id !== this.#target || this.#sent || progress.matchIndex < this.#state.log.lastIndex) return;
     this.#sent = true;
-    this.#tell('sent');
+    this.#emit('sent');
     this.#send();
   }
 
@@ -64,7 +64,7 @@ export class LeadershipTransfer {
 
   abort(): void {
     if (this.#target === null) return;
-    this.#tell('aborted');
+    this.#emit('aborted');
     this.#target = null;
     this.#sent = false;
     this.#giveUpAt = asMillis(NO_DEADLINE_MS);
@@ -77,7 +77,7 @@ export class LeadershipTransfer {
     outbox.send({ type: 'timeout-now', from, to: this.#target, term });
   }
 
-  #tell(state: 'started' | 'sent' | 'aborted'): void {
+  #emit(state: 'started' | 'sent' | 'aborted'): void {
     if (this.#target !== null) this.#state.outbox.tell({ type: 'transfer', to: this.#target, state });
   }
 }

@@ -28,7 +28,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     state.castVote(request.from);
     state.timer.restart(state.now);
   }
-  if (refusal === 'log-behind') considerStanding(state);
+  if (refusal === 'log-behind') considerCampaign(state);
   const { id, outbox } = state;
   const { from, preVote } = request;
   outbox.tell({ type: 'vote-cast', to: from, term: request.term, preVote, granted, refusal });
@@ -52,7 +52,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
  * candidate's configuration, which a newer leader has replaced in this log. While that leader is away, the candidate cannot win
  * without this vote, and this node's log is the newer one: it campaigns itself.
  */
-function considerStanding(state: RaftState): void {
+function considerCampaign(state: RaftState): void {
   if (state.mayBeNeeded || !state.membership.members.includes(state.id)) return;
   state.isNeededLearner = true;
   state.timer.restart(state.now);

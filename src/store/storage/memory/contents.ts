@@ -17,11 +17,11 @@ export class SimFileContents {
 
   apply(change: Change): void {
     this.changes.push(change);
-    this.current = changed(this.current, change);
+    this.current = applyChange(this.current, change);
   }
 
   sync(): void {
-    for (const change of this.changes) this.durable = changed(this.durable, change);
+    for (const change of this.changes) this.durable = applyChange(this.durable, change);
     this.changes = [];
   }
 
@@ -44,15 +44,15 @@ export class SimFileContents {
     let bytes: Buffer = Buffer.from(this.durable);
     for (const change of this.changes) {
       if ('sizeBytes' in change) {
-        if (random.next() < kept) bytes = changed(bytes, change);
+        if (random.next() < kept) bytes = applyChange(bytes, change);
         continue;
       }
       const end = change.at + change.bytes.length;
-      if (random.next() < 0.5) bytes = changed(bytes, { at: Math.max(bytes.length, end), bytes: Buffer.alloc(0) });
+      if (random.next() < 0.5) bytes = applyChange(bytes, { at: Math.max(bytes.length, end), bytes: Buffer.alloc(0) });
       for (let from = change.at; from < end; ) {
         const to = Math.min(end, from - (from % SIM_DISK_SECTOR_BYTES) + SIM_DISK_SECTOR_BYTES);
         if (random.next() < kept)
-          bytes = changed(bytes, { at: from, bytes: change.bytes.subarray(from - change.at, to - change.at) });
+          bytes = applyChange(bytes, { at: from, bytes: change.bytes.subarray(from - change.at, to - change.at) });
         from = to;
       }
     }
@@ -60,7 +60,7 @@ export class SimFileContents {
   }
 }
 
-function changed(bytes: Buffer, change: Change): Buffer {
+function applyChange(bytes: Buffer, change: Change): Buffer {
   if ('sizeBytes' in change) return Buffer.concat([bytes.subarray(0, change.sizeBytes)], change.sizeBytes);
   const size = Math.max(bytes.length, change.at + change.bytes.length);
   const next = size === bytes.length ? bytes : Buffer.concat([bytes], size);

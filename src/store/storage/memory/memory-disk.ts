@@ -47,7 +47,7 @@ export class CrashableMemoryDisk implements Disk {
   fault: (operation: SimDiskOperationKind, path: string, grows: boolean) => Error | null = () => null;
   /**
    * Called for each operation requested from the simulated disk. The listener carries it out later, with `carryOut`. Without a
-   * listener, `run` carries out all operations.
+   * listener, `run` executes all operations.
    */
   onStep: ((step: PendingSimDiskOperation) => void) | null = null;
   /** Number of bytes that a failing write of `count` bytes at offset `at` still writes to the simulated disk. */
@@ -70,7 +70,7 @@ export class CrashableMemoryDisk implements Disk {
     return this.steps >= this.crashAt;
   }
 
-  /** Carries out all queued operations of the simulated disk, or those before its crash. */
+  /** Executes all queued operations of the simulated disk, or those before its crash. */
   run(): void {
     while (this.#queue.length > 0 && !this.crashed) {
       const position = this.#order === null ? 0 : this.#order.integer(0, this.#queue.length);

@@ -69,12 +69,12 @@ export class SnapshotFileWriter {
           1,
           onResult(next, () => next(null)),
         );
-      else this.#write(this.#framed(chunk), next);
+      else this.#write(this.#toFrame(chunk), next);
     };
     this.#write(encodeSnapshotHeader(this.#head, clusterId), next);
   }
 
-  #framed(chunk: Buffer): EncodedSnapshotFrame {
+  #toFrame(chunk: Buffer): EncodedSnapshotFrame {
     const bytes = encodedSnapshotFrameBytes(chunk);
     if (bytes > this.#frame.length) this.#frame = Buffer.allocUnsafeSlow(bytes + (bytes >>> 1));
     return encodeSnapshotFrame(chunk, this.#chain, this.#frame);
@@ -192,9 +192,9 @@ class SnapshotReading {
         let loaded: LoadedSnapshot | null = null;
         try {
           this.#parser.push(bytes);
-          if (isLast) loaded = this.#finished(end);
+          if (isLast) loaded = this.#toSnapshot(end);
         } catch (error) {
-          const ended = [this.#damage(error, at), null] as const;
+          const ended = [this.#damageError(error, at), null] as const;
           if (isLast) done(...ended);
           else this.#ended = ended;
           return;
@@ -206,12 +206,12 @@ class SnapshotReading {
     );
   }
 
-  #finished(sizeBytes: number): LoadedSnapshot {
+  #toSnapshot(sizeBytes: number): LoadedSnapshot {
     const { counts, ...snapshot } = this.#parser.end();
     return { snapshot: { ...snapshot, sizeBytes }, machine: this.#restore?.finish(counts) ?? null };
   }
 
-  #damage(error: unknown, at: number): Error {
+  #damageError(error: unknown, at: number): Error {
     const detail = errorMessageOf(error);
     const offset = error instanceof SnapshotCorruptionError ? error.offset : at;
     return new StorageError({ kind: 'corrupt', file: this.#options.path, offset, detail });

@@ -1,6 +1,6 @@
 /**
  * The format of one log entry: a header of 64 bytes, then the body, padded with zeros to a multiple of 8. Numbers are
- * little-endian; each field stands after its byte offset.
+ * little-endian; each field is listed after its byte offset.
  *
  *     0 magic u32        4 header checksum over bytes 8..63     8 body length u32   12 type u8, flags u8, version u16
  *    16 index           24 term                                32 batch            40 previous u32, body checksum u32
@@ -8,7 +8,7 @@
  *
  * Both checksums are seeded with the segment's checksum, so a record of another segment, node or cluster is never
  * valid. `previous` is the header checksum of the previous record: this chain shows whether records are lost, swapped
- * or repeated. The header has its own checksum, so that damage to a body still tells which entry is lost.
+ * or repeated. The header has its own checksum, so that damage to a body still shows which entry is lost.
  */
 import { crc32 } from 'node:zlib';
 import { assert } from '../../../base/assert.ts';
@@ -41,7 +41,7 @@ export interface LogRecordMetadata {
   readonly flags: number;
   /** Header checksum of the previous log record. It shows whether records are lost, swapped or repeated. */
   readonly previous: number;
-  /** The last batch known to be on disk when this record was written. It tells torn writes from damage. */
+  /** The last batch known to be on disk when this record was written. It distinguishes torn writes from damage. */
   readonly durableBatch: number;
   readonly commitHint: number;
 }
@@ -67,7 +67,7 @@ export function encodeLogRecordIntoBuffer(
   target: Buffer,
   at: number,
   entry: LogEntry,
-  place: LogRecordMetadata,
+  metadata: LogRecordMetadata,
   seed: number,
 ): number {
   const { data } = entry;
@@ -84,16 +84,16 @@ export function encodeLogRecordIntoBuffer(
   target.writeUInt32LE(MAGIC, at);
   target.writeUInt32LE(bodyBytes, at + 8);
   target.writeUInt32LE(
-    (KINDS.indexOf(entry.kind) + 1) | ((place.flags | (inverted ? INVERTED : 0)) << 8) | (VERSION << 16),
+    (KINDS.indexOf(entry.kind) + 1) | ((metadata.flags | (inverted ? INVERTED : 0)) << 8) | (VERSION << 16),
     at + 12,
   );
   writeNeverAllZeroInteger(target, at + 16, entry.index);
   writeNeverAllZeroInteger(target, at + 24, entry.term);
-  writeNeverAllZeroInteger(target, at + 32, place.batch);
-  target.writeUInt32LE(place.previous, at + 40);
+  writeNeverAllZeroInteger(target, at + 32, metadata.batch);
+  target.writeUInt32LE(metadata.previous, at + 40);
   target.writeUInt32LE(seededCrc32(target.subarray(bodyAt, end), seed), at + 44);
-  writeNeverAllZeroInteger(target, at + 48, place.durableBatch);
-  writeNeverAllZeroInteger(target, at + 56, place.commitHint);
+  writeNeverAllZeroInteger(target, at + 48, metadata.durableBatch);
+  writeNeverAllZeroInteger(target, at + 56, metadata.commitHint);
   target.writeUInt32LE(seededCrc32(target.subarray(at + 8, bodyAt), seed), at + 4);
   return end;
 }
@@ -105,13 +105,13 @@ export function readLogRecordHeader(bytes: Buffer, at: number, seed: number): Lo
   if (at + LOG_RECORD_HEADER_BYTES > bytes.length || bytes.readUInt32LE(at) !== MAGIC) return null;
   const headerChecksum = bytes.readUInt32LE(at + 4);
   if (seededCrc32(bytes.subarray(at + 8, at + LOG_RECORD_HEADER_BYTES), seed) !== headerChecksum) return null;
-  const shape = bytes.readUInt32LE(at + 12);
-  const kind = KINDS[(shape & 0xff) - 1];
+  const typeWord = bytes.readUInt32LE(at + 12);
+  const kind = KINDS[(typeWord & 0xff) - 1];
   const bodyBytes = bytes.readUInt32LE(at + 8);
-  if (kind === undefined || shape >>> 16 !== VERSION || bodyBytes < TIME_BYTES || bodyBytes > MAX_BODY_BYTES) return null;
+  if (kind === undefined || typeWord >>> 16 !== VERSION || bodyBytes < TIME_BYTES || bodyBytes > MAX_BODY_BYTES) return null;
   const header = {
     kind,
-    flags: (shape >>> 8) & 0xff,
+    flags: (typeWord >>> 8) & 0xff,
     bodyBytes,
     headerChecksum,
     index: readNeverAllZeroInteger(bytes, at + 16),

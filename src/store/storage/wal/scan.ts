@@ -131,7 +131,7 @@ class Scan {
     }
     const header = decodeLogSegmentHeader(current.bytes, current.file, identity);
     if (header instanceof StorageError) return header;
-    this.#forgetOld();
+    this.#dropOld();
     if (this.#extents.length === 0) {
       this.#entries.offset = header.last;
       this.#chain = header.previous;
@@ -152,10 +152,10 @@ class Scan {
     this.#seed = logSegmentChecksumSeed(current.bytes);
     this.#end = LOG_SEGMENT_HEADER_BYTES;
     this.#lastBatchAt = LOG_SEGMENT_HEADER_BYTES;
-    return this.#records(next === null);
+    return this.#scanRecords(next === null);
   }
 
-  #records(isLast: boolean): StorageError | null {
+  #scanRecords(isLast: boolean): StorageError | null {
     const { bytes } = this.#file;
     for (;;) {
       const header = readLogRecordHeader(bytes, this.#end, this.#seed);
@@ -218,7 +218,7 @@ class Scan {
   }
 
   /** Drops the entries before `keepFrom`, which were read without text. No batch is open, so nothing must be undone. */
-  #forgetOld(): void {
+  #dropOld(): void {
     this.#entries.forgetBefore(this.#keepFrom);
   }
 
@@ -313,7 +313,7 @@ class Scan {
   }
 
   result(): RaftLogScanResult {
-    this.#forgetOld();
+    this.#dropOld();
     return {
       offset: this.#entries.offset,
       extents: this.#extents,

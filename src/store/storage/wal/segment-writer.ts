@@ -136,9 +136,9 @@ export class LogSegmentWriter {
     const isFull = this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes;
     // Zeros that are being written ahead of the log's end must not overwrite records, so the append waits for them before it
     // continues.
-    if (isFull) this.#filled(() => this.#rotate(end, false, this.#unlessSmall(bytes, done)));
+    if (isFull) this.#onFilled(() => this.#rotate(end, false, this.#unlessSmall(bytes, done)));
     else if (this.#fits(bytes)) done(null);
-    else this.#filled(() => this.#growFor(bytes, this.#unlessSmall(bytes, done)));
+    else this.#onFilled(() => this.#growFor(bytes, this.#unlessSmall(bytes, done)));
   }
 
   /** Lets a small group be written even if the disk is full: the zeros written ahead may have room for it. */
@@ -237,10 +237,10 @@ export class LogSegmentWriter {
   /** Restarts the log after `end`, the last entry of a received snapshot, and removes the old segments. */
   reset(end: DurableLogEnd, done: ErrorFirstCallback): void {
     const begin = (next: ErrorFirstCallback): void => this.#rotate(end, true, next);
-    this.#filled(() =>
+    this.#onFilled(() =>
       this.#options.room.attempt(begin, (error) => {
         if (error !== null) return done(error);
-        // Old log segments that cannot be removed are no error, since the next start ignores them.
+        // Old log segments that cannot be removed are not an error, since the next start ignores them.
         this.remove(end.last.index, () => {});
         done(null);
       }),
@@ -300,7 +300,7 @@ export class LogSegmentWriter {
     const file = this.#file;
     this.#takesSmall = false;
     this.#noteRoom(error);
-    this.#filled(() =>
+    this.#onFilled(() =>
       runInSequence([(next) => file.truncate(this.#end, next), (next) => file.sync(next)], (failed) => {
         this.#allocated = this.#end;
         done(failed ?? error);
@@ -310,7 +310,7 @@ export class LogSegmentWriter {
 
   close(done: ErrorFirstCallback): void {
     this.#isClosed = true;
-    this.#filled(() => this.#file.close(done));
+    this.#onFilled(() => this.#file.close(done));
   }
 
   #rotate({ batch, last }: DurableLogEnd, isReset: boolean, done: ErrorFirstCallback): void {
@@ -342,7 +342,7 @@ export class LogSegmentWriter {
     );
   }
 
-  #filled(next: () => void): void {
+  #onFilled(next: () => void): void {
     if (this.#filling) this.#whenFilled = next;
     else next();
   }

@@ -1,7 +1,7 @@
 /**
  * The format of a log segment: a header of 144 bytes that names its owner and the end of the segment before it, then
  * records. The header is durable before the file gets its name, so a segment with an invalid header is damaged, never
- * unfinished. Numbers are little-endian; each field stands after its byte offset.
+ * unfinished. Numbers are little-endian; each field is listed after its byte offset.
  *
  *     0 magic u32   4 checksum over bytes 8..143   8 version u32   12 previous u32: header checksum of the last record
  *    16 segment    24 last batch before

@@ -21,7 +21,7 @@ export interface SimFaultContext {
 export interface SimFaultDescriptor<Options extends object> {
   /**
    * Draws the simulated fault's options at random; null when a cluster of this size cannot have the fault. A kind without this
-   * function is not among the random kinds: a schedule of its own adds it.
+   * function is not among the random kinds: its own schedule adds it.
    */
   readonly draw?: (draw: SimFaultRandomizer) => Options | null;
   readonly inject: (options: Options, context: SimFaultContext) => void;

@@ -131,7 +131,7 @@ export const SIM_LINK_FAULTS = {
     },
     ({ delayMs }) => ({ delayMs }),
   ),
-  /** Simulated fault: the network delays each message by a time of its own, so that messages overtake each other. */
+  /** Simulated fault: the network delays each message by its own time, so that messages overtake each other. */
   reordering: defineFaultOfAllLinks(
     (draw): { readonly delayMs: MillisecondRange } => ({ delayMs: [0, draw.ms(5, 400)] }),
     ({ delayMs }) => ({ delayMs }),
