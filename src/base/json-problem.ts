@@ -22,14 +22,14 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
     if (whole === undefined) break;
     expected = expectedAfter(expected, string !== undefined ? 'string' : (mark ?? 'plain'), open);
     if (expected === null && commaAt !== null && plain === undefined && string === undefined) {
-      return { line: lineOf(text, commaAt), problem: 'one comma too many' };
+      return { line: lineOf(text, commaAt), problem: 'extra comma' };
     }
     at += expected === null ? blanks.length : whole.length;
     commaAt = mark === ',' ? at - 1 : null;
   }
   const rest = text.slice(at).trimStart();
   if (rest !== '') return { line: lineOf(text, text.length - rest.length), problem: `unexpected ${shown(rest)}` };
-  return expected === 'comma' && open.length === 0 ? null : { line: lineOf(text, at), problem: 'the end is missing' };
+  return expected === 'comma' && open.length === 0 ? null : { line: lineOf(text, at), problem: 'unexpected end of the text' };
 }
 
 /**

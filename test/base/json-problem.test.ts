@@ -13,15 +13,15 @@ function isJson(text: string): boolean {
 
 describe('a problem of JSON', () => {
   it.each([
-    ['{\n  "theme": "dark",\n}\n', 2, 'one comma too many'],
-    ['{\n  "theme": "dark",,\n  "ascii": true\n}', 2, 'one comma too many'],
-    ['[1,\n2,\n]', 2, 'one comma too many'],
+    ['{\n  "theme": "dark",\n}\n', 2, 'extra comma'],
+    ['{\n  "theme": "dark",,\n  "ascii": true\n}', 2, 'extra comma'],
+    ['[1,\n2,\n]', 2, 'extra comma'],
     ['{\n  "theme": dark\n}', 2, 'unexpected dark'],
     ['{\n  "theme": "dark"\n  "ascii": true\n}', 3, 'unexpected "ascii": true'],
     ['{\n  "theme": "dark\n}', 2, 'unexpected "dark'],
     ['{\n  // mine\n}', 2, 'unexpected // mine'],
-    ['{\n  "theme": "dark"\n', 2, 'the end is missing'],
-    ['', 1, 'the end is missing'],
+    ['{\n  "theme": "dark"\n', 2, 'unexpected end of the text'],
+    ['', 1, 'unexpected end of the text'],
     ['{}\n{}', 2, 'unexpected {}'],
     [',', 1, 'unexpected ,'],
   ])('%j is in line %i: %s', (text, line, problem) => {

@@ -151,7 +151,7 @@ function readEscape(line: string, start: number): { text: string; end: number } 
   if (simple !== undefined) return { text: simple, end: start + 2 };
   const match = /^\\(?:u\{([0-9a-fA-F]{1,6})\}|u([0-9a-fA-F]{4}))/.exec(line.slice(start, start + 12));
   if (match === null) {
-    throw new UsageError('there is no such escape', { column: start, next: 'write \\n \\t \\r \\" \\\\ \\xNN or \\u{NNNN}' });
+    throw new UsageError('invalid escape sequence', { column: start, next: 'write \\n \\t \\r \\" \\\\ \\xNN or \\u{NNNN}' });
   }
   if (match[2] !== undefined) return readJsonEscape(line, start, Number.parseInt(match[2], 16));
   const code = Number.parseInt(match[1] ?? '', 16);

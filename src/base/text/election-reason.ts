@@ -13,7 +13,7 @@ export const ELECTION_REASONS: Readonly<Record<string, string>> = {
   '* hands over': '$1 transfers leadership',
   '* is in term *': '$1 is already in term $2',
   '* campaigns in term *': '$1 asks for votes in term $2',
-  'the log misses entries': 'its log misses entries',
+  'the log misses entries': 'its log is missing entries',
   'the disk is stuck': 'its disk does not respond',
   'a lease may rest on its vote': 'a lease may rely on its vote',
   'no majority heard for * ms': 'no majority connected for $1 ms',

@@ -71,7 +71,9 @@ describe('the folder of a cluster', () => {
 
   it('is named with the others when one is asked for that is not there', async () => {
     await createClusterDir(home, FILE);
-    await expect(findCluster({ home, name: 'other' })).rejects.toThrow("no cluster 'other'. Here are: demo (--cluster NAME).");
+    await expect(findCluster({ home, name: 'other' })).rejects.toThrow(
+      "no cluster 'other'. Existing clusters: demo (--cluster NAME).",
+    );
     await expect(findCluster({ home: join(home, 'none') })).rejects.toThrow(
       "no cluster 'default'. Start one with: raftkv-tui start",
     );
@@ -99,7 +101,7 @@ describe('the folder of a cluster', () => {
   });
 
   it.each([
-    ['not JSON', '{"name":', /is not JSON: line 1: the end is missing\. .*separate/],
+    ['not JSON', '{"name":', /is not JSON: line 1: unexpected end of the text\. .*separate/],
     [
       'a member outside its range',
       JSON.stringify({ ...FILE, nodes: [{ id: 'n1', url: 'ws://h:1', port: 70_000 }] }),
@@ -169,7 +171,7 @@ describe('names', () => {
   it.each(['', '..', 'a/b', '-x', 'Demo', 'a.b', 'a b', 'x'.repeat(65), '\u001b[2J'])(
     'refuses %j as the name of a cluster',
     (name) => {
-      expect(() => clusterDirPath(home, name)).toThrow(/no cluster name/);
+      expect(() => clusterDirPath(home, name)).toThrow(/not a valid cluster name/);
     },
   );
 
