@@ -59,7 +59,7 @@ export class FakeStore {
     },
     'kv.txn': async (params) => this.#transact(params),
     'kv.compact': async ({ revision }) => {
-      if (revision > this.#revision) throw new RpcError('INVALID_PARAMS', { detail: `revision ${revision} is yet to come` });
+      if (revision > this.#revision) throw new RpcError('INVALID_PARAMS', { detail: `revision ${revision} is in the future` });
       return { compactedBelow: asRevision(revision), revision: this.#revision };
     },
     'lease.grant': async ({ ttlMs }) => {

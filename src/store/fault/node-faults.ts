@@ -67,7 +67,7 @@ export const NODE_FAULTS = {
         type: 'switch',
         flag: 'hang',
         summary: 'writes block until the fault is healed',
-        inPlan: 'true: operations do not come back',
+        inPlan: 'true: operations never complete',
         describe: (_, { nodes }) => `writes on ${joined(nodes)} hang`,
         stops: 'writes',
       },

@@ -280,7 +280,7 @@ export class RevisionHistory {
   /** Compacts the history up to and including revision `at`: these changes can no longer be read. */
   compact(at: Revision): void {
     if (at <= this.#compacted) return;
-    assert(at <= this.#newest, 'only what there was is forgotten', () => [at, this.#newest]);
+    assert(at <= this.#newest, 'compaction does not pass the newest revision', () => [at, this.#newest]);
     this.#compacted = at;
     this.#forgetCompacted();
   }
@@ -479,7 +479,7 @@ export class RevisionHistory {
 
   #forgetOldest(): void {
     const oldest = asRevision(this.#base + 1);
-    assert(oldest <= this.#newest, 'what is kept can be forgotten', () => [oldest, this.#newest]);
+    assert(oldest <= this.#newest, 'the history has a revision to compact', () => [oldest, this.#newest]);
     if (this.#packed.length === this.#partlyPacked) this.#forgetLoose(oldest);
     else this.#forgetPacked(oldest);
     if (this.#indexes.size > 0) this.#indexes.delete(oldest);

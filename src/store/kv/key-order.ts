@@ -115,7 +115,7 @@ function textProblem(what: string, text: string, limit: number): KeyOrValueProbl
   // Each UTF-16 unit takes at least one byte of UTF-8, so a huge text is refused without scanning it.
   if (text.length > limit) return tooLarge;
   // Lone surrogates become replacement characters on disk, so different keys could become equal.
-  if (!text.isWellFormed()) return { kind: 'INVALID_PARAMS', detail: `the ${what} holds half of a surrogate pair` };
+  if (!text.isWellFormed()) return { kind: 'INVALID_PARAMS', detail: `the ${what} contains a lone surrogate` };
   return text.length * 3 > limit && utf8ByteLength(text) > limit ? tooLarge : null;
 }
 

@@ -281,12 +281,12 @@ export class KvStateMachine {
   #checkKnown(at: Revision): void {
     const { compactedBelow } = this;
     if (at > this.#revision) {
-      throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is yet to come here; the newest is ${this.#revision}` });
+      throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is in the future; the newest is ${this.#revision}` });
     }
     if (at < compactedBelow) {
       throw new RpcError('COMPACTED', {
         compactedBelow,
-        detail: `revision ${at} is forgotten; the oldest kept is ${compactedBelow}`,
+        detail: `revision ${at} is compacted; the oldest available is ${compactedBelow}`,
       });
     }
   }

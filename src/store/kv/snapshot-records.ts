@@ -261,7 +261,7 @@ function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: num
       reader.alias(countAt(view, width, at), String(view.getBigInt64(at + width, true)));
       return at + width + WIDE_BYTES;
     default:
-      throw new RangeError(`no record is of kind ${kind}`);
+      throw new RangeError(`unknown record kind ${kind}`);
   }
 }
 

@@ -180,7 +180,7 @@ export class SnapshotRestorer {
       },
       transactions: (below) => {
         this.#checkState();
-        if (this.#userCompactedBelow !== null) throw new RangeError('the use of transactions is told once');
+        if (this.#userCompactedBelow !== null) throw new RangeError('the transactions record occurs twice');
         this.#userCompactedBelow = asRevision(below);
         sum.add(hashTransactionMarker(below));
       },
@@ -201,14 +201,14 @@ export class SnapshotRestorer {
     if (this.#revision === null) throw new RangeError('the snapshot has no state');
     this.#parts.versions.restored();
     const lost = this.#parts.leases.findUnrestored();
-    if (lost !== null) throw new RangeError(`a key ends with lease ${lost}, which is missing`);
-    if (this.#hasOtherKeys && this.#userCompactedBelow === null) throw new RangeError('the use of transactions is missing');
+    if (lost !== null) throw new RangeError(`a key is attached to lease ${lost}, which is missing`);
+    if (this.#hasOtherKeys && this.#userCompactedBelow === null) throw new RangeError('the transactions record is missing');
     const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd };
     const machine = new KvStateMachine({ ...this.#parts, ...state });
     if (machine.size !== keys || machine.sessionCount !== sessions) {
-      throw new RangeError(`${keys} keys and ${sessions} sessions were announced, others came`);
+      throw new RangeError(`the snapshot does not contain the ${keys} keys and ${sessions} sessions that it declares`);
     }
-    if (machine.hash() !== hash) throw new RangeError('the state is another than the one that was announced');
+    if (machine.hash() !== hash) throw new RangeError("the state does not match the snapshot's hash");
     return machine;
   }
 

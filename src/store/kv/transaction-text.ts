@@ -107,7 +107,7 @@ function operationText(operation: TransactionOperation): string {
 
 function signOf<Meaning>(signs: ReadonlyMap<string, Meaning>, wanted: Meaning): string {
   for (const [sign, meaning] of signs) if (meaning === wanted) return sign;
-  throw new RangeError(`no sign stands for ${wanted}`);
+  throw new RangeError(`there is no operator for ${wanted}`);
 }
 
 /** Decodes a transaction from the text of a log entry. Returns null for text that `encodeTransactionBody` does not write. */

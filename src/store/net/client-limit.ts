@@ -18,7 +18,7 @@ const RECENT_MS = 60_000;
 export function describeLimit(name: LimitName, { limit, source }: LimitSize): string {
   const causes = {
     setting: `${LIMIT_SETTINGS[name]} in node.json`,
-    files: 'all that its open files allow',
+    files: 'set by its limit of open files',
     memory: `the default of ${LIMIT_SETTINGS[name]} for its memory`,
   };
   return `its limit of ${formatCountWithNoun(limit, SINGULAR[name], name)} (${causes[source]})`;
@@ -51,7 +51,7 @@ export class ClientLimit {
     const detail = `the node has reached ${describeLimit(this.#name, this.#size)}`;
     this.#refused += 1;
     this.#refusedAt = performance.now();
-    this.#log('warn', `${detail}: more are refused`);
+    this.#log('warn', `${detail}: further ones are refused`);
     return new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
   }
 

@@ -7,7 +7,7 @@ import { RpcError } from '../../base/errors.ts';
 const MAX_FAILURE_LENGTH = 400;
 const PROBLEMS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'nothing listens there',
-  ENOTFOUND: 'there is no host of that name',
+  ENOTFOUND: 'the host name is unknown',
   EHOSTUNREACH: 'there is no route to that host',
   CERT_HAS_EXPIRED: 'its certificate has expired',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet: compare the clocks',

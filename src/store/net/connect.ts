@@ -122,8 +122,8 @@ const KIND_BY_STATUS: ReadonlyMap<number, ErrorKind> = new Map([
 ]);
 
 const REASON_BY_STATUS: ReadonlyMap<number, string> = new Map([
-  [401, 'it does not know this token; take the token file of the same cluster'],
-  [503, 'it has no room for more connections'],
+  [401, 'it does not accept this token; use the token file of the same cluster'],
+  [503, 'it cannot accept more connections'],
 ]);
 
 function refusedBy(url: string, status: number, limit?: string): RpcError {

@@ -130,8 +130,8 @@ export class HandshakeAuthenticator {
     // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and unlike a name it cannot be
     // redirected by DNS rebinding.
     if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
-      return refuse(403, 'not called by a name of this node; hostNames in its node.json adds names');
-    if (isAskedByOtherPage(headers)) return refuse(403, 'pages of another origin are not welcome here');
+      return refuse(403, "unknown host name; add it to hostNames in this node's node.json");
+    if (isAskedByOtherPage(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
     return { ok: true, role: this.roleOf(headers.authorization) };
   }
 
@@ -140,9 +140,9 @@ export class HandshakeAuthenticator {
     if (rawHeaders.length > 2 * MAX_HEADERS) return refuse(431, 'too many headers');
     // Rejects requests that call this node by an unknown host name: an attacker can make a domain point to this machine (DNS
     // rebinding).
-    if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, 'not called by a name of this node');
+    if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, 'unknown host name');
     // Rejects web pages of other origins: any page may open a WebSocket to this machine, and browsers send its origin.
-    if (!isOwnPage(headers)) return refuse(403, 'pages of another origin are not welcome here');
+    if (!isOwnPage(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
     if (method !== 'GET') return refuse(405, 'a WebSocket handshake is a GET');
     if (url !== '/') return refuse(404, 'the only path is "/", without a query; the token belongs in the Authorization header');
     if (headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined) {
@@ -165,11 +165,11 @@ export class HandshakeAuthenticator {
     const { self, clusterId, leases = false, memberList, decidesAlone, peerCertificates } = this.#rules;
     const members = this.#members;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) return refuse(403, 'a peer of another cluster');
-    if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) return refuse(403, 'this is another node than the one that was meant');
+    if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) return refuse(403, 'the connection is meant for a different node');
     if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases)
       return refuse(403, 'leaseReads must be the same at all members');
     const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
-    if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'not the name of a peer');
+    if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'invalid peer name');
     if (peerCertificates && !hasCertificateFor(name, socket as TLSSocket)) return refuse(403, 'no certificate of that member');
     const peer = asNodeId(name);
     const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };

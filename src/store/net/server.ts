@@ -239,7 +239,7 @@ export class NodeWebSocketServer {
     const { pathname } = new URL(request.url ?? '/', 'http://node');
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     const page = isRead
-      ? ((await this.#options.pages?.(pathname, access.role).catch(() => createTextHttpPage(500, 'the page failed\n'))) ?? null)
+      ? ((await this.#options.pages?.(pathname, access.role).catch(() => createTextHttpPage(500, 'internal error\n'))) ?? null)
       : null;
     if (page !== null) return sendHttpPage(response, page, page.status === 401 ? { 'WWW-Authenticate': 'Bearer' } : {});
     const hint = 'this port speaks JSON-RPC 2.0 over WebSocket; see docs/reference/protocol.md\n';

@@ -35,6 +35,6 @@ function parseLine(line: string, number: number, role: AccessToken['role']): Acc
   const [token = '', ...rest] = line.split(/\s+/);
   const name = rest.join(' ') || role;
   if (!TOKEN.test(token)) throw new Error(`line ${number} holds no token`);
-  if (!NAME.test(name)) throw new Error(`line ${number}: the name behind the token may have letters, digits and " ._@-"`);
+  if (!NAME.test(name)) throw new Error(`line ${number}: the name after the token may contain only letters, digits and " ._@-"`);
   return { role, token, name };
 }

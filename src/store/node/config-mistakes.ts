@@ -15,14 +15,14 @@ export function describeNodeConfigMistakes(value: unknown, checked: z.ZodSafePar
   const ids = members.map((member) => member.id);
   const twice = ids.filter((each, position) => ids.indexOf(each) !== position);
   return [
-    ...(ids.includes(id) ? [] : [`members: "${id}" is not among its own members; add it with its url`]),
-    ...(twice.length === 0 ? [] : [`members: ${[...new Set(twice)].join(', ')} is there twice`]),
+    ...(ids.includes(id) ? [] : [`members: does not list this node, "${id}"; add it with its url`]),
+    ...(twice.length === 0 ? [] : [`members: ${[...new Set(twice)].join(', ')} is listed twice`]),
     ...(tls !== undefined || LOOPBACK.includes(listen.host)
       ? []
-      : [`tls: is needed to listen on ${listen.host}; raftkv-tui init makes certificates`]),
+      : [`tls: is required to listen on ${listen.host}; raftkv-tui init creates certificates`]),
     ...(etcdApi?.port === listen.port ? ['etcdApi.port: must differ from listen.port'] : []),
     ...(etcdApi?.noLogin === true && !LOOPBACK.includes(listen.host)
-      ? [`etcdApi.noLogin: is not allowed on ${listen.host}; raftkv-tui certificate makes one for a client`]
+      ? [`etcdApi.noLogin: is not allowed on ${listen.host}; create a client certificate with raftkv-tui certificate`]
       : []),
   ];
 }

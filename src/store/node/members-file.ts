@@ -50,7 +50,7 @@ export function describeManualEdit(configured: Members, known: MembersFileConten
     ...removed.map((id) => `raftkv-tui member remove ${id}`),
   ];
   const before = known.configured.map(({ id }) => id).join(', ');
-  return `members: was edited. Members change while the cluster runs, with: ${commands.join('; ')}. Put ${before} back here`;
+  return `members: was edited. Restore it to ${before}, and change the members while the cluster runs: ${commands.join('; ')}`;
 }
 
 export class MembersFileWriter {

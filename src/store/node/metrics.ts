@@ -39,12 +39,12 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   { name: 'etcd_debugging_mvcc_current_revision', help: 'Revision of the store.', read: ({ revision }) => revision },
   {
     name: 'etcd_mvcc_db_total_size_in_use_in_bytes',
-    help: 'What the keys and values take in memory, about.',
+    help: 'Approximate memory used by keys and values.',
     read: ({ dataBytes = 0 }) => dataBytes,
   },
   {
     name: 'etcd_server_quota_backend_bytes',
-    help: 'What they may take; 0 without a quota.',
+    help: 'The quota for keys and values; 0 if there is none.',
     read: ({ quotaBytes = 0 }) => quotaBytes,
   },
   {
@@ -59,7 +59,7 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   },
   {
     name: 'raftkv_commit_wait_seconds',
-    help: 'How long log entries have waited without any commit; 0 below a second.',
+    help: 'How long log entries have waited without any commit; 0 if under a second.',
     read: ({ commitWaitMs = 0 }) => commitWaitMs / 1_000,
   },
   {
@@ -91,7 +91,7 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   { name: 'raftkv_log_last_index', help: 'Index of the last log entry.', read: ({ lastIndex }) => lastIndex },
   {
     name: 'raftkv_disk_full',
-    help: '1 while the disk has no room for writes.',
+    help: '1 while the disk is full.',
     read: ({ fullDisk }) => Number(fullDisk !== undefined),
   },
   {
@@ -106,7 +106,7 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   },
   {
     name: 'raftkv_repairing',
-    help: '1 while the node takes lost log entries from the leader.',
+    help: '1 while the node is restoring lost log entries from the leader.',
     read: ({ repairing }) => Number(repairing),
   },
   { name: 'raftkv_reads_pending', help: 'Linearizable reads that wait in the node.', read: ({ queues }) => queues.reads },
@@ -129,18 +129,18 @@ export class NodePrometheusMetrics {
   });
   readonly #leaderChanges = new Counter({
     name: 'etcd_server_leader_changes_seen_total',
-    help: 'Changes of the leader that the node has seen.',
+    help: 'Leader changes that the node has seen.',
     registers: [this.#registry],
   });
   readonly #roundTrips = new Gauge({
     name: 'raftkv_peer_round_trip_seconds',
-    help: 'Newest round trip to a peer.',
+    help: 'Latest round-trip time to a peer.',
     labelNames: ['To'],
     registers: [this.#registry],
   });
   readonly #followerLag = new Gauge({
     name: 'raftkv_follower_lag_entries',
-    help: 'Log entries that a follower lacks, as its leader knows it.',
+    help: 'Log entries that a follower lacks, as seen by its leader.',
     labelNames: ['To'],
     registers: [this.#registry],
   });

@@ -291,7 +291,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     const status = this.#options.replica.coreStatus();
     if (status.role !== 'leader') throw this.#refusal('NOT_LEADER');
     if (!status.configuration.voters.includes(to)) {
-      throw new RpcError('INVALID_PARAMS', { detail: `${to} is not a voter of this cluster` });
+      throw new RpcError('INVALID_PARAMS', { detail: `${to} is not a voter in this cluster` });
     }
     this.#options.replica.transferLeadership(to);
   }
@@ -332,7 +332,9 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     const full = kind === 'STORAGE_FULL' ? this.#options.replica.fullDisk.neededFullPeers : [];
     if (full.length > 0) {
       const disks = full.length === 1 ? `The disk of ${full[0]} is full` : `The disks of ${full.join(', ')} are full`;
-      return new RpcError(kind, { detail: `${disks}, and the nodes with room are not a majority. Reads and deletes continue.` });
+      return new RpcError(kind, {
+        detail: `${disks}, and the nodes with free space are not a majority. Reads and deletes continue.`,
+      });
     }
     if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
     return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: 50 }) : new RpcError(kind);

@@ -21,7 +21,7 @@ export function describeNodeUnreadiness(status: MemberStatus): string | null {
   if (divergence?.stopped === true) return describeStateDivergence(id, divergence);
   if (halted !== undefined) return halted.detail;
   if (leader === null) return 'the node knows no leader';
-  if (repairing) return 'the node takes lost log entries from the leader';
+  if (repairing) return 'the node is restoring lost log entries from the leader';
   const backlog = commitIndex - appliedIndex;
   return backlog > MAX_APPLY_BACKLOG ? `the node has yet to apply ${backlog} committed entries` : null;
 }

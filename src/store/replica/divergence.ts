@@ -29,7 +29,7 @@ export function describeStateDivergence(id: string, { index, from, stopped }: St
     const cause = `it was started from an outdated folder as the only voter, but ${others} knows of more members`;
     return `${id} does not serve: ${cause}. Stop it, move its folder aside, and copy its current one from the operator's folder.`;
   }
-  const next = `raftkv-tui refill ${id} shows what only ${id} has, asks, and fills it again from the leader`;
+  const next = `raftkv-tui refill ${id} shows what only ${id} has, and after confirmation replaces its data with the leader's`;
   if (stopped) return `${id} does not serve: its data after entry ${index} differ from those of ${others}, a majority. ${next}.`;
   return `${id} has other data after entry ${index} than ${others}, and no majority agrees on either. ${next}.`;
 }

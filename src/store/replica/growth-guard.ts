@@ -67,7 +67,7 @@ export class StorageGrowthGuard {
     const refusesWrites = dataBytes >= quotaBytes;
     return {
       refusesWrites,
-      detail: `The data of ${id} take ${formatByteSize(dataBytes)} of a quota of ${formatByteSize(quotaBytes)}`,
+      detail: `The data of ${id} uses ${formatByteSize(dataBytes)} of a quota of ${formatByteSize(quotaBytes)}`,
     };
   }
 
@@ -89,7 +89,7 @@ export class StorageGrowthGuard {
     const [worst] = this.#options.readMemory(dataBytes).toSorted((a, b) => shareOf(b) - shareOf(a));
     if (worst === undefined || shareOf(worst) < WARNED_SHARE * REFUSED_SHARE) return null;
     const { limit, limitBytes, usedBytes } = worst;
-    const detail = `${this.#options.id} takes ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
+    const detail = `${this.#options.id} uses ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
     return { refusesWrites: shareOf(worst) >= REFUSED_SHARE, detail };
   }
 }

@@ -15,7 +15,7 @@ export interface Proposal extends Required<ProposalAdmissionTraits> {
 export function toProposal(command: KvCommand): Proposal {
   const data = encodeKvCommand(command);
   if (3 * data.length > LIMITS.recordBytes && Buffer.byteLength(data) > LIMITS.recordBytes) {
-    const detail = `All keys and values of one write together may take ${LIMITS.recordBytes} bytes, with what the log adds.`;
+    const detail = `The keys and values of one write are limited to ${LIMITS.recordBytes} bytes in total, including the log's overhead.`;
     throw new RpcError('TOO_LARGE', { detail });
   }
   const sequence = command.type === 'open-session' ? 0 : (command.request?.sequence ?? 0);

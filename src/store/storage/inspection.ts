@@ -85,7 +85,7 @@ function* findOwner(disk: Disk, dir: string): Procedure<StorageOwner> {
     const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
     if (owner !== null) return owner;
   }
-  throw new StorageError({ kind: 'corrupt', file: dir, offset: null, detail: 'no file here tells whose data it is' });
+  throw new StorageError({ kind: 'corrupt', file: dir, offset: null, detail: 'no file identifies the node that owns this data' });
 }
 
 type OlderSnapshot = DataDirectoryInspection['snapshots'][number] | StorageDamage;

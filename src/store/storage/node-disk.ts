@@ -46,7 +46,7 @@ class NodeFile implements DiskFile {
     const writeFrom = (offset: number): void => {
       fs.write(descriptor, bytes, offset, bytes.length - offset, position + offset, (error, written) => {
         if (error !== null) return done(error);
-        if (written === 0 && bytes.length > offset) return done(new Error(`${this.path}: the disk takes no more bytes`));
+        if (written === 0 && bytes.length > offset) return done(new Error(`${this.path}: the write made no progress`));
         if (offset + written < bytes.length) writeFrom(offset + written);
         else done(null);
       });

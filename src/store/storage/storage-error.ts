@@ -8,8 +8,8 @@ const WAY_OUT =
 
 const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
   corrupt: `Nothing was changed, and no other node can give this one back what it lost: ${WAY_OUT}`,
-  suspect: `Nothing was changed. It cannot be told whether these bytes were ever acknowledged: ${WAY_OUT}`,
-  vote: 'Nothing was changed. Restore the directory from a backup of this very state: with an older one, this node could vote twice in one term. Only the single node of a cluster of one may start with --accept-data-loss instead.',
+  suspect: `Nothing was changed. It is unknown whether these bytes were ever acknowledged: ${WAY_OUT}`,
+  vote: 'Nothing was changed. Restore the directory from a backup of exactly this state: with an older one, this node could vote twice in one term. Only a single-node cluster may start with --accept-data-loss instead.',
   version: 'Start the node with the version of this program that wrote it.',
   full: 'Free some space, then start the node again: what it acknowledged is kept.',
   io: 'Look at the disk and the rights of the directory, then start the node again: it reads everything back before it answers.',

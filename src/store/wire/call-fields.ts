@@ -12,7 +12,10 @@ export const commonRpcParamSchemas = {
     .max(LIMITS.maxRequestDeadlineMs)
     .optional()
     .describe('The node gives up after this many milliseconds.'),
-  forward: z.boolean().default(true).describe('False: answer NOT_LEADER with the url of the leader instead of asking it.'),
+  forward: z
+    .boolean()
+    .default(true)
+    .describe("If false, a follower answers NOT_LEADER with the leader's URL instead of forwarding the call."),
 };
 
 const requestId = {
@@ -20,7 +23,7 @@ const requestId = {
   sequence: positiveIntSchema.optional().describe('Counts the writes of a session from 1; a retry repeats it.'),
   acknowledged: nonNegativeIntSchema
     .optional()
-    .describe('All answers up to this sequence have arrived; the store may drop them.'),
+    .describe('The client has received all responses up to this sequence, so the store may drop them.'),
 };
 
 interface WriteIdentity {
@@ -95,5 +98,9 @@ interface KeyOrRangeFields {
 export function rejectKeyCombinedWithRange(context: z.core.ParsePayload<KeyOrRangeFields>): void {
   const { key, start, end, prefix } = context.value;
   if (key === undefined || (start === undefined && end === undefined && prefix === undefined)) return;
-  context.issues.push({ code: 'custom', input: context.value, message: '`key` stands alone' });
+  context.issues.push({
+    code: 'custom',
+    input: context.value,
+    message: '`key` cannot be combined with `start`, `end` or `prefix`',
+  });
 }

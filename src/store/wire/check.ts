@@ -33,7 +33,7 @@ export function parseRpcResult<M extends RpcMethodName>(method: M, result: unkno
   const checked = compiledSchema(method, 'result').safeParse(result);
   if (checked.success) return checked.data as RpcMethodResult<M>;
   if (hasOnlyNewWords(checked.error, result)) return result as RpcMethodResult<M>;
-  throw new RpcError('INTERNAL', { detail: `The answer to ${method} does not have the agreed form.` });
+  throw new RpcError('INTERNAL', { detail: `The response to ${method} does not match its schema.` });
 }
 
 /** Validates, in the client, the parameters of a notification that a node sends to its subscribers. */
@@ -67,6 +67,6 @@ function refusal(error: z.core.$ZodError): RpcError {
     break;
   }
   const where = first === undefined || first.path.length === 0 ? 'params' : first.path.join('.');
-  const text = escapeForTerminal(`${where}: ${first?.message ?? 'does not fit'}`);
+  const text = escapeForTerminal(`${where}: ${first?.message ?? 'is invalid'}`);
   return new RpcError(kind, { detail: text.length > DETAIL_LENGTH ? `${text.slice(0, DETAIL_LENGTH)}…` : text });
 }

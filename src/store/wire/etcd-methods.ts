@@ -21,7 +21,7 @@ export const ETCD_METHOD_SPECS = {
     result: () =>
       z.object({
         code: nonNegativeIntSchema.describe('The status code of gRPC.'),
-        response: z.string().describe('With code 0 the protocol buffer as base64, else the text of the error.'),
+        response: z.string().describe('The protocol buffer as base64 if the code is 0; otherwise the error message.'),
       }),
     role: 'client',
     summary: "Runs a call of etcd's API on the leader. Nodes forward such calls with it; programs use the port for that API.",

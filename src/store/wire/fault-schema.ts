@@ -11,7 +11,7 @@ const nodeOrAll = z.union([nodeIdSchema, z.literal('*')]);
 const probability = z.number().min(0).max(1);
 const delay = z.number().min(0).max(60_000);
 const span = lazyValue(() =>
-  z.tuple([delay, delay]).refine(([min, max]) => min <= max, 'the least delay must not exceed the most'),
+  z.tuple([delay, delay]).refine(([min, max]) => min <= max, 'the minimum delay must not exceed the maximum'),
 );
 const until = nonNegativeIntSchema.nullable();
 

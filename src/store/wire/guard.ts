@@ -102,7 +102,7 @@ function isJsonRpcId(value: unknown): value is JsonRpcId {
   return Number.isSafeInteger(value);
 }
 
-const POSITIONAL_PARAMS = 'params must be an object; positions are not used';
+const POSITIONAL_PARAMS = 'params must be an object; positional params are not supported';
 
 function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
   const calls: JsonRpcRequest[] = [];
@@ -147,7 +147,7 @@ function callProblem(item: unknown): string | null {
     }
   }
   if (item['jsonrpc'] === undefined) return '`jsonrpc` is missing';
-  return method.length <= LIMITS.methodLength ? null : 'there is no method with so long a name';
+  return method.length <= LIMITS.methodLength ? null : 'the method name is too long';
 }
 
 /** Judges only by the names of the fields. `guardReplies` validates the item. */

@@ -22,7 +22,7 @@ export const keyValueSchema = lazyValue(() =>
     createRevision: revisionSchema,
     modRevision: revisionSchema,
     version: positiveIntSchema,
-    lease: positiveIntSchema.optional().describe('The lease with which the key ends.'),
+    lease: positiveIntSchema.optional().describe('The lease that the key is attached to.'),
   }),
 );
 
@@ -39,7 +39,7 @@ export const keyVersionSchema = lazyValue(() =>
       type: z.literal('put'),
       revision: revisionSchema,
       kv: keyValueSchema(),
-      origin: origin().nullable().describe('The log entry that wrote it; null when only what it wrote is remembered.'),
+      origin: origin().nullable().describe('The log entry that wrote it; null if only the result of the write is still known.'),
     }),
     z.object({ type: z.literal('delete'), revision: revisionSchema, key: z.string(), origin: origin() }),
   ]),
@@ -65,13 +65,16 @@ export const watchParamsSchema = lazyValue(() =>
 export const watchResultSchema = lazyValue(() =>
   z.object({
     watch: watchId,
-    revision: revisionSchema.describe('Of the newest change that the node has applied.'),
+    revision: revisionSchema.describe('The revision of the newest change that the node has applied.'),
   }),
 );
 export const unwatchParamsSchema = lazyValue(() => z.strictObject({ watch: watchId }));
 
 const prevKv = lazyValue(() =>
-  keyValueSchema().nullable().optional().describe('Where asked for, and where both fit into a frame; null: there was none.'),
+  keyValueSchema()
+    .nullable()
+    .optional()
+    .describe('The previous version, if it was requested and both fit into a frame; null if there was none.'),
 );
 const change = lazyValue(() =>
   z.discriminatedUnion('type', [
@@ -108,14 +111,14 @@ export const watchEventSchema = lazyValue(() =>
 
 export const prefixUsageSchema = lazyValue(() =>
   z.object({
-    prefix: z.string().describe('Ends with a separator, or is a key.'),
+    prefix: z.string().describe('A prefix that ends with a separator, or a whole key.'),
     keys: nonNegativeIntSchema,
-    bytes: nonNegativeIntSchema.describe('Of keys and values.'),
-    writes: nonNegativeIntSchema.describe('Among the newest writes.'),
+    bytes: nonNegativeIntSchema.describe('The size of the keys and values.'),
+    writes: nonNegativeIntSchema.describe('How many of the newest writes went to this prefix.'),
     writers: z.array(
       z.object({
         session: nonNegativeIntSchema.nullable(),
-        name: shortTextSchema.nullable().describe('Of the token with which the session was opened, where this node knows it.'),
+        name: shortTextSchema.nullable().describe('The name of the token that opened the session, if this node knows it.'),
         writes: nonNegativeIntSchema,
       }),
     ),

@@ -17,7 +17,7 @@ const leaseRow = {
 const keptAliveLease = lazyValue(() =>
   z.object({
     lease: leaseId,
-    ttlMs: millisecondsSchema.nullable().describe('The lease lives on for so long; null: it has ended.'),
+    ttlMs: millisecondsSchema.nullable().describe('The remaining time to live; null if the lease is gone.'),
   }),
 );
 const LEASE_READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM'] as const satisfies ErrorKind[];
@@ -69,7 +69,7 @@ export const LEASE_METHOD_SPECS = {
         keys: z
           .array(z.string())
           .optional()
-          .describe('On request: the keys in their order, as many as one answer holds; `keyCount` is that of all.'),
+          .describe('If requested: the keys in order, as many as fit into one response. `keyCount` is the total.'),
       }),
     role: 'client',
     summary: 'Returns the remaining time of a lease.',
@@ -86,7 +86,7 @@ export const LEASE_METHOD_SPECS = {
       z.object({
         leases: z.array(z.object(leaseRow)),
         more: z.boolean(),
-        count: nonNegativeIntSchema.describe('Of all leases.'),
+        count: nonNegativeIntSchema.describe('The total number of leases.'),
       }),
     role: 'client',
     summary: 'Lists the leases by their ids.',

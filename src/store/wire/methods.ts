@@ -75,7 +75,7 @@ const memberUrlSchema = z
   .describe('Where the other members and clients reach it.');
 const memberChange = {
   deadlineMs: commonRpcParamSchemas.deadlineMs,
-  force: z.boolean().optional().describe('Also a change after which writes may stop for a while.'),
+  force: z.boolean().optional().describe('Allows a change after which writes may stop for a while.'),
 };
 const memberChangeResult = lazyValue(() =>
   z.object({
@@ -132,7 +132,7 @@ export const RPC_METHODS = {
         diverged: z
           .boolean()
           .optional()
-          .describe('A `stale` read is answered also by a node that does not serve, since its data differ from the majority.'),
+          .describe("Allows a `stale` read from a node that has stopped serving because its data differs from the majority's."),
         ...atRevision,
         ...read,
         ...commonRpcParamSchemas,
@@ -298,12 +298,12 @@ export const RPC_METHODS = {
     result: () =>
       z.object({
         self: nodeIdSchema,
-        clusterId: z.string().optional().describe('As in node.json. Not given by release 0.1.0.'),
+        clusterId: z.string().optional().describe('The cluster id from node.json. Absent in release 0.1.0.'),
         members: z.array(
           z.object({
             id: nodeIdSchema,
             url: z.string(),
-            role: z.enum(['voter', 'learner', 'leaving']).optional().describe('Not given by release 0.1.0.'),
+            role: z.enum(['voter', 'learner', 'leaving']).optional().describe('Absent in release 0.1.0.'),
           }),
         ),
         pollMs: z
@@ -367,7 +367,7 @@ export const RPC_METHODS = {
     params: nodeEventSchema,
     result: null,
     role: 'server',
-    summary: 'Something happened on the node: sent to subscribers.',
+    summary: 'An event on the node, sent to subscribers.',
     errors: [],
   }),
   'kv.event': method({

@@ -117,7 +117,7 @@ export type RaftMessageDecodeResult =
  */
 export function decodeRaftMessage(method: string, params: unknown, from: NodeId, to: NodeId): RaftMessageDecodeResult {
   try {
-    demand(isRaftMethodName(method), 'is no message between peers');
+    demand(isRaftMethodName(method), 'is not a message between peers');
     const message = decode(method, params);
     demand(message.from === from, '`from` is not the node of this connection');
     demand(message.to === to, '`to` is not this node');
@@ -172,7 +172,7 @@ function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
   const { from, to, term, incarnation, round, asks, disk, lastIndex, lastTerm, leads, features, version, isFirstStart } = params;
   const { answers, answeredRound, members, membersSince } = params;
   const configuration = members && validateMembershipConfiguration(members);
-  demand(members === null || configuration !== null, '`members` is no valid configuration');
+  demand(members === null || configuration !== null, '`members` is not a valid configuration');
   demand((members === null) === (membersSince === 0), '`members` and `membersSince` contradict each other');
   return {
     type: 'hello',

@@ -30,7 +30,7 @@ export function encodeRaftFrame(message: RaftMessage): string {
 export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftFrameDecodeResult {
   const frame = parseRpcFrame(text, PEER_FRAME_LIMITS);
   if (frame.type === 'refused') return { ok: false, problem: frame.detail };
-  if (frame.type === 'replies') return { ok: false, problem: 'an answer, where nothing is asked' };
+  if (frame.type === 'replies') return { ok: false, problem: 'unexpected response' };
   const [problem] = frame.refused ?? [];
   if (problem !== undefined) return { ok: false, problem: problem.detail };
   const messages: RaftMessage[] = [];

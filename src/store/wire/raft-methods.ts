@@ -48,14 +48,14 @@ export const RAFT_METHOD_SPECS = {
       z.looseObject({
         ...routed,
         incarnation: nonNegativeIntSchema.describe('Chosen at random when the sender started.'),
-        round: nonNegativeIntSchema.describe('How often the sender has asked all members since.'),
+        round: nonNegativeIntSchema.describe('How often the sender has queried all members since it started.'),
         answers: nonNegativeIntSchema.nullable().describe('The incarnation of the receiver, if the sender has heard it.'),
         answeredRound: nonNegativeIntSchema.describe('The round of the receiver that this answers; 0 for none.'),
         asks: z.boolean().describe('Whether the receiver should answer with a hello of its own.'),
         electionMs: nonNegativeIntSchema.describe('The shortest election timeout of the sender.'),
         disk: z
           .enum(RAFT_DISK_DATA_STATES)
-          .describe('Nothing was ever written to it; or its log lost entries that are not restored yet; or neither.'),
+          .describe('Whether the disk was never written, has lost log entries that are not restored yet, or is intact.'),
         lastIndex: logIndexSchema,
         lastTerm: raftTermSchema,
         leads: z.boolean().describe('The sender leads `term`.'),
@@ -126,8 +126,8 @@ export const RAFT_METHOD_SPECS = {
       z.strictObject({
         ...routed,
         index: logIndexSchema.describe('An applied entry; `term` is its term.'),
-        hash: nonNegativeIntSchema.describe('Of the state after that entry.'),
-        asks: z.boolean().describe('Answer with your own.'),
+        hash: nonNegativeIntSchema.describe('The hash of the state after that entry.'),
+        asks: z.boolean().describe('Whether the receiver should answer with its own hash.'),
       }),
     summary: 'Reports the hash of a state, which must be equal on all members (docs/decisions/0010-divergence.md).',
   }),
@@ -137,7 +137,7 @@ export const RAFT_METHOD_SPECS = {
       z.strictObject({
         ...routed,
         readRound: nonNegativeIntSchema,
-        boundMs: nonNegativeIntSchema.describe('From when the leader was heard in that round.'),
+        boundMs: nonNegativeIntSchema.describe('Counted from when the leader was heard in that round.'),
       }),
     summary: 'A voter grants no vote for this many milliseconds, since a lease of the leader may depend on it.',
   }),
@@ -150,7 +150,7 @@ export const RAFT_METHOD_SPECS = {
   'raft.readIndexReply': method({
     ...peer,
     params: () => z.strictObject({ ...routed, read: nonNegativeIntSchema, index: logIndexSchema.nullable() }),
-    summary: 'The index that was committed, confirmed by a quorum; null when none confirmed it in time.',
+    summary: 'Returns the commit index, confirmed by a quorum; null if no quorum confirmed it in time.',
   }),
   'raft.timeoutNow': method({
     ...peer,
@@ -163,7 +163,7 @@ export const RAFT_METHOD_SPECS = {
       z.strictObject({
         ...routed,
         ...included,
-        sizeBytes: positiveIntSchema.max(LIMITS.snapshotBytes).describe('Of the whole snapshot, with its history.'),
+        sizeBytes: positiveIntSchema.max(LIMITS.snapshotBytes).describe('The size of the whole snapshot, including its history.'),
         historyBytes: positiveIntSchema
           .optional()
           .describe('How many of these bytes, at the end, are the history file. Sent only once every member reports `history`.'),

@@ -101,8 +101,10 @@ const problemFields = () => ({
     .describe('Only if this process found its disk outdated and started again with an empty one: the folder of the old data.'),
   diskWaitMs: nonNegativeIntSchema
     .optional()
-    .describe('Only from 1,000 on: how long a write to the log has waited for the disk.'),
-  commitWaitMs: nonNegativeIntSchema.optional().describe('Only from 1,000 on: how long entries have waited without any commit.'),
+    .describe('How long a write to the log has waited for the disk. Present only from 1,000 ms.'),
+  commitWaitMs: nonNegativeIntSchema
+    .optional()
+    .describe('How long entries have waited without any commit. Present only from 1,000 ms.'),
   snapshotFailure: z
     .object({ error: shortTextSchema, count: nonNegativeIntSchema })
     .optional()
@@ -149,10 +151,12 @@ const limitUsage = () =>
   });
 
 const configFields = () => ({
-  connections: limitUsage().optional().describe('Those of clients and admins on both ports, their limit, and the refusals.'),
+  connections: limitUsage()
+    .optional()
+    .describe('The connections of clients and admins on both ports, their limit, and the number refused.'),
   watches: limitUsage().optional().describe('The same for watches.'),
   etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
-  settings: clusterSettingsSchema().optional().describe('Those of node.json that all members should share.'),
+  settings: clusterSettingsSchema().optional().describe('The settings in node.json that all members should share.'),
 });
 
 /** Schema of a node's status: everything that a member knows of itself. Times are milliseconds, sizes bytes. */
@@ -171,7 +175,7 @@ export const memberStatusSchema = lazyValue(() =>
     commitIndex: logIndexSchema,
     durableIndex: logIndexSchema,
     repairing: z.boolean().describe('Its disk lost entries: it has no vote until a leader has restored them.'),
-    waitsFor: shortTextSchema.optional().describe('Why the node takes no part yet, in a sentence.'),
+    waitsFor: shortTextSchema.optional().describe('A sentence that says why the node does not participate yet.'),
     appliedIndex: logIndexSchema,
     snapshotIndex: logIndexSchema,
     compactedIndex: logIndexSchema,
@@ -182,7 +186,7 @@ export const memberStatusSchema = lazyValue(() =>
     revision: revisionSchema,
     keys: nonNegativeIntSchema,
     sessions: nonNegativeIntSchema,
-    leases: nonNegativeIntSchema.optional().describe('How many leases there are.'),
+    leases: nonNegativeIntSchema.optional().describe('The number of leases.'),
     tail: z.object({ first: logIndexSchema, terms: z.array(raftTermSchema).max(1_024) }),
     checkpoints: z
       .array(z.object({ index: logIndexSchema, hash: nonNegativeIntSchema }))
@@ -225,7 +229,7 @@ export const raftLogRowSchema = lazyValue(() =>
     request: z
       .object({ session: nonNegativeIntSchema, sequence: nonNegativeIntSchema })
       .nullable()
-      .describe('The name of a write within its session: a retry has the same.'),
+      .describe('Identifies a write within its session; a retry has the same value.'),
   }),
 );
 

@@ -19,7 +19,7 @@ const comparedKey = {
   result: z
     .enum(['equal', 'not-equal', 'greater', 'less'])
     .default('equal')
-    .describe('What is found, compared with what is given.'),
+    .describe('How the stored value must relate to the given one.'),
 };
 const comparisonSchema = lazyValue(() =>
   z.discriminatedUnion('target', [
@@ -49,7 +49,7 @@ const deleteOperation = lazyValue(() =>
     .check((context) => {
       const { type: _, ...selection } = context.value;
       if (Object.values(selection).some((bound) => bound !== undefined)) return;
-      const message = 'says no keys: give `key`, `prefix`, `start` or `end` (an empty `prefix` means all keys)';
+      const message = 'selects no keys: give `key`, `prefix`, `start` or `end` (an empty `prefix` means all keys)';
       context.issues.push({ code: 'custom', input: context.value, message });
     }),
 );
@@ -106,7 +106,7 @@ export const TRANSACTION_METHOD_SPECS = {
     result: () =>
       z.object({
         succeeded: z.boolean().describe('Whether all comparisons held.'),
-        revision: revisionSchema.describe('Of the store afterwards; all changes of the transaction have this one.'),
+        revision: revisionSchema.describe("The store's revision afterwards, which all changes of the transaction share."),
         results: z
           .array(operationResultSchema())
           .describe('One for each operation that ran; `range` sees the changes of the operations before it.'),

@@ -38,7 +38,7 @@ export const VIEW_METHOD_SPECS = {
   'view.read': method({
     params: () =>
       z.strictObject({
-        revision: revisionSchema.describe('That of the view.'),
+        revision: revisionSchema.describe('The revision of the view.'),
         start: z.string().max(LIMITS.rangeBoundBytes).describe('Empty, or `next` of the page before.'),
       }),
     result: () => z.object({ kvs: z.array(keyValueSchema()), next: z.string().nullable() }),

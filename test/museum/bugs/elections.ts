@@ -13,7 +13,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a vote is on the disk|^one vote per term|^one leader per term/, seed: 7 },
+    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/, seed: 7 },
   },
   {
     name: 'candidacy-before-durable',
@@ -28,7 +28,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^one vote per term|^one leader per term|^a vote is on the disk/,
+      breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
       seed: null,
       scenario: 'storage-stall',
     },
@@ -51,7 +51,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^one vote per term|^one leader per term|^a vote is on the disk/,
+      breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
       seed: null,
       scenario: 'storage-stall',
     },
@@ -72,7 +72,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
       });`,
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on the disk|^one vote per term/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^one vote per term/, seed: 3 },
   },
   {
     name: 'term-adopted-not-written',
@@ -87,7 +87,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^entries are on the disk|^a vote is on the disk|^\/data|the recovered term covers/,
+      breaks: /^entries are on the disk|^a vote is on disk|^\/data|the recovered term covers/,
       seed: 2,
     },
   },
@@ -309,7 +309,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'this.#giveUpAt = asMillis(now + 1e9 * electionMs);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a cluster with one ailing part makes progress/, seed: 4 },
+    caught: { by: 'simulation', breaks: /^a cluster with one faulty part makes progress/, seed: 4 },
   },
   {
     name: 'timeouts-without-chance',

@@ -1,6 +1,6 @@
 import type { Bug } from '../bug.ts';
 
-const STALE = /^a read sees all|^nobody votes while/;
+const STALE = /^a read sees all|^no node votes while/;
 
 /** Reads without asking: what a leader may conclude from answers, and what those who answered owe it. */
 export const LEASE_BUGS: readonly Bug[] = [

@@ -261,7 +261,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'this.#matchIndex = matched;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never falls/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 2 },
   },
   {
     name: 'late-refusal-believed',
@@ -281,7 +281,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never falls/, seed: 5 },
+    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 5 },
   },
   {
     name: 'round-of-an-old-reign-answered',

@@ -22,7 +22,11 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (last.index > state.commitIndex && state.log.holds(last)) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a snapshot never takes the state back|^only what|back in time/, seed: 163 },
+    caught: {
+      by: 'simulation',
+      breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
+      seed: 163,
+    },
   },
   {
     name: 'snapshot-keeps-tail',
@@ -120,7 +124,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^only rot damages a snapshot|another than the one that was announced|^the same applied/,
+      breaks: /^only rot damages a snapshot|the state does not match the snapshot|^the same applied/,
       seed: 3,
     },
   },
@@ -190,7 +194,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'versions.restore(key, { ...record, valueAt: record.valueAt - key.length, valueBytes: key.length }, chunk);',
       },
     ],
-    caught: { by: 'simulation', breaks: /another than the one that was announced/, seed: 4 },
+    caught: { by: 'simulation', breaks: /the state does not match the snapshot/, seed: 4 },
   },
   {
     name: 'snapshot-unchecked',

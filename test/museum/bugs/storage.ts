@@ -75,7 +75,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'runInSequence(this.#files.filter((_, i) => i === this.#sequence % 2).map(copy), done);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on the disk|^\/data/, seed: 98 },
+    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^\/data/, seed: 98 },
   },
   {
     name: 'directory-not-synced',

@@ -56,7 +56,7 @@ describe('a connection that fails says why', () => {
 
   it('for a wrong token, and takes one with a newline behind it', async () => {
     const url = `ws://127.0.0.1:${await serve(null)}/`;
-    expect(await problemOf({ url, token: 'wrong' })).toMatch(/does not know this token/);
+    expect(await problemOf({ url, token: 'wrong' })).toMatch(/does not accept this token/);
     expect(await problemOf({ url, token: `${TOKENS.client}\n` })).toBe('connected');
   });
 

@@ -30,7 +30,9 @@ describe('the table of connections', () => {
       Array.from({ length: 40 }, () => table.admit(accept(), role)).filter((refusal) => refusal === null).length;
     expect([admitted('client'), admitted('admin'), admitted('peer')]).toEqual([2, 32, 40]);
     expect(table.limit.status()).toEqual({ used: 34, limit: 2, source: 'setting', refused: 46, hasRefusedLately: true });
-    expect(lines[0]).toBe('the node has reached its limit of 2 connections (maxConnections in node.json): more are refused');
+    expect(lines[0]).toBe(
+      'the node has reached its limit of 2 connections (maxConnections in node.json): further ones are refused',
+    );
   });
 
   it('gives the place of a closed connection to one that was refused', async () => {

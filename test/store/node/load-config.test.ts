@@ -80,7 +80,7 @@ describe('loadConfig', () => {
   it('refuses to listen for other machines without certificates, and members that are there twice', async () => {
     const [member] = config.members;
     const file = write({ ...config, listen: { host: '0.0.0.0', port: 7001 }, members: [member, member] });
-    await expect(loadNodeConfig(file)).rejects.toThrow(/n1 is there twice; tls: .*raftkv-tui init/);
+    await expect(loadNodeConfig(file)).rejects.toThrow(/n1 is listed twice; tls: .*raftkv-tui init/);
   });
 
   it('refuses a certificate with the key of another', async () => {

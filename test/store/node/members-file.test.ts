@@ -37,7 +37,7 @@ describe('members in node.json', () => {
 
   it('cannot add or remove nodes', () => {
     expect(describeManualEdit(at('n2', 'n3', 'n5'), known)).toBe(
-      'members: was edited. Members change while the cluster runs, with: raftkv-tui member add n5=n5.example:7000; raftkv-tui member remove n4. Put n1, n2, n3 back here',
+      'members: was edited. Restore it to n1, n2, n3, and change the members while the cluster runs: raftkv-tui member add n5=n5.example:7000; raftkv-tui member remove n4',
     );
   });
 });

@@ -275,7 +275,7 @@ describe('the pages on the port of a node', () => {
   it('give nothing to a page of another origin', async () => {
     const node = await start(await configFile(false));
     const answer = await page(node, '/health', { origin: 'http://elsewhere.example' });
-    expect([answer.status, await answer.text()]).toEqual([403, 'pages of another origin are not welcome here\n']);
+    expect([answer.status, await answer.text()]).toEqual([403, 'requests from pages of another origin are not allowed\n']);
   });
 });
 

@@ -111,7 +111,7 @@ export function expectStoreReplyType<Type extends KvCommandReply['type']>(
   if (reply.type === 'session-expired') throw new RpcError('SESSION_EXPIRED');
   if (reply.type === 'refused') throw refusalError(reply.reason, reply.revision);
   if (reply.type !== type) {
-    const detail = 'this `sequence` was used for another kind of write in this session: give each write its own';
+    const detail = 'this `sequence` was used for another kind of write in this session: use a new one for each write';
     throw new RpcError('INVALID_PARAMS', { detail, reason: SEQUENCE_REUSED });
   }
   return reply as Extract<KvCommandReply, { readonly type: Type }>;
@@ -123,7 +123,7 @@ function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError 
       return new RpcError('LEASE_NOT_FOUND');
     case 'too-many-leases':
       return new RpcError('TOO_LARGE', {
-        detail: `there are ${LIMITS.leases} leases already: revoke some, or wait until they end`,
+        detail: `the limit of ${LIMITS.leases} leases is reached: revoke some, or wait until they expire`,
       });
     case 'lease-exists':
     case 'key-not-found':
@@ -133,16 +133,16 @@ function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError 
       return new RpcError('INVALID_PARAMS', { detail: 'a transaction may change each key only once' });
     case 'too-many-changes':
       return new RpcError('TOO_LARGE', {
-        detail: `this write would change over ${LIMITS.changesPerRevision} keys, or leave a lease with more: use several writes or leases`,
+        detail: `this write would change more than ${LIMITS.changesPerRevision} keys, or attach more than that to one lease: use several writes or leases`,
       });
     case 'reads-too-large':
       return new RpcError('TOO_LARGE', {
-        detail: 'what the transaction reads does not fit into one answer: set a `limit`, or read a large value with `get`',
+        detail: "the transaction's result does not fit into one response: set a `limit`, or read large values with `get`",
       });
     case 'compacted':
-      return new RpcError('COMPACTED', { detail: 'the history before this revision is compacted already' });
+      return new RpcError('COMPACTED', { detail: 'the history before this revision is already compacted' });
     case 'future-revision':
-      return new RpcError('INVALID_PARAMS', { detail: `this revision is yet to come; the newest is ${newest}` });
+      return new RpcError('INVALID_PARAMS', { detail: `this revision is in the future; the newest is ${newest}` });
   }
 }
 

@@ -51,7 +51,10 @@ export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'r
     await confirm();
     close(connection);
     if (views.size >= LIMITS.views)
-      throw new RpcError('OVERLOADED', { detail: `${node} serves ${views.size} backups or exports already.`, retryAfterMs: 500 });
+      throw new RpcError('OVERLOADED', {
+        detail: `${node} is already serving ${views.size} backups or exports.`,
+        retryAfterMs: 500,
+      });
     const store = service.store();
     const at = revision ?? store.revision;
     const query = { start: '', end: null, prefix: prefix ?? null, limit: 0, reverse: false, keysOnly: true, countOnly: true };

@@ -105,7 +105,7 @@ export class KeyWatchRegistry {
     if (this.#limit.isReached) throw this.#limit.refuse();
     if (mine.size >= LIMITS.watchesPerConnection)
       throw new RpcError('OVERLOADED', {
-        detail: `a connection may have ${LIMITS.watchesPerConnection} watches: open another one`,
+        detail: `a connection is limited to ${LIMITS.watchesPerConnection} watches: open another connection`,
       });
     const id = params.watch ?? freeId(mine);
     if (mine.has(id)) throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
@@ -214,7 +214,7 @@ export class KeyWatchRegistry {
     const now = performance.now();
     if (this.#service.leader() !== null) this.#leaderSeenAt = now;
     if (now - this.#leaderSeenAt >= LEADERLESS_MS) {
-      const detail = 'this node has not heard a leader for a while: what it knows may be old';
+      const detail = 'this node has not heard from a leader for a while, so its data may be stale';
       for (const watch of this.#all()) {
         if ('notify' in watch.receiver) this.#end(watch, { kind: 'NO_QUORUM', detail });
         // The next tick continues, so that the election is not held up.
@@ -408,7 +408,7 @@ function freeId(taken: ReadonlyMap<number, unknown>): number {
 function compacted(at: number, compactedBelow: Revision): RpcError {
   return new RpcError('COMPACTED', {
     compactedBelow,
-    detail: `the change of revision ${at} is forgotten; those after ${compactedBelow} are known`,
+    detail: `revision ${at} is compacted; changes after ${compactedBelow} are available`,
   });
 }
 
@@ -416,7 +416,7 @@ function lostEvents(at: number): RpcError {
   return new RpcError('COMPACTED', {
     compactedBelow: at,
     detail:
-      `revision ${at} changed several of these keys at once, and this client, of an older release, would lose all but one: ` +
-      `update it, or read the keys again and watch from revision ${at + 1} on`,
+      `revision ${at} changed several of these keys at once, and this older client would miss all but one change: ` +
+      `update the client, or read the keys again and watch from revision ${at + 1} on`,
   });
 }

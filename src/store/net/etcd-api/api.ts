@@ -74,7 +74,7 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
 ];
 
 export function unimplemented(method: string): EtcdError {
-  return ownError('unimplemented', `${method} is not served; ${INSTEAD.find(([pattern]) => pattern.test(method))?.[1]}`);
+  return ownError('unimplemented', `${method} is not supported; ${INSTEAD.find(([pattern]) => pattern.test(method))?.[1]}`);
 }
 
 export class EtcdApi {
@@ -149,7 +149,7 @@ export class EtcdApi {
     const incident = randomUUID();
     this.#options.log('error', 'a handler failed', { incident, detail: error instanceof Error ? error.stack : String(error) });
     this.#options.onBug(error);
-    return ownError('internal', `the node met an internal error; its log has incident ${incident}`);
+    return ownError('internal', `internal error; see incident ${incident} in the node's log`);
   }
 
   async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
@@ -319,7 +319,7 @@ export class EtcdApi {
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
     if (this.#openStreams >= this.#options.maxStreams) {
       const detail = `the node has reached its limit of ${this.#options.maxStreams} streams (the sum of maxWatches and maxConnections)`;
-      this.#options.log('warn', `${detail}: more are refused`);
+      this.#options.log('warn', `${detail}: further ones are refused`);
       throw ownError('exhausted', detail);
     }
     this.#openStreams += 1;

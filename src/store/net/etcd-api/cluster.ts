@@ -102,7 +102,11 @@ export class EtcdCluster {
 
   /** As in etcd, `memberID` does not select. */
   async alarms({ action, alarm }: etcd.AlarmRequest): Promise<Init<etcd.AlarmResponse>> {
-    if (action !== 'GET') throw ownError('unimplemented', 'alarms begin and end with their cause; raftkv-tui doctor names it');
+    if (action !== 'GET')
+      throw ownError(
+        'unimplemented',
+        'alarms cannot be set or cleared: they end when their cause is fixed; see: raftkv-tui doctor',
+      );
     const wanted = meaningOf('alarm', { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' }, alarm);
     const members = this.#options.service.members();
     await Promise.all(members.map((member) => this.#ask(member)));

@@ -75,9 +75,12 @@ export function ownError(code: keyof typeof CODES, text: string): EtcdError {
 export function refusalError(reason: KvCommandRefusalReason): EtcdError {
   switch (reason) {
     case 'too-many-leases':
-      return ownError('exhausted', `there are ${LIMITS.leases} leases already: revoke some, or wait until they expire`);
+      return ownError('exhausted', `the limit of ${LIMITS.leases} leases is reached: revoke some, or wait until they expire`);
     case 'too-many-changes':
-      return ownError('invalid', `a revision may change ${LIMITS.changesPerRevision} keys, and a lease may have as many`);
+      return ownError(
+        'invalid',
+        `a revision may change at most ${LIMITS.changesPerRevision} keys, and the same limit applies to the keys of a lease`,
+      );
     case 'reads-too-large': {
       const most = `${LIMITS.etcdTransactionRows} keys and return ${LIMITS.transactionReadBytes} bytes`;
       return ownError('invalid', `a transaction may compare or read ${most}, prev_kv included: use smaller ranges`);

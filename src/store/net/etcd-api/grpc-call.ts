@@ -132,7 +132,7 @@ export class GrpcCall {
     const encoding = String(this.headers['grpc-encoding']);
     const decompress = DECOMPRESS.get(encoding);
     if (decompress === undefined)
-      throw ownError('unimplemented', `the compression "${encoding}" is not served; use gzip or none`);
+      throw ownError('unimplemented', `the compression "${encoding}" is not supported; use gzip or none`);
     try {
       return decompress(message, { maxOutputLength: maxBytes });
     } catch (error) {

@@ -216,7 +216,7 @@ export class OutboundPeerLink {
   #reportFailure(problem: string): void {
     const isNews = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= LAST_RETRY_MS;
     if (isNews) this.#lastProblem = problem;
-    this.#options.log(isNews ? 'warn' : 'debug', 'peer not reached', { peer: this.#options.peer.id, problem });
+    this.#options.log(isNews ? 'warn' : 'debug', 'cannot reach a peer', { peer: this.#options.peer.id, problem });
   }
 
   #refused(reason: string, headers: IncomingHttpHeaders): void {

@@ -136,7 +136,7 @@ export class PeerTransport implements RaftTransport {
   /** Drops the message if the connection is down or its buffer is full. Raft tolerates lost messages. */
   send(message: RaftMessage): void {
     const { self, log } = this.#options;
-    assert(message.to !== self, 'no message to this node itself', () => message);
+    assert(message.to !== self, 'a node sends no message to itself', () => message);
     const peer = this.#peers.get(message.to);
     if (peer?.link.send(message) !== true) this.#options.onDrop?.(message);
     // A node that catches up also greets the members of old configurations, which may have been removed since.

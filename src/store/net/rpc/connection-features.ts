@@ -70,8 +70,8 @@ export function findFrameSizeProblem(socket: WebSocket, bytes: number): string |
   const { frameBytes } = connectionFeatures(socket);
   const max = frameBytes ?? LIMITS.assumedFrameBytes;
   if (bytes <= max) return null;
-  const reader = frameBytes === null ? 'this node, of an older release, takes' : 'a node takes';
-  return `The call takes ${bytes} bytes as JSON, where a control character takes 6; ${reader} ${max}. One write may have ${LIMITS.recordBytes} bytes of keys and values.`;
+  const reader = frameBytes === null ? 'this node runs an older release and accepts at most' : 'a node accepts at most';
+  return `The call is ${bytes} bytes as JSON, where a control character counts as 6; ${reader} ${max}. One write is limited to ${LIMITS.recordBytes} bytes of keys and values.`;
 }
 
 function countIn(header: string | string[] | undefined): number | null {

@@ -84,7 +84,7 @@ export class ConnectionLivenessMonitor {
     if (this.#options.paused()) return;
     if (this.#heard) this.#asked = 0;
     if (this.#asked >= MISSES) {
-      this.#options.onDead('no sign of life');
+      this.#options.onDead('no answer to pings');
       return;
     }
     if (this.#options.measures || !this.#heard) {
@@ -118,6 +118,6 @@ export class ConnectionLivenessMonitor {
   #pinged(): void {
     this.#heard = true;
     this.#pings += 1;
-    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('a flood of pings');
+    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('too many pings');
   }
 }

@@ -19,6 +19,6 @@ export const hasFirstStartMark = (dataDir: string): boolean => existsSync(join(d
  */
 export function writeFirstStartMark(disk: Disk, dataDir: string, log: NodeLogger): void {
   writeFileAtomically(disk, dataDir, FIRST_START_FILE, Buffer.from('new cluster\n'), (error) => {
-    if (error !== null) log('warn', 'cannot write the mark of the first start', { error: error.message });
+    if (error !== null) log('warn', 'cannot write the first-start marker', { error: error.message });
   });
 }

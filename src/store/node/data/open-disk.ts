@@ -152,7 +152,7 @@ function progressLogger(log: NodeLogger): (progress: StorageOpenProgress) => voi
       log('info', `${STARTUP_LOG_PREFIX}: loading snapshot ${percent} %`, { file, readBytes, sizeBytes });
     } else if (progress.reading === 'nothing' && isDue) {
       loggedAt = systemClock.now();
-      log('info', `${STARTUP_LOG_PREFIX}: making its directory, ${progress.steps} of ${progress.of} steps`);
+      log('info', `${STARTUP_LOG_PREFIX}: creating its directory, ${progress.steps} of ${progress.of} steps`);
     } else if (progress.reading === 'log' && (isSlow || isDue)) {
       log('info', `${STARTUP_LOG_PREFIX}: reading the log`, { segments: progress.segments, bytes: progress.bytes });
     }

@@ -100,7 +100,7 @@ function begin(path: string, dataDir: string): number {
   const note = (operation: DiskOperation, bytes?: Buffer): void => {
     const parts = encodeDiskOperation(operation, bytes);
     const length = parts.reduce((sum, part) => sum + part.length, 0);
-    if (fs.writevSync(descriptor, parts.slice()) !== length) throw new Error(`${draft}: the disk takes no more bytes`);
+    if (fs.writevSync(descriptor, parts.slice()) !== length) throw new Error(`${draft}: the write was incomplete`);
     size += length;
   };
   try {

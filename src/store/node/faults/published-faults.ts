@@ -42,7 +42,7 @@ export class PublishedFaults implements NodeFaultController {
   /** Blocks the node's event loop for `ms` milliseconds, after the response to the request was sent. */
   stall(ms: number): void {
     this.#refuseUnlessEnabled();
-    this.#options.publisher.fault(`the event loop stands still for ${ms} ms`);
+    this.#options.publisher.fault(`the event loop is blocked for ${ms} ms`);
     systemClock.after(asMillis(STALL_AFTER_MS), () => blockEventLoop(systemClock, ms));
   }
 

@@ -347,7 +347,7 @@ export class ClusterInvariantChecker {
         continue;
       }
       const detail = { id: now.id, peer, before: earlier.matchIndex, now: matchIndex };
-      this.#check('monotonic', false, 'matchIndex never falls in a reign', () => detail);
+      this.#check('monotonic', false, 'matchIndex never decreases within a term', () => detail);
     }
   }
 }

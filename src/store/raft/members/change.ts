@@ -53,9 +53,9 @@ export function computeNextMembership(
   const isMember = listMemberIds(current).includes(id);
   switch (change.type) {
     case 'add':
-      return isMember ? refuse('already-member', `${id} is a member already.`) : withLearner(current, change);
+      return isMember ? refuse('already-member', `${id} is already a member.`) : withLearner(current, change);
     case 'promote':
-      if (isVoter(current, id)) return refuse('already-member', `${id} has a vote already.`);
+      if (isVoter(current, id)) return refuse('already-member', `${id} is already a voter.`);
       return isMember ? withVoter(current, id) : unknown(current, id);
     case 'remove':
       return isMember ? withoutMember(current, id) : unknown(current, id);

@@ -34,8 +34,8 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
   /** Starts the election: asks all voters for their votes. Call it only after the Raft core has taken this role. */
   start(reason: string): void {
     const state = this.#state;
-    assert(state.mayBeNeeded && !state.lacksVote, 'only those who may vote campaign');
-    assert(this.#stage !== 'vote' || state.boundMs === 0, 'nobody votes while a lease may rest on its vote', () => state.boundMs);
+    assert(state.mayBeNeeded && !state.lacksVote, 'only nodes that may vote campaign');
+    assert(this.#stage !== 'vote' || state.boundMs === 0, 'no node votes while a lease depends on its vote', () => state.boundMs);
     state.forgetUnstored();
     if (this.#stage === 'vote') state.timer.secondRound(state.now);
     else state.timer.nextAttempt(state.now);

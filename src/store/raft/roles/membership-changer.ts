@@ -67,7 +67,7 @@ export class MembershipChanger {
       return {
         ok: false,
         reason: 'change-under-way',
-        detail: 'Another change of the members is under way: try again in a moment.',
+        detail: 'Another membership change is in progress: try again in a moment.',
       };
     const next = computeNextMembership(this.#withAddresses(membership.current), change);
     if ('reason' in next) return { ok: false, ...next };

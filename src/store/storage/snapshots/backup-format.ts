@@ -134,7 +134,7 @@ export class BackupVerifier {
     const summary = this.#summary.finish();
     const isAnnounced = summary.keys === counts.keys && summary.sessions === counts.sessions;
     if (!isAnnounced || (counts.hash !== null && counts.hash !== summary.stateHash)) {
-      throw new RangeError('its content is not what its end says');
+      throw new RangeError('its content does not match its footer');
     }
     const { quotaBytes, mayBeStale } = this.#parser;
     return { ...summary, last, time: asWallClockTime(time), quotaBytes, mayBeStale };

@@ -262,10 +262,10 @@ export class SnapshotParser {
     try {
       value = JSON.parse(body.toString('utf8'));
     } catch {
-      this.#fail('the footer is no JSON');
+      this.#fail('the footer is not JSON');
     }
     const checked = footerShape().safeParse(value);
-    if (!checked.success) this.#fail('the footer is not what it should be');
+    if (!checked.success) this.#fail('the footer is invalid');
     const { index, term: inTerm, time, configuration, configuredAt, keys, sessions, state, hash } = checked.data;
     if (this.#checksHash) this.#checkHash(hash);
     const head = this.#head;

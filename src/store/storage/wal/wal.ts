@@ -116,7 +116,7 @@ export class WriteAheadLog implements RaftLogStore {
 
   #checkContinues({ entries, commit, reset }: RaftPersistBatch): void {
     if (reset !== undefined) {
-      assert(reset.last.index > this.#commitHint, 'a log never begins anew before what is committed', () => reset.last);
+      assert(reset.last.index > this.#commitHint, 'a log is never reset below the commit index', () => reset.last);
       this.#lastIndex = reset.last.index;
       this.#commitHint = reset.last.index;
     }

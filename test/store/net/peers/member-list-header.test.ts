@@ -37,7 +37,7 @@ async function meet(id: NodeId, own: VoterList | null, others: VoterList | null)
       random: createSeededRandom(1),
       log: (level, message, detail) => {
         if (level === 'warn') warnings.push(detail?.['reason'] ?? message);
-        if (message === 'peer not reached') resolve('refused');
+        if (message === 'cannot reach a peer') resolve('refused');
       },
       ...(own === null ? {} : { memberList: () => own }),
       onPeerMembers: (peer, voters) => heard.push([peer, voters]),

@@ -69,7 +69,7 @@ async function member(
       tls: null,
       random,
       log: (_level, message, detail) => {
-        told.add(message === 'peer not reached' ? `not reached ${detail?.['peer']}` : message);
+        told.add(message === 'cannot reach a peer' ? `not reached ${detail?.['peer']}` : message);
       },
       onMessage: (message) => {
         messages.push(message);
@@ -226,7 +226,7 @@ describe('two members', () => {
 
   it('never send to themselves', async () => {
     const { a } = await pair();
-    expect(() => a.transport.send(timeoutNow(n1, n1))).toThrow('to this node itself');
+    expect(() => a.transport.send(timeoutNow(n1, n1))).toThrow('no message to itself');
   });
 });
 

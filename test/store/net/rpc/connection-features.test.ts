@@ -22,14 +22,16 @@ describe('the size of a frame', () => {
   it('is the one that the node announces', () => {
     const socket = connectionWith(nodeHeaders);
     expect(findFrameSizeProblem(socket, LIMITS.frameBytes)).toBe(null);
-    expect(findFrameSizeProblem(socket, LIMITS.frameBytes + 1)).toContain('a control character takes 6; a node takes 9699328');
+    expect(findFrameSizeProblem(socket, LIMITS.frameBytes + 1)).toContain(
+      'a control character counts as 6; a node accepts at most 9699328',
+    );
   });
 
   it('is that of the first release if the node announces none, or an invalid one', () => {
     for (const headers of [{}, { 'x-raftkv-frame-bytes': '-1' }]) {
       const socket = connectionWith(headers);
       expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes)).toBe(null);
-      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes + 1)).toContain('of an older release');
+      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes + 1)).toContain('runs an older release');
     }
   });
 });

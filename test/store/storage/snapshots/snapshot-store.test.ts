@@ -118,7 +118,7 @@ describe('a snapshot on the disk', () => {
     const path = pathOf(disk);
     const bytes = disk.peek(path);
     disk.put(path, rewritten(bytes, 2));
-    expect(load(disk, path).error?.message).toContain('another than the one that was announced');
+    expect(load(disk, path).error?.message).toContain('the state does not match the snapshot');
     for (const version of [1, 3]) {
       disk.put(path, rewritten(bytes, version));
       expect(load(disk, path).error?.message).toContain(`version ${version} of the format is not known here`);
