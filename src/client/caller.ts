@@ -131,7 +131,7 @@ export class RetryingCallExecutor {
     if (call.to === 'anyone') return attempts.anyNode((endpoint) => this.#pool.current(endpoint) !== null);
     const endpoint = await this.#finder.byId(call.to.node, call.deadline);
     if (endpoint === null && call.deadline.remainingMs > 0) {
-      throw new RpcError('INVALID_PARAMS', { detail: `There is no node '${call.to.node}' among those in reach.` });
+      throw new RpcError('INVALID_PARAMS', { detail: `There is no node '${call.to.node}' among the reachable nodes.` });
     }
     return endpoint;
   }

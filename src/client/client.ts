@@ -325,6 +325,6 @@ export class ClusterClient extends KvClient {
 function toEndpoint(given: string | { readonly url: string; readonly id: string }): NodeEndpoint {
   const { url, id } = typeof given === 'string' ? { url: given, id: null } : given;
   const { protocol } = new URL(url);
-  if (protocol !== 'ws:' && protocol !== 'wss:') throw new TypeError(`'${url}' is no ws:// or wss:// url`);
+  if (protocol !== 'ws:' && protocol !== 'wss:') throw new TypeError(`'${url}' is not a ws:// or wss:// URL`);
   return { url, id };
 }

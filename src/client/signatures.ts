@@ -127,7 +127,7 @@ function keys(what: string, ...advice: readonly Advice[]): Check {
   // In etcd, the end "\0" means all further keys, and an empty one the start alone.
   const isEtcdEnd: Check = (value) =>
     ['', '\0'].includes(Object(value).end) && Object(value).start
-      ? 'No key is before this end; leave end out to reach the last key'
+      ? 'No key sorts before this end; omit end to include all remaining keys'
       : null;
   return all(query(what), fields, isEtcdEnd);
 }
@@ -137,7 +137,7 @@ const hasBounds: Check = (value) => {
   const range = Object(value);
   if ((range.key ?? range.prefix ?? null) !== null) return null;
   const lost = ['prefix', 'start', 'end'].find((name) => name in range && range[name] === undefined);
-  if ((range.start ?? range.end ?? null) === null) return `The range names no keys; { prefix: '' } is all keys`;
+  if ((range.start ?? range.end ?? null) === null) return "The range selects no keys; use { prefix: '' } for all keys";
   return lost === undefined || (range.start != null && range.end != null)
     ? null
     : `${lost} is undefined; leave it out for an open range`;

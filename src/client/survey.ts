@@ -114,7 +114,7 @@ function refusalOf(error: unknown): RpcError | null {
 }
 
 /** The error text of a dialer which knows that the node has no process. */
-export const describeStoppedNode = (id: NodeEndpoint['id']): string => `${id} does not run`;
+export const describeStoppedNode = (id: NodeEndpoint['id']): string => `${id} is not running`;
 
 /** Groups the nodes that failed by reason, for error messages: `n1, n4: no answer in time`. */
 export function summarizeNodeFailures(answers: readonly Pick<Answer, 'endpoint' | 'problem'>[]): readonly string[] {

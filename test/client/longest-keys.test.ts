@@ -24,7 +24,7 @@ it('takes a lock with the longest name, and names the limit for a longer one', a
   const client = (await startStore()).connect();
   const name = 'n'.repeat(LIMITS.lockNameBytes);
   await (await client.lock(name)).release();
-  await expect(client.lock(name.padEnd(LIMITS.keyBytes, 'n'))).rejects.toThrow(`may take ${LIMITS.lockNameBytes} bytes`);
+  await expect(client.lock(name.padEnd(LIMITS.keyBytes, 'n'))).rejects.toThrow(`is limited to ${LIMITS.lockNameBytes} bytes`);
 });
 
 it('names the limits of a transaction in words', async () => {

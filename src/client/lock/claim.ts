@@ -42,7 +42,7 @@ export async function putClaim(
   const request = { compare: [{ key, exists: false }], success: [{ put: key, value, lease }, read], failure: [read] };
   const explain = (error: unknown): never => {
     if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE' || Buffer.byteLength(key) <= LIMITS.keyBytes) throw error;
-    throw new RpcError('TOO_LARGE', { detail: `the name of a lock or election may take ${LIMITS.lockNameBytes} bytes` });
+    throw new RpcError('TOO_LARGE', { detail: `the name of a lock or election is limited to ${LIMITS.lockNameBytes} bytes` });
   };
   const stored = (await kv.transaction(request, { signal }).catch(explain)).results.at(-1)?.kvs?.[0];
   return stored?.lease === lease.id ? stored : null;
@@ -81,7 +81,7 @@ export async function findPrevious(
 }
 
 export function lossOf({ key }: Claim): string {
-  return `the claim ${key} has ended: its lease is gone, or its key was deleted or overwritten`;
+  return `the claim ${key} was lost: its lease is gone, or its key was deleted or overwritten`;
 }
 
 /** Resolves when a claim that was intact at `revision` is deleted or detached from its lease. */

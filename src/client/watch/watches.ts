@@ -84,7 +84,7 @@ export class Watches {
         [...this.router.nodes].map(async (node) => [node, await this.#revisionOf(node)] as const),
       );
       for (const [node, revision] of applied) {
-        if (behind.get(node) === revision) this.router.leave(node, 'it does not keep up with the cluster');
+        if (behind.get(node) === revision) this.router.leave(node, 'it is lagging behind the cluster');
       }
       behind = new Map(applied.filter(([, revision]) => revision < committed));
     }

@@ -47,7 +47,7 @@ export class WriteOrder {
   enter(footprint: Footprint): Place {
     const earlier = this.#findEarlier(footprint);
     if (earlier.size > 0 && this.#waiting >= MAX_WAITING) {
-      const detail = `${MAX_WAITING} writes of this client wait for earlier ones to the same keys. Await them, or pass { ordered: false }.`;
+      const detail = `${MAX_WAITING} writes of this client are waiting for earlier writes to the same keys. Await them, or pass { ordered: false }.`;
       throw new RpcError('OVERLOADED', { detail });
     }
     const write: Write = { footprint, later: [], earlier: earlier.size, hasLeft: false, start: null };

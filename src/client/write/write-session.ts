@@ -71,7 +71,7 @@ export class ClientWriteSession {
 
   async #room(deadline: ClientCallDeadline): Promise<void> {
     if (this.#waiting.length >= LIMITS.proposalQueue) {
-      throw new RpcError('OVERLOADED', { detail: `Over ${LIMITS.proposalQueue} writes of this client wait for their turn.` });
+      throw new RpcError('OVERLOADED', { detail: `More than ${LIMITS.proposalQueue} writes of this client are queued.` });
     }
     let wake = (): void => undefined;
     const room = new Promise<void>((resolve) => {
