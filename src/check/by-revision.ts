@@ -278,7 +278,7 @@ class Replay {
   #blame(operation: RecordedOperation, key: string, known: Known): ConsistencyViolation {
     const state = formatModelState([[key, known.value]]);
     const by = known.last === null ? 'from the beginning' : `since ${describeOperation(known.last)}`;
-    const text = `${describeOperation(operation)}: by the revisions ${state} ${by}`;
+    const text = `${describeOperation(operation)}: according to the revisions, ${state} ${by}`;
     return violation('revision-replay', text, known.last === null ? [operation] : [operation, known.last]);
   }
 }

@@ -79,11 +79,10 @@ function operationOf(line: string): RecordedOperation {
   const outcome = outcomeOf(fields['outcome']);
   const call = time(fields['call'], 'call');
   const ended = fields['return'] === null || fields['return'] === undefined ? null : time(fields['return'], 'return');
-  if (ended === null && outcome !== 'unknown')
-    throw new Error(`an operation with outcome "${outcome}" needs its time of "return"`);
+  if (ended === null && outcome !== 'unknown') throw new Error(`an operation with outcome "${outcome}" needs a "return" time`);
   if (ended !== null && ended < call) throw new Error('"return" is before "call"');
   const { process } = fields;
-  if (typeof process !== 'string' && typeof process !== 'number') throw new Error('"process" must be a text or a number');
+  if (typeof process !== 'string' && typeof process !== 'number') throw new Error('"process" must be a string or a number');
   return {
     process: String(process),
     call,
@@ -158,7 +157,7 @@ function createTransactionAction(fields: Fields, result: Fields | null): Recorde
   const { length } = succeeded ? success : failure;
   const results = resultsOf(result);
   if (results.length !== length)
-    throw new Error(`"result.results" must have one element for each of the ${length} steps that were carried out`);
+    throw new Error(`"result.results" must have one element for each of the ${length} steps that ran`);
   return { op: 'txn', compare, success, failure, result: { succeeded, results } };
 }
 
@@ -231,14 +230,14 @@ function optional<T>(value: unknown, read: (value: unknown) => T): T | null {
 }
 
 function text(value: unknown, name: string): string {
-  if (typeof value !== 'string') throw new Error(`"${name}" must be a text`);
+  if (typeof value !== 'string') throw new Error(`"${name}" must be a string`);
   return value;
 }
 
 /** An absent field is an error: it may be a forgotten value, not an absent key. */
 function textOrNull(value: unknown, name: string): string | null {
   if (value === null || typeof value === 'string') return value;
-  throw new Error(`"${name}" must be a text or null`);
+  throw new Error(`"${name}" must be a string or null`);
 }
 
 function flag(value: unknown, name: string): boolean {

@@ -106,8 +106,8 @@ function judge(
   };
   if (value !== null && writer === undefined) {
     const failed = of.failedWriters.get(value);
-    if (failed === undefined) return violation('never-written', `nobody ever wrote ${formatModelValue(value)}`, []);
-    return violation('failed-write-seen', `${describeOperation(failed)} had been reported as not done`, [failed]);
+    if (failed === undefined) return violation('never-written', `no operation wrote ${formatModelValue(value)}`, []);
+    return violation('failed-write-seen', `${describeOperation(failed)} had been reported as failed`, [failed]);
   }
   if (value !== null && writers.every(({ call }) => call > latestEffectMicros(by))) {
     const others = writer === undefined ? [] : [writer];
@@ -117,7 +117,7 @@ function judge(
   if (by.stale || writers.length > (value === null ? 0 : 1)) return null;
   const change = finder.endedFirstAfter(writer === undefined ? Number.NEGATIVE_INFINITY : latestEffectMicros(writer));
   if (change === null || latestEffectMicros(change) >= by.call) return null;
-  const what = value === null ? 'had already made the key exist, and nothing deletes it' : 'had already replaced it';
+  const what = value === null ? 'had already created the key, and no operation deletes it' : 'had already replaced it';
   return violation('overwritten', `${describeOperation(change)} ${what}`, writer === undefined ? [change] : [change, writer]);
 }
 
@@ -155,7 +155,7 @@ function impossibleAnswer(operation: RecordedOperation): ConsistencyViolation | 
 
 function casProblem({ expect, value, result }: RecordedOperation & { op: 'cas' }): string | null {
   if (result?.current === undefined) return null;
-  if (result.swapped) return result.current === value ? null : 'it swapped, but the value is another';
+  if (result.swapped) return result.current === value ? null : 'it swapped, but reported a different value';
   return result.current === expect ? 'it was refused although the value was the expected one' : null;
 }
 

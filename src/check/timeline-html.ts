@@ -55,13 +55,13 @@ function renderChart(report: LinearizabilityReport): string {
   const order =
     culprit === null
       ? ''
-      : `The longest order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations; then ${formatModelState(layout.state)}. `;
+      : `The longest valid order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations; then ${formatModelState(layout.state)}. `;
   const hidden = layout.hidden > 0 ? `${layout.hidden} more operations on the same keys are not shown. ` : '';
   return `<h2>What is wrong</h2>
 <ol>
 ${violations}
 </ol>
-<p>${escapeHtml(order)}Numbers are places in that order, letters have none; red is the contradiction, a dashed bar never ended. ${hidden}Time runs
+<p>${escapeHtml(order)}Numbers are positions in that order, and letters mark operations without one. Red marks the contradiction, and a dashed bar is a call that never returned. ${hidden}Time runs
 to the right, one column for all calls up to the next return.</p>
 <figure>${drawing(layout, marks)}</figure>
 <table>

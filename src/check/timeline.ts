@@ -85,11 +85,12 @@ function legend(report: LinearizabilityReport, { bars, hidden, state }: Timeline
   const others = bars.flatMap((bar, at) => (bar.place === null ? [line(at, bar)] : []));
   if (culprit !== null) {
     lines.push(
-      `The longest order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations${placed.length > 0 ? ', of them' : ''}`,
+      `The longest valid order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations${placed.length > 0 ? ', including' : ''}`,
     );
     lines.push(...placed, escapeForTerminal(`and then ${formatModelState(state)}`));
   }
-  if (others.length > 0) lines.push(culprit === null ? 'They contradict each other' : 'No place was found for', ...others);
+  if (others.length > 0)
+    lines.push(culprit === null ? 'These operations contradict each other' : 'No valid position exists for', ...others);
   if (hidden > 0) lines.push(`${hidden} more operations on the same keys are not shown.`);
   return lines;
 }

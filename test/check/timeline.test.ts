@@ -32,12 +32,12 @@ c1  |----1-----|                                |====!A====|
 c2  |--------------------------2---------------------------|
 c3                        |----3-----|
 
-The longest order has 3 of 4 operations, of them
+The longest valid order has 3 of 4 operations, including
   1  c1 put "x" = "1"
   2  c2 put "x" = "2"
   3  c3 get "x" -> "2"
 and then "x" = "2"
-No place was found for
+No valid position exists for
 ! A  c1 get "x" -> "1"
 `);
   });
@@ -104,7 +104,7 @@ describe('the page', () => {
     expect(page).not.toMatch(/<script|src=|href=|url\(|@import/);
     expect(page.match(/<rect/g)).toHaveLength(4);
     expect(page.match(/class="guilty"/g)).toHaveLength(2);
-    expect(page).toContain('The longest order has 3 of 4 operations');
+    expect(page).toContain('The longest valid order has 3 of 4 operations');
   });
 
   it('of a history that passes has the verdict and no timeline', () => {
