@@ -92,7 +92,10 @@ describe('a cluster on the command line', () => {
       /^demo {2}3\/3 up {2}T\d+ {2}n\d leads {2}version \d\S+\nNODE /,
     );
     expect((await json('ls')).json).toMatchObject({ clusters: [{ name: 'demo', nodes: [{ id: 'n1', state: 'up' }, {}, {}] }] });
-    expect(await run(['rm', '--cluster', 'demo', '--yes'])).toMatchObject({ exit: 1, err: expect.stringMatching(/still run/) });
+    expect(await run(['rm', '--cluster', 'demo', '--yes'])).toMatchObject({
+      exit: 1,
+      err: expect.stringMatching(/still has running nodes/),
+    });
     expect(await run(['put', 'k', 'v', '--cluster', 'demo'])).toMatchObject({ exit: 0 });
     expect((await json('stop', '--cluster', 'demo')).json).toEqual({ cluster: 'demo', stopped: ['n1', 'n2', 'n3'] });
     expect((await run(['get', 'k', '--cluster', 'demo', '--deadline', '1s'])).exit).toBe(4);
@@ -256,7 +259,7 @@ describe('a cluster on the command line', () => {
     expect(await run(['config', 'keys.undo', 'Z,Ctrl-X'])).toEqual({ exit: 0, out: '', err: '' });
     const taken = await run(['config', 'keys.heal-all', 'Z']);
     expect(taken.exit).toBe(2);
-    expect(taken.err).toContain('Z is in use: "undo" has it in Cluster');
+    expect(taken.err).toContain('Z is already bound to "undo" in Cluster');
     expect((await json('config', 'keys')).json).toMatchObject({ 'keys.undo': 'Z,Ctrl-X', 'keys.heal-all': 'H' });
     expect((await json('config')).json).toMatchObject({ keys: { undo: 'Z,Ctrl-X' } });
     expect((await run(['config', 'keys.undoo', 'y'])).err).toContain('undo');

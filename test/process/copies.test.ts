@@ -72,7 +72,7 @@ describe.each(['running', 'stopped'])('a copy of a %s cluster', (state) => {
     expect(await city(copy)).toBe('Oslo');
     await put(copy, 'Rome');
     expect([await city(home), await city(copy)]).toEqual(['Oslo', 'Rome']);
-    await expect(assignNewClusterIdentity({ home: copy.path })).rejects.toThrow(/still run/);
+    await expect(assignNewClusterIdentity({ home: copy.path })).rejects.toThrow(/still has running nodes/);
     await stopCluster({ home: home.path });
     expect(await states(copy.path)).toEqual(['up']);
     await stopCluster({ home: copy.path });

@@ -107,7 +107,9 @@ describe('a node that comes back with other data than it had', () => {
       await lead(damaged);
       const { code, out } = await run('refill', sound, '--yes');
       expect(code, out).toBe(1);
-      expect(out).toContain(`those of ${damaged} are damaged. Let ${sound} lead (transfer ${sound}), then refill ${damaged}.`);
+      expect(out).toContain(
+        `the data of ${damaged} is damaged. Make ${sound} the leader (transfer ${sound}), then refill ${damaged}.`,
+      );
     }
     await lead(sound);
     const { code, out } = await run('refill', damaged, '--yes');
@@ -126,7 +128,7 @@ describe('a node that comes back with other data than it had', () => {
     await stopNode(dir, away);
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => driver.close());
-    const words = `2 nodes other than ${odd} must run and have all that is committed, and only ${leader} has`;
+    const words = `2 nodes other than ${odd} must be running and have all committed entries, and only ${leader} has`;
     await expect(driver.act({ type: 'refill', node: odd })).rejects.toThrow(words);
     expect((await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data'))).toEqual(['data']);
     await until(async () => ((await client.status(odd)).keys === 1 ? true : null));

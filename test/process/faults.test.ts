@@ -38,7 +38,7 @@ describe('faults on processes', () => {
     expect(driver.status().faults).toMatchObject([{ id, kind: 'kill', command: 'kill n2', nodes: ['n2'], owner: 'cli' }]);
     await expect(driver.act({ type: 'kill', nodes: [n2], forMs: null })).rejects.toThrow('n2 is down already.');
     await expect(driver.act({ type: 'resume', nodes: [n2] })).rejects.toThrow(/n2 is down: there is nothing to resume/);
-    await expect(driver.act({ type: 'heal', fault: 700 })).rejects.toThrow(`There is no active fault 700; active are ${id}.`);
+    await expect(driver.act({ type: 'heal', fault: 700 })).rejects.toThrow(`There is no active fault 700; active faults: ${id}.`);
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({ text: 'healed kill n2', fault: null });
     expect(await stateOf(dir, n2)).toBe('up');
     expect(driver.status().faults).toEqual([]);
@@ -209,7 +209,7 @@ describe('a cluster known by its urls', () => {
     expect([...driver.capabilities].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership']);
     const leader = await until(() => driver.status().leader);
     await driver.kv.put('a', '1');
-    await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(/need its folder/);
+    await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(/need the cluster's folder/);
     await killNode(dir, leader);
     await until(() => (driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null));
     await until(() => driver.status().leader);

@@ -24,7 +24,7 @@ describe('a value of almost 1 MiB', () => {
     const large = 'x'.repeat(1_048_576);
     await expect(client.cas('log', large, large)).rejects.toMatchObject({
       kind: 'TOO_LARGE',
-      message: expect.stringContaining('together'),
+      message: expect.stringContaining('in total'),
     });
     expect((await client.put('after', 'y')).revision).toBe(revision + 1);
   });

@@ -81,8 +81,8 @@ describe('a local cluster', () => {
       await startCluster({ home: home.path, count: 3 }),
       await startCluster({ home: home.path, count: 3, name: 'other' }),
     ];
-    expect(damaged.problems).toEqual([{ node: 'n3', reason: expect.stringMatching(/ended .*both copies of the term/) }]);
-    expect(foreign.problems).toEqual([{ node: 'n1', reason: expect.stringMatching(/ended .*belongs to node n1 of cluster/) }]);
+    expect(damaged.problems).toEqual([{ node: 'n3', reason: expect.stringMatching(/exited .*both copies of the term/) }]);
+    expect(foreign.problems).toEqual([{ node: 'n1', reason: expect.stringMatching(/exited .*belongs to node n1 of cluster/) }]);
   });
 
   // The bug: when one node could not be spawned, the others went on running without an owner.
@@ -112,7 +112,7 @@ describe('a local cluster', () => {
   it('is found by its data when the program that started it was killed before it could note the processes', async () => {
     const { dir, file } = await startCluster({ home: home.path, count: 2 });
     for (const id of ['n1', 'n2']) await rm(clusterFilePaths.process(dir, id));
-    await expect(removeCluster({ home: home.path })).rejects.toThrow(/n1, n2 of 'default' still run/);
+    await expect(removeCluster({ home: home.path })).rejects.toThrow(/'default' still has running nodes: n1, n2/);
     expect((await startCluster({ home: home.path, count: 2 })).launched).toEqual([]);
     expect(await stopCluster({ home: home.path })).toEqual(['n1', 'n2']);
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down']);
@@ -195,13 +195,13 @@ describe('a local cluster', () => {
     const moved = await startCluster({ home: home.path, count: 3 });
     expect(moved.file.nodes[1]?.port).not.toBe(port);
     expect(moved.file.nodes[0]).toEqual(file.nodes[0]);
-    await expect(startCluster({ home: home.path, name: 'fixed', count: 1, basePort: port })).rejects.toThrow(/in use|ended/);
+    await expect(startCluster({ home: home.path, name: 'fixed', count: 1, basePort: port })).rejects.toThrow(/in use|exited/);
   });
 
   it('says with the words of its log why a node ended, and leaves nothing running', async () => {
     const { dir, file } = await createClusterFolder({ home: home.path, count: 3 });
     await chmod(clusterFilePaths.token(dir, 'peer'), 0o644);
-    await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/n\d ended while the cluster was starting.*peer/s);
+    await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/n\d exited while the cluster was starting.*peer/s);
     expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down', 'down']);
   });
 

@@ -36,7 +36,9 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
   const revision = flags.rev;
   const toOutput = isStandardOutputPath(path);
   if (toOutput && (globals.json || io.out.isTTY === true)) {
-    const what = globals.json ? '--json and the backup cannot share standard output' : 'a backup is no text for a terminal';
+    const what = globals.json
+      ? '--json and the backup cannot share standard output'
+      : 'a backup is binary and cannot be written to a terminal';
     throw new UsageError(what, { next: 'name a file' });
   }
   const driver = await io.open(globals, { watch: false });

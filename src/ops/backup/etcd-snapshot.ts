@@ -15,7 +15,9 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
   const [action, path = '-'] = args;
   const file = quoteForPosixShell(path);
   if (action !== 'save')
-    throw new UsageError(`snapshot cannot "${action}"`, { next: 'write snapshot save FILE; etcdutl has status and restore' });
+    throw new UsageError(`unknown action "${action}" for snapshot`, {
+      next: 'write snapshot save FILE; etcdutl has status and restore',
+    });
   const toOutput = isStandardOutputPath(path);
   if (toOutput && (globals.json || io.out.isTTY === true))
     throw new UsageError('a snapshot cannot share standard output with --json or a terminal', { next: 'name a file' });

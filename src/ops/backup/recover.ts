@@ -38,7 +38,11 @@ function isConfirmed(invocation: CliCommandInvocation, plan: ClusterRecoveryPlan
   const { io, globals } = invocation;
   const lines = describePlan(plan);
   if (!globals.json) for (const line of lines) io.err.write(`${line}\n`);
-  return confirmLoss(invocation, globals.json ? lines.join(' ') : 'recover drops the data that was only on the lost disks', name);
+  return confirmLoss(
+    invocation,
+    globals.json ? lines.join(' ') : 'recover discards the data that was only on the lost disks',
+    name,
+  );
 }
 
 function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRecoveryPlan): readonly string[] {
@@ -51,7 +55,7 @@ function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRe
   const loss = losesNothing
     ? `No acknowledged write is lost: each was on ${majority(voters.length)} of ${voters.length} disks.`
     : `Later entries that only ${joinWithConjunction(others)} had are lost. Their number is unknown.`;
-  const choice = `${best.owner.nodeId} has the most: up to entry ${index} of term ${term}, made ${new Date(lastTime).toISOString()}.`;
+  const choice = `${best.owner.nodeId} has the most data: up to entry ${index} of term ${term}, written at ${new Date(lastTime).toISOString()}.`;
   return [...rows, choice, loss];
 }
 

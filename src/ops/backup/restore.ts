@@ -25,7 +25,7 @@ export async function runRestoreCommand(invocation: CliCommandInvocation<'restor
   const { node, out } = invocation.flags;
   if (node.length === 0 && out === null) return restoreHere(invocation);
   if (node.length === 0 || out === null) {
-    throw new UsageError('--node and --out belong together', { next: 'leave both out for a cluster on this machine' });
+    throw new UsageError('--node and --out must be used together', { next: 'leave both out for a cluster on this machine' });
   }
   return restoreForMachines(invocation, node, out);
 }
@@ -54,7 +54,8 @@ async function restoreForMachines(
   out: string,
 ): Promise<number> {
   const { io, globals, args } = invocation;
-  if (args[1] !== undefined) throw new UsageError('the number of nodes is that of --node', { next: `leave out "${args[1]}"` });
+  if (args[1] !== undefined)
+    throw new UsageError('the --node options already set the number of nodes', { next: `leave out "${args[1]}"` });
   const machines = parseMachineAddresses(nodes);
   if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
   const voters = machines.map(({ id }) => id);

@@ -112,7 +112,7 @@ export async function describeServerCertificate(
 async function presentToken({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {
   const connection = await dialNode({ url, token, ca, timeoutMs, onNotification: () => {}, onClose: () => {} });
   connection.close();
-  return 'the token opens the connection';
+  return 'the token is accepted';
 }
 
 async function askNode({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {

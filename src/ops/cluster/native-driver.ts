@@ -267,7 +267,7 @@ export class NativeDriver implements ClusterDriver {
   async #actRemotely(action: ClusterAction): Promise<ClusterActionResult> {
     const remote = this.#remote;
     if (remote === null || (action.type !== 'transfer' && action.type !== 'campaign' && !isMembershipChangeAction(action)))
-      throw new ClusterError('This cluster is known by its urls only: faults and control need its folder.');
+      throw new ClusterError("Faults and process control need the cluster's folder, but only its URLs were given.");
     try {
       if (action.type === 'transfer') return await this.#transfer(remote.admin, action.to);
       if (action.type === 'campaign') return await this.#campaign(remote.admin, action.node);

@@ -20,7 +20,7 @@ export function createWriteProtection({
     pinned:
       pinned === null
         ? null
-        : `${pinned} is read-only by configuration: take it off the list with raftkv-tui config read-only OTHERS; config unset read-only frees all clusters`,
+        : `${pinned} is read-only by configuration. To allow changes, list only the other clusters with raftkv-tui config read-only OTHERS, or clear the list with config unset read-only`,
     get isOpen(): boolean {
       return open;
     },

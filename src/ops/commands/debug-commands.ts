@@ -57,12 +57,15 @@ function defineOnNode(name: 'timeout' | 'nominate', summary: string): CommandSpe
 const AT_COMMAND = defineCommand({
   ...VIRTUAL,
   name: 'at',
-  summary: 'Send a command on keys to this node, once. The node does not forward it.',
-  params: [NODE, { name: 'command', kind: 'text', summary: 'put, get, del and the like', required: true, rest: true }],
-  flags: { consistency: flag.choice('of a read', ['linearizable', 'lease', 'stale']) },
+  summary: 'Send a key command to this node, once. The node does not forward it.',
+  params: [
+    NODE,
+    { name: 'command', kind: 'text', summary: 'a key command, such as put, get or del', required: true, rest: true },
+  ],
+  flags: { consistency: flag.choice('the consistency of a read', ['linearizable', 'lease', 'stale']) },
   examples: ['at n1 put x 1', 'at n3 get x --consistency stale'],
   effect: 'changes',
-  run: () => Promise.reject(new UsageError('at must be typed')),
+  run: () => Promise.reject(new UsageError("at works only on the debugger's command line")),
 });
 
 export const DEBUG_COMMANDS: readonly CommandSpec[] = [
@@ -71,7 +74,7 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
     (args) => ({ type: 'go', unit: 'step', count: countOf(args) }),
   ),
   defineRequest(
-    { name: 'back', summary: 'Take steps and actions back.', params: [COUNT], examples: ['back', 'back 100'] },
+    { name: 'back', summary: 'Undo steps and actions.', params: [COUNT], examples: ['back', 'back 100'] },
     (args) => ({ type: 'go', unit: 'step', count: -countOf(args) }),
   ),
   defineRequest(
@@ -95,8 +98,8 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
     { name: 'next-change', summary: 'Run to the next change of a role, a term or a commit index.', examples: ['next-change'] },
     () => ({ type: 'next-change' }),
   ),
-  defineOnNode('timeout', 'Let the election timeout of a node pass now.'),
-  defineOnNode('nominate', 'Let a node try to win an election, while all other messages wait.'),
+  defineOnNode('timeout', "Make a node's election timeout expire now."),
+  defineOnNode('nominate', 'Make a node run for election, while all other messages wait.'),
   defineRequest(
     {
       name: 'propose',

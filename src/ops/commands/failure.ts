@@ -18,7 +18,7 @@ export interface CommandErrorJson {
 const ADVICE: Partial<Record<ErrorKind, string>> = {
   NO_QUORUM: 'see doctor; a majority of nodes must run and reach each other',
   NOT_LEADER: 'see status, or try again in a moment',
-  OVERLOADED: 'send less at once, or try again in a moment',
+  OVERLOADED: 'send fewer requests at once, or try again in a moment',
   UNAUTHENTICATED: 'check the token file of the cluster',
   FORBIDDEN: 'this needs the admin token of the cluster',
   STORAGE_FULL: 'free space on the disk of the leader: writes then continue',
@@ -30,7 +30,7 @@ const ADVICE: Partial<Record<ErrorKind, string>> = {
 
 /** Advice by the reason of a failure, which takes precedence over that by its kind; null: no advice. */
 const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
-  'over-limit': 'delete keys, or give the nodes more: quotaBytes in node.json, or memory',
+  'over-limit': 'delete keys, raise quotaBytes in node.json, or give the nodes more memory',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
   'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
   'etcd-permission':
@@ -59,7 +59,9 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
   if (error.outcome === 'unknown' && changes) {
     const text = errorText(error);
     if (error.data.reason === 'member-change') return failure(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
-    const message = text.includes('may have been applied') ? text : `${text} It may have been applied, or may be yet.`;
+    const message = text.includes('may have been applied')
+      ? text
+      : `${text} It may have been applied, or may still be applied later.`;
     const first =
       error.data.reason === 'no-session'
         ? READ_FIRST

@@ -22,7 +22,7 @@ export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['leader', 'the current leader'],
   ['followers', 'all nodes except the leader'],
   ['random', 'one of the running nodes'],
-  ['minority', 'the most followers that are still a minority'],
+  ['minority', 'as many followers as a minority can have'],
   ['majority', 'all nodes except the minority'],
   ['selected', 'the nodes selected in the console, else the one under the cursor'],
   ['all', 'every node'],
@@ -38,7 +38,7 @@ export function parseNodeSet(text: string, scope: NodeSelectionContext): readonl
   }
   const ordered = idsOf(scope).filter((id) => chosen.has(id));
   if (ordered.length === 0)
-    throw new UsageError(`"${text}" names no node here`, { next: `the nodes are ${idsOf(scope).join(', ')}` });
+    throw new UsageError(`"${text}" matches no node`, { next: `the nodes are ${idsOf(scope).join(', ')}` });
   return ordered;
 }
 
@@ -118,7 +118,7 @@ function evaluate(name: string, scope: NodeSelectionContext): readonly NodeId[] 
   if (byName !== undefined) return [byName];
   const named = scope.status.nodes.filter((node) => isCalled(node, name));
   if (named.length > 1)
-    throw new UsageError(`"${name}" fits several nodes`, { next: `name one: ${named.map(({ id }) => id).join(', ')}` });
+    throw new UsageError(`"${name}" matches several nodes`, { next: `name one: ${named.map(({ id }) => id).join(', ')}` });
   if (named.length === 1) return named.map(({ id }) => id);
   return evaluateWord(name, scope, ids);
 }

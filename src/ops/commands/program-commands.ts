@@ -18,10 +18,10 @@ export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'propertie
 export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'spreadsheet'] as const;
 export const BENCH_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
 
-const SCREEN_FLAGS = { ascii: flag.switch('draw with plain characters'), theme: flag.choice('colours', THEME_NAMES) };
+const SCREEN_FLAGS = { ascii: flag.switch('draw with ASCII characters only'), theme: flag.choice('colours', THEME_NAMES) };
 const CONSOLE_FLAGS = {
   ...SCREEN_FLAGS,
-  screenReader: flag.switch('sentences and a prompt instead of a drawn screen'),
+  screenReader: flag.switch('print sentences and a prompt instead of drawing a screen'),
   plain: flag.switch('without a terminal: events as text instead of JSON lines'),
 };
 export type ConsoleFlags = FlagValues<typeof CONSOLE_FLAGS>;
@@ -29,15 +29,19 @@ export type ConsoleFlags = FlagValues<typeof CONSOLE_FLAGS>;
 const NODE_FLAGS = {
   heartbeatMs: flag.integer('heartbeat interval of a new cluster (default 50)', LIMITS.minHeartbeatMs, LIMITS.maxHeartbeatMs),
   electionMs: flag.integer(
-    'its election timeout (default 500); longer between distant machines',
+    'election timeout of a new cluster (default 500); raise it for distant machines',
     LIMITS.minElectionMs,
     LIMITS.maxElectionMs,
   ),
-  quota: flag.size('memory for the data of a new cluster, like 512MiB; beyond it, writes are refused'),
+  quota: flag.size('data size limit of a new cluster, such as 512MiB; writes beyond it are refused'),
   leaseReads: flag.switch('allow lease reads in a new cluster (--consistency lease); failover takes longer'),
   etcdApi: flag.switch("also serve etcd's v3 API, on a second port of each node"),
-  etcdPort: flag.integer('that port; consecutive ones on one machine (default: free ports here, 2379 with --node)', 1, 65_526),
-  etcdNoLogin: flag.switch('on that port, every program on this machine may do everything without a login'),
+  etcdPort: flag.integer(
+    'the port for --etcd-api; nodes on one machine use consecutive ports (default: free ports, or 2379 with --node)',
+    1,
+    65_526,
+  ),
+  etcdNoLogin: flag.switch('with --etcd-api: give every program on this machine full access without a login'),
 };
 
 export function nodeSettings({
@@ -70,9 +74,9 @@ export const PROGRAM_COMMANDS = [
     group: 'clusters',
     summary: 'Create or resume a cluster on this machine, and open the console.',
     flags: {
-      detach: flag.switch('no console: print a summary and leave the nodes running'),
+      detach: flag.switch('do not open the console; print a summary and leave the nodes running'),
       engine: flag.choice('run members of etcd, which must be installed, instead of nodes of this store', ['etcd']),
-      traffic: flag.switch('begin with background traffic, as the key t does'),
+      traffic: flag.switch('start with background traffic (the t key in the console)'),
       basePort: flag.integer('the first of consecutive ports (default: free ports, which the cluster then keeps)', 1, 65_535),
       ...NODE_FLAGS,
       snapshotEntries: flag.integer('log entries between snapshots, for a new cluster (default 100,000)', 1, 1e9),
@@ -81,7 +85,7 @@ export const PROGRAM_COMMANDS = [
         0,
         LIMITS.maxHistoryChanges,
       ),
-      operationLog: flag.switch('record disk operations in a new cluster, which fault power-loss needs'),
+      operationLog: flag.switch('record disk operations in a new cluster (needed for fault power-loss)'),
       ...CONSOLE_FLAGS,
     },
     examples: [
@@ -111,21 +115,21 @@ export const PROGRAM_COMMANDS = [
     cluster: 'folder',
     params: [param('[node]', 'a node of the right cluster, if two answer: n2, or n2=host2:7000')],
     group: 'clusters',
-    summary: "Update the folder of init from its running cluster, and copy its tokens to each node's folder.",
+    summary: "Update a folder created by init from the running cluster, and copy its tokens to each node's folder.",
     examples: ['sync --cluster ./prod', 'sync n2 --cluster ./prod'],
     effect: 'changes',
   }),
   program('renew', {
     cluster: 'folder',
     group: 'clusters',
-    summary: "Renew all certificates in the folder of init, the authority's too. No node has to run.",
+    summary: "Renew all certificates in a folder created by init, including the authority's. The nodes need not be running.",
     examples: ['renew --cluster ./prod'],
     effect: 'changes',
   }),
   program('env', {
     cluster: 'folder',
     group: 'clusters',
-    summary: "Print the variables with which etcdctl reaches a cluster that serves etcd's API.",
+    summary: 'Print the environment variables that connect etcdctl to a cluster started with --etcd-api.',
     examples: ['env', 'env --cluster ./prod', 'env --json'],
     effect: 'reads',
   }),
@@ -133,10 +137,10 @@ export const PROGRAM_COMMANDS = [
     cluster: 'folder',
     params: [param('<name>', 'the program that will use it')],
     group: 'clusters',
-    summary: "Issue a certificate with which a client logs in to etcd's API.",
+    summary: "Issue a client certificate for logging in to etcd's API.",
     flags: {
       out: flag.file('the folder for its files; nothing is overwritten (default: the name)', 'dir'),
-      admin: flag.switch('it may also move the leader'),
+      admin: flag.switch('also allow the client to transfer leadership'),
     },
     examples: ['certificate kube-apiserver', 'certificate patroni --cluster ./prod --out tls'],
     effect: 'reads',
@@ -152,7 +156,7 @@ export const PROGRAM_COMMANDS = [
     group: 'clusters',
     summary: 'Open the console on a running cluster, read-only at first. The nodes keep running when it closes.',
     flags: {
-      write: flag.switch('allow changes from the start; the key W does so later'),
+      write: flag.switch('allow changes from the start (the W key in the console)'),
       diagnose: flag.switch('check each step of the connection instead of opening the console'),
       ...CONSOLE_FLAGS,
     },
@@ -182,7 +186,7 @@ export const PROGRAM_COMMANDS = [
     summary: 'Run one node in the foreground, for example on a machine of its own.',
     flags: {
       config: flag.file('the configuration file (JSON)'),
-      newCluster: flag.switch('for the first start of a new cluster, whose data folders are empty'),
+      newCluster: flag.switch('use on the first start of a new cluster, when all data folders are empty'),
       acceptDataLoss: flag.switch('continue with the undamaged part of a log that no other node can repair'),
     },
     examples: ['node --config n1/node.json', 'node --config n1/node.json --new-cluster'],
@@ -250,9 +254,9 @@ export const PROGRAM_COMMANDS = [
     group: 'data',
     summary: 'Import keys from a file. An interrupted import continues where it stopped.',
     flags: {
-      format: flag.choice('the format (default: by name and content)', IMPORT_FORMATS),
+      format: flag.choice("the format (default: detected from the file's name and content)", IMPORT_FORMATS),
       dryRun: flag.switch('write nothing; show the format, the first records and what would change'),
-      prefix: flag.key('put this before every key'),
+      prefix: flag.key('add this prefix to every key'),
       encoding: flag.text('such as gbk or windows-1252 (default: UTF-8 or UTF-16)', 'name'),
       headerRows: flag.integer('rows of titles and headers above the data in CSV or TSV, empty ones not counted'),
       keyColumn: flag.text('the column with the keys (CSV: default key; TSV: the first row is a header)', 'name'),
@@ -281,7 +285,10 @@ export const PROGRAM_COMMANDS = [
     group: 'data',
     summary: 'Export all keys to a file, in byte order, as they are at one revision.',
     flags: {
-      format: flag.choice('the format (default: by name); spreadsheet is CSV whose cells stay text', EXPORT_FORMATS),
+      format: flag.choice(
+        "the format (default: detected from the file's name); spreadsheet is CSV whose cells stay text",
+        EXPORT_FORMATS,
+      ),
       prefix: flag.key('only keys that begin with this'),
       anyRevision: flag.switch('read each page at its newest revision instead of all at one revision'),
     },
@@ -359,14 +366,14 @@ export const PROGRAM_COMMANDS = [
     flags: {
       mix: flag
         .choice(
-          'get is linearizable, lease is a get unless nodes have --lease-reads, range reads 100 keys, mixed is half put and half get',
+          'get is linearizable; lease differs from get only with --lease-reads; range reads 100 keys; mixed is half put and half get',
           BENCH_MIXES,
         )
         .default('put'),
       clients: flag.integer('concurrent operations', 1, 4_096).default(16),
       connections: flag.integer('connections for these operations', 1, 64).default(1),
       readFrom: flag.choice('linearizable reads from the leader, or from all nodes in turn', ['leader', 'any']).default('leader'),
-      rate: flag.integer('operations per second, open loop: latency counts from the due time (default: closed loop)', 1, 1e6),
+      rate: flag.integer('operations per second; latency then counts from the scheduled time (default: no limit)', 1, 1e6),
       seconds: flag.integer('duration of the measurement', 1, 3_600).default(10),
       warmUp: flag.integer('seconds of warm-up before it', 0, 600).default(1),
       valueSize: flag.integer('bytes in each value', 0, LIMITS.valueBytes).default(100),
@@ -410,7 +417,7 @@ export const PROGRAM_COMMANDS = [
       changeMembers: flag.switch('add, remove and move nodes in every seed (default: in a third of them)'),
       distant: flag.switch('put the nodes in distant regions in every seed (default: in 15 % of them)'),
       transactions: flag.switch('use transactions and leases in every seed (default: in a third of them)'),
-      etcdApi: flag.switch("write most of them as the commands of etcd's API, in every seed"),
+      etcdApi: flag.switch("send most transactions and leases as commands of etcd's API, in every seed"),
       givenUp: flag.integer('histories that may stay undecided before the run fails', 0, 1e6).default(0),
       trace: flag.file('write all events of the last seed to a file, one JSON line each'),
     },
@@ -462,7 +469,7 @@ export const PROGRAM_COMMANDS = [
       etcdApi: flag.switch("send the load through etcd's API"),
       console: flag.switch('show the run in the console, in the view Checks; q ends the run'),
       operator: flag.switch(
-        "play the manual's procedures on three machines instead; --seconds, --nodes, --clients and --least do not apply",
+        "test the manual's procedures on three machines instead; --seconds, --nodes, --clients and --least do not apply",
       ),
       steps: flag.integer('with --operator: how many procedures (default 3, or all of --procedures)', 1, 100),
       procedures: flag.text('with --operator, only these: replace, move, restore, recover, …', 'names'),
@@ -486,7 +493,7 @@ export const PROGRAM_COMMANDS = [
     flags: {
       budget: flag.integer('stop after this number of states (default 5000000)', 1, 1e12),
       html: flag.file('also write the drawing to an HTML page'),
-      ascii: flag.switch('draw with plain characters'),
+      ascii: flag.switch('draw with ASCII characters only'),
     },
     examples: ['check history.ndjson', 'check history.ndjson --html culprit.html', 'check - --json < history.ndjson'],
     effect: 'reads',

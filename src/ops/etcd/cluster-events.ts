@@ -82,13 +82,13 @@ export class EtcdClusterEventDetector {
     if (isTransfer) return 'the leadership was transferred to it';
     if (former === null) return '';
     if (node === undefined) return `${former} has left the cluster`;
-    if (node.unknown !== undefined) return `${former} led before, and cannot be asked`;
+    if (node.unknown !== undefined) return `the previous leader ${former} cannot be queried`;
     if (node.state !== 'up') return `${former} does not answer`;
     const syncMs = node.status?.sync.p99Ms ?? 0;
     if (syncMs > SLOW_SYNC_MS) return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
     const uptimeMs = node.status?.uptimeMs ?? 0;
     if (uptimeMs > 0 && uptimeMs < YOUNG_MS) return `${former} was started again`;
-    return `${former} led before and answers now: its messages were late, or it handed over`;
+    return `the previous leader ${former} is reachable, so its messages were late or it transferred leadership`;
   }
 
   #roleEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
@@ -127,7 +127,7 @@ function presenceEvents(old: ObservedNode, now: ObservedNode): readonly Unnumber
     {
       ...base,
       severity: 'warn',
-      text: `does not answer: ${now.silence ?? (now.state === 'paused' ? 'its process is paused' : 'its process does not run')}`,
+      text: `does not answer: ${now.silence ?? (now.state === 'paused' ? 'its process is paused' : 'its process is not running')}`,
     },
   ];
 }

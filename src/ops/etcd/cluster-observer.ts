@@ -241,7 +241,7 @@ export class EtcdClusterObserver {
       status,
       seenAt: performance.now(),
       silence: undefined,
-      unknown: status === null ? 'it tells its status only to administrators' : undefined,
+      unknown: status === null ? 'it reports its status only to administrators' : undefined,
       database: getEtcdMemberDatabaseSize(report),
     });
     // Each member reports the alarms of all. The report with the highest index counts.

@@ -39,7 +39,7 @@ export async function diagnoseEtcdConnection(target: DiagnosedEtcdTarget): Promi
     return await runConnectionChecks(checks, (error) => {
       if (error instanceof Error && 'code' in error) return describeConnectionFailure(url, error);
       const text = reasonOf(classifyEtcdFailure(error, false).error, url);
-      return needsLogin(text) ? `${text}: this cluster wants a user, --user NAME --password-file FILE` : text;
+      return needsLogin(text) ? `${text}: this cluster requires a login; add --user NAME --password-file FILE` : text;
     });
   } finally {
     transport.close();

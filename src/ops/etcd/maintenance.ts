@@ -48,7 +48,7 @@ export async function runEtcdMaintenanceAction(context: MaintenanceContext, acti
       return { text: await disarm(context), fault: null };
     default:
       throw new ClusterError(
-        `There is no ${action.type} for this cluster. On etcd, the faults are kill, pause and restart, for members that start --engine etcd runs.`,
+        `${action.type} is not available for this cluster. On etcd, only kill, pause and restart work, and only on members started by start --engine etcd.`,
       );
   }
 }
@@ -101,7 +101,7 @@ async function findLeader({ observer }: MaintenanceContext): Promise<NodeId> {
 async function compact(context: MaintenanceContext, revision: number | null): Promise<string> {
   const below = revision ?? (await context.caller.call('Range', ANY_READ, { signal: context.signal })).header?.revision;
   await waitFor(context, 'the compaction', change(context, 'Compact', { revision: below, physical: true }, SLOW_CALL));
-  return `compacted: revisions below ${below} are deleted; defragment gives their room back`;
+  return `compacted: revisions below ${below} are deleted; run defragment to free their space`;
 }
 
 /** Waits for a call that may take minutes, and reports meanwhile that it still waits. */
@@ -147,7 +147,7 @@ async function defragment(context: MaintenanceContext, nodes: readonly NodeId[])
       const cause = interruptible.cancelled ? '' : `: ${errorMessageOf(error)}`;
       const isUnknown = error instanceof RpcError && error.outcome === 'unknown';
       const detail = summary(
-        `${node} ${isUnknown ? 'got the request, and may still carry it out' : 'was not defragmented'}${cause}`,
+        `${node} ${isUnknown ? 'received the request, and may still run it' : 'was not defragmented'}${cause}`,
       );
       const lacksQuorum = leader === null && error instanceof RpcError && error.kind === 'NO_QUORUM';
       throw lacksQuorum ? new RpcError('NO_QUORUM', { detail }) : new ClusterError(detail);

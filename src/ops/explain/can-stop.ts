@@ -27,7 +27,7 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
   const reasons = others.filter(({ id }) => !remaining.includes(id)).map((node) => `${node.id} ${describeUnfit(node, leader)}.`);
   const quorum = majority(now.voters.length);
   const verdict = { remaining, quorum, reasons };
-  if (leader === null) return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: no node leads now.` };
+  if (leader === null) return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: there is no leader.` };
   const needed =
     now.quorums.length > 1
       ? 'the change of members needs a majority of both the old and the new voters'
@@ -47,7 +47,7 @@ function describeUnfit(node: ObservedNode, leader: NodeId | null): string {
   if (node.state !== 'up' && node.unknown === undefined) return `is ${node.state}`;
   if (!isReporting(node)) return 'does not answer';
   if (!isServing(node)) return 'does not serve';
-  if (node.status.repairing) return 'has no vote until the leader has filled it';
+  if (node.status.repairing) return 'cannot vote until the leader has restored its log';
   if (hasBlockedDisk(node)) return 'cannot write to its disk';
   return node.status.leader === leader ? 'is still catching up' : 'does not follow the leader';
 }

@@ -59,7 +59,7 @@ function ofDefragmentation(
   const stops = left < quorum ? `; writes stop meanwhile, with only ${left} of ${voters.length} voters left` : '';
   const harm = `${each}${stops}`;
   const skipped = nodes.filter((id) => !order.includes(id)).map((id) => `; ${id} is skipped, since it cannot be asked`);
-  const text = `${harm}${skipped.join('')}; this gives ${formatByteSize(freed)} back`;
+  const text = `${harm}${skipped.join('')}; this frees ${formatByteSize(freed)}`;
   return { level: stops === '' && nodes.length === 1 ? 0 : 1, text, harm };
 }
 

@@ -114,7 +114,7 @@ function findFragmented(nodes: readonly ObservedNode[]): readonly Finding[] {
   if (found.length === 0) return [];
   const freed = found.reduce((sum, { database }) => sum + (database?.allocatedBytes ?? 0) - (database?.usedBytes ?? 0), 0);
   const ids = found.map(({ id }) => id);
-  const text = `Less than half of the database of ${joinWithConjunction(ids)} is in use: ${formatByteSize(freed)} can be given back.`;
+  const text = `Less than half of the database of ${joinWithConjunction(ids)} is in use: ${formatByteSize(freed)} can be freed.`;
   return [
     { kind: 'fragmented', severity: 'warn', nodes: ids, text, evidence: [], remedy: [runCommand('defragment', ids.join(','))] },
   ];

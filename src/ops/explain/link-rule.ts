@@ -23,7 +23,7 @@ export function describeLinkFaultAfterUndo({ former, formerAction: rule }: Activ
   const text =
     cutsLink(rule) && rule.delayMs[1] === 0 && rule.duplicate === 0 ? 'cut' : formatLinkImpairment({ ...rule, bothWays: false });
   if (text === '') return former.command;
-  return former.until === null ? text : `${text}, until its time is up`;
+  return former.until === null ? text : `${text}, until it expires`;
 }
 
 /** Formats the impairment of a link as command flags: `--delay 20ms --drop 10%`. Empty if there is none. */

@@ -21,18 +21,20 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
   const name = action.node ?? 'the new node';
   switch (action.type) {
     case 'add-member':
-      if (action.staysLearner) return harmless(`${name} joins without a vote and stays so`);
+      if (action.staysLearner) return harmless(`${name} joins as a permanent learner, without a vote`);
       if (!doesClusterReportLogEntries(status))
         return harmless(`${name} joins without a vote, until member promote gives it one`);
       return harmless(`${name} joins without a vote until it has caught up; then ${countVoters(status, [...voters, NEW_NODE])}`);
     case 'promote-member':
-      if (voters.includes(action.node)) return harmless(`${name} has a vote already`);
+      if (voters.includes(action.node)) return harmless(`${name} is already a voter`);
       return withQuorum(status, [...voters, action.node], `${name} gets a vote`);
     case 'remove-member': {
       if (!status.nodes.some(({ id }) => id === name)) return harmless(`${name} is not a member`);
       if (voters.length === 1 && voters[0] === name) return harmless(`${name} is the only voter`);
       if (!voters.includes(action.node)) return harmless(`${name} has no vote: the quorum stays as it is`);
-      const handover = doesClusterReportLogEntries(status) ? 'hands over first' : 'leaves, so writes pause for an election';
+      const handover = doesClusterReportLogEntries(status)
+        ? 'transfers leadership first'
+        : 'leaves, so writes pause for an election';
       const first = status.leader === action.node ? `${name} leads and ${handover}` : `${name} leaves`;
       return withQuorum(
         status,
@@ -69,5 +71,5 @@ function countVoters(status: ClusterStatus, voters: readonly NodeId[]): string {
   const after = { ...now, all: [...now.all, NEW_NODE], running: new Set([...now.running, NEW_NODE]), voters, quorums: [voters] };
   const [had, has] = [Math.max(0, countTolerated(now)), Math.max(0, countTolerated(after))];
   const count = `${formatCountWithNoun(voters.length, 'voter')}, quorum ${majority(voters.length)}`;
-  return `${count}: ${formatTolerated(has)} (${had === has ? 'as now' : `now ${had}`})`;
+  return `${count}: ${formatTolerated(has)} (${had === has ? 'unchanged' : `now ${had}`})`;
 }

@@ -24,13 +24,13 @@ const previous = ({ fields }: Context): string => entry(fields['prevLogIndex'], 
 const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   accepted: ['accepted', 'plain', (c) => `${c.to} accepts it.`],
   malformed: ['ignored', 'bad', (c) => `${c.to} ignores it: no correct peer sends such a message.`],
-  'empty-disk': ['ignored', 'bad', (c) => `${c.to} ignores it: its disk is empty, and it takes no part yet.`],
+  'empty-disk': ['ignored', 'bad', (c) => `${c.to} ignores it: its disk is empty, and it does not participate yet.`],
   'older-term': [
     'rejected: old term',
     'bad',
     (c) => `${c.to} rejects it: it is in term ${c.receiver.term}, which is newer (§5.1).`,
   ],
-  'other-role': ['ignored', 'plain', (c) => `${c.to} ignores it: in its present role it waits for no such message.`],
+  'other-role': ['ignored', 'plain', (c) => `${c.to} ignores it: it does not expect this message in its current role.`],
   granted: [
     'granted',
     'good',
@@ -151,7 +151,7 @@ export function outcomeOf({ end }: Pick<MessageRow, 'end'>): { readonly word: st
 }
 
 export function explainOutcome({ end, message: { from, to, kind, fields } }: Pick<MessageRow, 'end' | 'message'>): string {
-  if (end === null) return `${to} has not reported it: it is on its way or lost, or was not traced there.`;
+  if (end === null) return `${to} has not reported it: it is in flight, was lost, or was not traced there.`;
   if (end.type === 'dropped') return `Dropped: ${lookUp(DROPS, end.reason) ?? end.reason}.`;
   const context = { from, to, fields, receiver: end.receiver, vote: kind.startsWith('pre-') ? 'pre-vote' : 'vote' };
   return lookUp(VERDICTS, end.verdict)?.[2](context) ?? `${to} reports: ${end.verdict}.`;

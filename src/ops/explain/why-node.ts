@@ -26,7 +26,7 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   const stopped = explainStoppedNode(context, node);
   if (stopped !== null) return [...whyStopped(context, node, stopped), ...divergenceLines(context, node)];
   if (node.silence !== undefined)
-    return [`${id} runs, since its peers hear it, but it cannot be asked from here: ${node.silence}.`];
+    return [`${id} is running, since its peers hear it, but it cannot be asked from here: ${node.silence}.`];
   if (node.status === null) return [`${id} runs but has not answered yet.`];
   // The finding about its data says more than its role.
   if (node.status.divergence?.stopped === true || node.status.halted !== undefined) return [];
@@ -62,7 +62,7 @@ function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped:
       ? 'what it missed'
       : `the ${formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
   if (node.unknown !== undefined) return [`${node.id}: ${stopped}.`];
-  const lacks = behind > 0 && leader !== null ? `${leader.id} sends it ${missed}` : 'it continues where it was';
+  const lacks = behind > 0 && leader !== null ? `${leader.id} sends it ${missed}` : 'it continues where it left off';
   return [`${node.id}: ${stopped}.`, `When it ${node.silence === undefined ? 'runs' : 'answers'} again, ${lacks}.`];
 }
 

@@ -9,15 +9,14 @@ const REASONS: Partial<Record<ErrorKind, string>> = {
   UNKNOWN_OUTCOME:
     'It was sent, but no reply came in time. If the leader lost its majority, the write may still be committed later, or be deleted from the log. retry sends it again under the same number, so it is never applied twice.',
   SESSION_EXPIRED: 'The cluster no longer remembers that number, so it cannot tell whether it was applied. Read the key.',
-  OVERLOADED: 'The queue of the node was full, so it refused the request at once. Nothing was done.',
+  OVERLOADED: "The node's queue was full, so it refused the request at once. Nothing was done.",
   STORAGE_FULL:
-    'The disk of the leader is full, or the data have reached a limit. It accepts only reads and deletes until there is free space, or until another node leads. Nothing was done.',
-  UNAUTHENTICATED: 'The token is not that of this cluster. Nothing was done.',
-  FORBIDDEN: 'This needs the token of an administrator, or the node belongs to another cluster. Nothing was done.',
-  TOO_LARGE: 'A key may have 1,024 bytes and a value 1 MiB. Nothing was done.',
-  LEASE_NOT_FOUND:
-    'Its owner revoked the lease, or did not keep it alive in time. Keys that were put with it are deleted. Nothing was done.',
-  SHUTTING_DOWN: 'The node that was asked is ending. Nothing was done; another will answer.',
+    "The leader's disk is full, or the data has reached a limit. It accepts only reads and deletes until there is free space or a new leader. Nothing was done.",
+  UNAUTHENTICATED: 'The token does not belong to this cluster. Nothing was done.',
+  FORBIDDEN: 'This needs the admin token, or the node belongs to another cluster. Nothing was done.',
+  TOO_LARGE: 'A key is limited to 1,024 bytes and a value to 1 MiB. Nothing was done.',
+  LEASE_NOT_FOUND: 'The lease was revoked or has expired, and its keys were deleted. Nothing was done.',
+  SHUTTING_DOWN: 'The node is shutting down. Nothing was done; another node will answer.',
 };
 
 export function explainRefusedRequest(context: ExplanationContext): readonly string[] {
@@ -27,7 +26,7 @@ export function explainRefusedRequest(context: ExplanationContext): readonly str
   const reason = REASONS[failure.kind];
   if (failure.kind !== 'NO_QUORUM' && failure.kind !== 'NOT_LEADER' && failure.kind !== 'UNKNOWN_OUTCOME')
     return reason === undefined ? [about] : [about, reason];
-  const definite = reason ?? 'No leader with a majority could be found in time, so nothing was proposed: it did not happen.';
+  const definite = reason ?? 'No leader with a majority was found in time, so nothing was proposed and nothing was changed.';
   const well = !listFindings({ ...context, now: context.wall }).some(isOutage);
   const now = well
     ? [`Now ${status.leader ?? 'a node'} leads term ${status.term}: the request would succeed.`]

@@ -11,7 +11,7 @@ export async function runListClustersCommand({ io, globals }: CliCommandInvocati
   });
   const lines =
     rows.length === 0
-      ? ['no clusters here yet; begin with: raftkv-tui start']
+      ? ['no clusters yet; start one with: raftkv-tui start']
       : alignTextColumns([['CLUSTER', 'NODES', 'FOLDER'], ...rows]);
   await printLinesOrJson(io, globals, lines, {
     clusters: clusters.map(({ name, dir, nodes, createdAt, problem }) => ({

@@ -8,7 +8,7 @@ export async function runSeparateCommand(invocation: CliCommandInvocation): Prom
   const { io, globals } = invocation;
   const { dir, file } = await assignNewClusterIdentity(clusterSelectionFromOptions(globals));
   const lines = [
-    `${file.name} is a cluster of its own: new id, new ports, new tokens; the data is as it was`,
+    `${file.name} is now independent: it has a new id, new ports and new tokens, and the same data`,
     ...file.nodes.map(({ id, url }) => `  ${id}  ${url}`),
     `  start:  raftkv-tui start${formatClusterSelectionFlags(invocation)}`,
   ];

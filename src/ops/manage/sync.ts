@@ -43,7 +43,7 @@ export async function runRenew({ io, globals }: CliCommandInvocation): Promise<n
 
 function folderOf({ cluster }: CliCommandInvocation['globals']): string {
   if (isPath(cluster)) return cluster;
-  throw new UsageError('this command updates the folder that init has written', { next: 'name it: --cluster ./prod' });
+  throw new UsageError('this command needs a folder created by init', { next: 'name it: --cluster ./prod' });
 }
 
 function parseContact(text: string): Contact {

@@ -3,7 +3,7 @@
  * does not do it.
  */
 
-export const NO_PARENT_SHELL_MESSAGE = 'There is no shell above this program to go back to.';
+export const NO_PARENT_SHELL_MESSAGE = 'Cannot suspend: there is no parent shell to return to.';
 
 /** Milliseconds to wait for a stop on Ctrl-Z. If the process still runs after twice this time, the stop signal had no effect. */
 const STOP_MS = 50;

@@ -18,7 +18,7 @@ export function parseRepeatCount(
   if (count === undefined || count.quoted || !/^\d+$/.test(count.text)) return null;
   const times = Number(count.text);
   if (times < 1 || times > MAX_COMMAND_REPEATS) {
-    const next = `write a number from 1 to ${MAX_COMMAND_REPEATS}; bench makes more`;
+    const next = `write a number from 1 to ${MAX_COMMAND_REPEATS}; for more, use bench`;
     throw new UsageError(`a command cannot be run ${count.text} times`, { column: count.start, next });
   }
   if (rest.length > 0) return { times, count, rest };

@@ -157,9 +157,9 @@ function extractOutputFormatFlag(
   if (at < 0 || (end >= 0 && end < at)) return { words, form: output?.form() ?? 'simple' };
   if (form === undefined || !isOutputFormat(form.text)) {
     const column = form?.start ?? words[at]?.end ?? null;
-    throw new UsageError('-w needs a form', {
+    throw new UsageError('-w needs a format', {
       column,
-      next: `write -w ${OUTPUT_FORMATS.join(', -w ')}; quote "-w" to say just that`,
+      next: `write -w ${OUTPUT_FORMATS.join(', -w ')}; for the literal text, quote "-w"`,
     });
   }
   return { words: [...words.slice(0, at), ...words.slice(at + 2)], form: form.text };

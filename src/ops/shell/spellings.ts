@@ -62,10 +62,10 @@ const NO_SUCH: readonly (readonly [RegExp, string])[] = [
     /^(incr|decr|incrby|decrby|append|getset)$/,
     'get the value, then cas KEY OLD NEW: it changes nothing if another client was faster',
   ],
-  [/^(multi|exec|discard|eval)$/, "txn carries out several operations as one step: txn 'put a 1' 'put b 2'"],
+  [/^(multi|exec|discard|eval)$/, "txn runs several operations atomically: txn 'put a 1' 'put b 2'"],
   [/^flush(all|db)$/, 'del --all deletes all keys'],
   [/^(monitor|p?subscribe)$/, 'watch --prefix "" shows every change'],
-  [/^endpoint$/, 'endpoint status, endpoint health and status tell of every node'],
+  [/^endpoint$/, 'endpoint status, endpoint health and status show every node'],
   [/^(defrag|bgsave|save)$/, 'nodes take snapshots by themselves; raftkv-tui backup FILE saves all keys'],
 ];
 
@@ -195,9 +195,9 @@ function putOfSet(
     const ttl = `${time}${unit.toLowerCase() === 'ex' ? 's' : 'ms'}`;
     return [replaceWord(first, 'put'), key, value, replaceWord(option, '--ttl'), replaceWord(option, ttl)];
   }
-  throw new UsageError('a key that must not exist cannot get a time to live in one command', {
+  throw new UsageError('a conditional create and a time to live cannot be combined in one command', {
     column: option.start,
-    next: 'lock NAME holds a lock that ends with its holder',
+    next: 'lock NAME takes a lock that expires if its holder dies',
   });
 }
 
@@ -275,7 +275,7 @@ function plainPrefix(pattern: CommandLineWord): readonly CommandLineWord[] {
   const prefix = prefixFromGlobPattern(pattern.text);
   if (prefix !== null) return prefix === '' ? [] : [{ ...pattern, text: prefix, quoted: true }];
   const next = 'write PREFIX*, or the beginning alone; quote a key that has stars in it';
-  throw new UsageError(`the pattern "${pattern.text}" is not understood`, { column: pattern.start, next });
+  throw new UsageError(`unsupported pattern "${pattern.text}"`, { column: pattern.start, next });
 }
 
 const isCursor = (word: CommandLineWord | undefined): boolean => /^\d+$/.test(word?.text ?? '');

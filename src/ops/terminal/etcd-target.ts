@@ -50,7 +50,7 @@ export function completeEtcdUrls(
     if (/^wss?:/.test(given)) return given;
     // The URL is not quoted, since it holds a password.
     if (given.includes('@'))
-      throw new UsageError('a url of etcd takes no user and password', { next: 'give --user NAME --password-file FILE' });
+      throw new UsageError('an etcd URL cannot contain a user or password', { next: 'give --user NAME --password-file FILE' });
     const url = HOST_AND_PORT.test(given) ? `${hasTls ? 'https' : 'http'}://${given}` : given;
     if (isEtcdUrl(url) && URL.canParse(url)) return url;
     throw new UsageError(`${given} is not an endpoint`, { next: 'write HOST:PORT, http://HOST:PORT or https://HOST:PORT' });
@@ -88,7 +88,7 @@ async function readPem(path: string | null, option: string): Promise<string | nu
   if (path === null || path === '') return null;
   const text = await readText(path, option);
   if (text.includes('-----BEGIN ')) return text;
-  throw new UsageError(`${path} is no PEM file`, { next: `${option} takes a file with -----BEGIN …-----` });
+  throw new UsageError(`${path} is not a PEM file`, { next: `${option} takes a file with -----BEGIN …-----` });
 }
 
 async function readPassword(path: string | null): Promise<string | null> {

@@ -106,7 +106,7 @@ async function openEtcdUrls({ caFile, etcd, urls }: ClusterTarget, { watch }: Cl
   const other = urls.find((url) => !isEtcdUrl(url));
   if (other !== undefined) {
     const { UsageError } = await import('../../base/usage-error.ts');
-    throw new UsageError(`${other} is no url of etcd`, {
+    throw new UsageError(`${other} is not an etcd URL`, {
       next: 'name the members of one cluster: http:// and https:// are etcd',
     });
   }

@@ -25,20 +25,20 @@ export interface UserSettings {
 
 export const USER_SETTING_SCHEMAS = {
   theme: { type: 'string', enum: [...THEME_NAMES], summary: `colours of the console: ${THEME_NAMES.join(', ')}` },
-  ascii: { type: 'boolean', summary: 'draw with plain characters: true or false' },
+  ascii: { type: 'boolean', summary: 'draw with ASCII characters only: true or false' },
   mouse: { type: 'boolean', summary: 'true (default): clicks select tabs and rows; false: the terminal selects text' },
   lang: {
     type: 'string',
     enum: [...LESSON_LANGUAGES],
     summary: 'language of lessons: en or zh (default: as $LC_ALL or $LANG says)',
   },
-  cluster: { type: 'string', pattern: '^[a-z0-9][a-z0-9_-]{0,63}$', summary: 'the cluster meant when --cluster is not given' },
+  cluster: { type: 'string', pattern: '^[a-z0-9][a-z0-9_-]{0,63}$', summary: 'the default for --cluster' },
   'read-only': {
     type: 'string',
     pattern: '^[A-Za-z0-9_-][A-Za-z0-9_.-]*(,[A-Za-z0-9_-][A-Za-z0-9_.-]*)*$',
     summary: 'clusters in which this program changes nothing, separated by commas: the names that status and the console show',
   },
-  home: { type: 'string', minLength: 1, summary: 'the folder meant when neither --home nor $RAFTKV_HOME is given' },
+  home: { type: 'string', minLength: 1, summary: 'the default for --home, if $RAFTKV_HOME is not set' },
 } as const;
 
 export const CLI_CONFIG_FILE_BASENAME = 'config';

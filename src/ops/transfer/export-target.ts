@@ -106,9 +106,7 @@ function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
   const settled = (send: (done: (error?: Error | null) => void) => void): Promise<void> =>
     new Promise((resolve, reject) => {
       send((error) =>
-        error
-          ? reject(new Error(signal.aborted ? 'interrupted' : `the reader of the pipe went away (${error.message})`))
-          : resolve(),
+        error ? reject(new Error(signal.aborted ? 'interrupted' : `the reader closed the pipe (${error.message})`)) : resolve(),
       );
     });
   return {

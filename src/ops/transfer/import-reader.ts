@@ -111,7 +111,8 @@ function refuseUnusedOptions(format: ImportFormat, { raw, columns, separator, he
     [separator !== null, ['csv'], '--separator is for CSV'],
   ];
   const broken = rules.find(([isGiven, formats]) => isGiven && !formats.includes(format));
-  if (broken !== undefined) throw new UsageError(broken[2], { next: `this is read as ${format}; --format says otherwise` });
+  if (broken !== undefined)
+    throw new UsageError(broken[2], { next: `the file is read as ${format}; use --format to change that` });
 }
 
 interface Input extends TextEncoding {

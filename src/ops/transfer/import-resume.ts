@@ -41,7 +41,7 @@ export async function loadImportResumeState(
   if (!(await hasImportedWrites(kv, found))) {
     return {
       ...FROM_START,
-      remark: `the cluster does not have what was imported before it stopped ${after}: starting from the beginning`,
+      remark: `the cluster lacks the keys of the import that stopped ${after}: starting from the beginning`,
     };
   }
   const { offset, line, records, witness } = found;

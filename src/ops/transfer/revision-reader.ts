@@ -46,7 +46,7 @@ export async function copyRevision<T>(
 /** Explains the COMPACTED of a copy of the newest revision; null for any other error. */
 export function describeLostRevision(error: unknown): string | null {
   if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') return null;
-  return `no node kept its revision, and more was written meanwhile than the history holds (${error.data.detail ?? error.message})`;
+  return `no node kept its revision, and later writes have pushed it out of the history (${error.data.detail ?? error.message})`;
 }
 
 class RevisionReader {

@@ -53,7 +53,7 @@ describe('backup', () => {
     const always = changingStore(10, (write) => fill(write, 20));
     fill(always.write, 1_500);
     const run = await cli(['backup', file], { cluster: always.cluster });
-    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('is forgotten') });
+    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('is compacted') });
     expect([readFileSync(file).equals(old), readdirSync(dir)]).toEqual([true, ['a.backup']]);
     const piped = await cli(['backup', '-'], { cluster: always.cluster });
     expect(piped).toMatchObject({ exit: 1, err: expect.stringContaining('the backup is incomplete') });
@@ -119,7 +119,7 @@ describe('backup', () => {
     });
     expect(await cli(['backup', '-'], { tty: true })).toMatchObject({
       exit: 2,
-      err: expect.stringContaining('no text for a terminal'),
+      err: expect.stringContaining('cannot be written to a terminal'),
     });
     expect(await cli(['backup', '-', '--json'])).toMatchObject({ exit: 2 });
   });

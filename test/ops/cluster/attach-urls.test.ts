@@ -46,7 +46,7 @@ async function problem(scheme: string, token: string): Promise<string> {
 // The bug: each of these was told as "None of these nodes answers", without a reason.
 it('names the reason for each url', async () => {
   expect(await problem('ws', 'wrong')).toBe(
-    'None of these nodes answers: ws://127.0.0.1:PORT/: refused the connection (HTTP 401): it does not know this token; take the token file of the same cluster',
+    'None of these nodes answers: ws://127.0.0.1:PORT/: refused the connection (HTTP 401): it does not accept this token; use the token file of the same cluster',
   );
   expect(await problem('wss', TOKENS.client)).toMatch(/^None of these nodes answers: wss:.* write ws:\/\/ instead of wss:\/\/$/);
 });

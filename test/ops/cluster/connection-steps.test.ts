@@ -28,7 +28,7 @@ it('finds that there is no such host', async () => {
   expect(await lastStep('ws://no-such-host.invalid:7000')).toMatchObject({
     step: 'address',
     ok: false,
-    text: expect.stringContaining('no host'),
+    text: expect.stringContaining('host name is unknown'),
   });
 });
 

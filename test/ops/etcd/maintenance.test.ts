@@ -54,7 +54,7 @@ describe('defragment', () => {
       if (line.startsWith('still waiting for n1')) interrupt.abort();
     };
     await expect(defragment({ signal: interrupt.signal, onProgress })).rejects.toThrow(
-      /only 1 of 2 members: n2 .*n1 got the request, and may still carry it out/,
+      /only 1 of 2 members: n2 .*n1 received the request, and may still run it/,
     );
   });
 

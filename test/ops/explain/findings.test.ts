@@ -41,7 +41,7 @@ describe('the doctor', () => {
     [
       'busy-node',
       withNode(fakeClusterStatus(5), 'n3', {}, { loopDelay: { p99Ms: 900, maxMs: 1_000 } }),
-      /n3 lacks processor time/,
+      /n3 is short of CPU time/,
       /work/,
     ],
     [

@@ -264,7 +264,7 @@ describe('why a request was refused', () => {
     );
     const text = ask('refused', withNode(status, 'n1', { state: 'down' }), [], { failure });
     expect(text).toContain('put a 1: No leader. (at');
-    expect(text).toContain('it did not happen');
+    expect(text).toContain('nothing was changed');
     expect(text).toContain('There is no leader: 1 of 3 nodes are connected');
   });
 

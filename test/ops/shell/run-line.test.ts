@@ -149,7 +149,7 @@ describe('runLine', () => {
     ['clock n1', /what should the clock do/],
     ['clock n1 --rate 3', /cannot be "3"/],
     ['clock n1 --rate 2x', /cannot be "2x"/],
-    ['stall n1 10ms', /a stall cannot last/],
+    ['stall n1 10ms', /invalid stall time/],
     ['stall n1', /needs TIME/],
     ['kill', /which nodes/],
     ['put k "x', /column 7/],

@@ -121,7 +121,7 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['mget a b', "txn 'get a' 'get b'"],
     ['hset h f v', 'range --prefix P'],
     ['incr k', 'cas KEY OLD NEW'],
-    ['multi', 'txn carries out several operations as one step'],
+    ['multi', 'txn runs several operations atomically'],
     ['flushall', 'del --all'],
     ['monitor', 'watch --prefix "" shows every change'],
     ['keys us[ae]r', 'PREFIX*'],

@@ -30,7 +30,7 @@ describe('the login for etcd', () => {
   it.each([
     ['a user without a password', { ...NONE, user: 'ann' }, /password of ann is missing/],
     ['a certificate without its key', { ...NONE, certFile: 'cert' }, /--cert needs --key/],
-    ['a file that is no certificate', { ...NONE, certFile: 'password', keyFile: 'key' }, /no PEM file/],
+    ['a file that is no certificate', { ...NONE, certFile: 'password', keyFile: 'key' }, /not a PEM file/],
     ['a file that is not there', { ...NONE, certFile: 'missing', keyFile: 'key' }, /--cert: ENOENT/],
   ])('refuses %s', async (_, options, message) => {
     const [certFile, keyFile] = [options.certFile, options.keyFile].map((name) => (name === null ? null : file(name)));

@@ -63,7 +63,7 @@ describe('export of a store that changes', () => {
     writeFileSync(path, 'old');
     const run = await cli(['export', path], { cluster: changing(10, always) });
     expect(run.exit).toBe(1);
-    expect(run.err).toContain('is forgotten');
+    expect(run.err).toContain('is compacted');
     expect([readFileSync(path, 'utf8'), readdirSync(dir)]).toEqual(['old', ['a.ndjson']]);
     const piped = await cli(['export', '-'], { cluster: changing(10, always) });
     expect(piped).toMatchObject({ exit: 1, err: expect.stringContaining('the output is incomplete') });

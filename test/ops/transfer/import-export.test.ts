@@ -105,7 +105,7 @@ describe('import', () => {
       for (let i = 0; i < 20; i += 1) await rebuilt.kv.put(`other${i}`, 'x');
       const run = await cli(['import', path, '--skip-bad'], { cluster: rebuilt, env: env() });
       expect(run.err).toContain(
-        'the cluster does not have what was imported before it stopped after line 10: starting from the beginning',
+        'the cluster lacks the keys of the import that stopped after line 10: starting from the beginning',
       );
       expect(rebuilt.store.size).toBe(30);
     });

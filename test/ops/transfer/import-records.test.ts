@@ -76,7 +76,7 @@ describe('readLines', () => {
       '"key" is not a string',
       'a key has at least one byte',
       'not an object with "key" and "value"',
-      'the key holds half of a surrogate pair',
+      'the key contains a lone surrogate',
       ['good', 'x'],
     ]);
     expect(short(await lines(Buffer.from([0xff, 0x0a, 0x61, 0x09, 0x62]), 'tsv'))).toEqual([
@@ -121,7 +121,7 @@ describe('readJson', () => {
   });
 
   it.each([
-    ['', ['there is nothing in it']],
+    ['', ['the file is empty']],
     ['{"a": 1', ['the file ends in the middle of a JSON document']],
     ['"text"', ['neither an object nor an array']],
     ['{"a": 1} x', [['a', '1'], 'something follows the end of the JSON document']],

@@ -120,7 +120,7 @@ export class FaultController {
     return this.#changing(async (ledger) => {
       if (id !== null && !ledger.faults.some((fault) => fault.id === id)) {
         const active = ledger.faults.map((fault) => fault.id).join(', ');
-        throw new ClusterError(`There is no active fault ${id}${active === '' ? '' : `; active are ${active}`}.`);
+        throw new ClusterError(`There is no active fault ${id}${active === '' ? '' : `; active faults: ${active}`}.`);
       }
       return this.#end(ledger, (fault) => id === null || fault.id === id);
     });
@@ -279,7 +279,7 @@ export class FaultController {
       nodes.map((node) =>
         this.#host.push?.(node, plan).then(
           () => null,
-          (error: unknown) => `${node} could not be told: ${errorMessageOf(error)}`,
+          (error: unknown) => `${node} could not be notified: ${errorMessageOf(error)}`,
         ),
       ),
     );

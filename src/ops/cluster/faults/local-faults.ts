@@ -51,7 +51,7 @@ export async function withLocalFaults<T>(
   work: (faults: FaultController, config: ClusterConfig) => Promise<T>,
 ): Promise<T> {
   const file = await readClusterConfig(dir);
-  if (file === null) throw new ClusterError(`There is no cluster in ${dir} any more.`);
+  if (file === null) throw new ClusterError(`The cluster in ${dir} no longer exists.`);
   const admin = file.engine === 'etcd' ? null : await createLocalClusterClient(dir, file, 'admin');
   try {
     return await work(localFaults(dir, file, owner, admin), file);

@@ -39,7 +39,7 @@ export async function readDiskOperationLog(dir: string, id: string): Promise<Buf
   } catch (error) {
     if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
     throw new ClusterError(
-      `${id} keeps no log of its disk's operations, which the replay of a power loss needs. Start a cluster with: raftkv-tui start --operation-log; or restart ${id}, if its log grew too long.`,
+      `${id} does not log its disk operations, so a power loss cannot be simulated. Start a cluster with: raftkv-tui start --operation-log; or restart ${id}, if its log grew too long.`,
     );
   }
 }

@@ -63,7 +63,7 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
     if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') {
-      throw new ClusterError(`A cluster named '${config.name}' exists already in ${home}.`);
+      throw new ClusterError(`A cluster named '${config.name}' already exists in ${home}.`);
     }
     throw error;
   }

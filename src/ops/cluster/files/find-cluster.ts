@@ -51,7 +51,7 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
   // The error message for an unknown cluster lists other names. It lists none if the folder with all clusters cannot be read.
   const others = await listClusterNames(resolveClustersHome(which)).catch(() => []);
   const more = others.length > MAX_NAMED ? ', …' : '';
-  const here = others.length === 0 ? '' : ` Here are: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
+  const here = others.length === 0 ? '' : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
   const start = hint === '' ? ' Start one' : `${hint} Or start a new cluster`;
   return `There is no cluster '${name}'.${here}${start} with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}`;
 }

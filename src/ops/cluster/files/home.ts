@@ -31,7 +31,7 @@ export function folderHint(name: string): string {
 export function clusterDirPath(home: string, name: string): string {
   if (!isClusterName(name)) {
     throw new ClusterError(
-      `'${name}' is no cluster name: use 1 to 64 lower-case letters, digits, '_' or '-', starting with a letter or digit.${folderHint(name)}`,
+      `'${name}' is not a valid cluster name: use 1 to 64 lower-case letters, digits, '_' or '-', starting with a letter or digit.${folderHint(name)}`,
     );
   }
   return join(home, name);

@@ -19,7 +19,7 @@ export function parseMachineAddresses(texts: readonly string[]): readonly Machin
   const machines = parsed.flatMap(({ result }) => (typeof result === 'string' ? [] : [result]));
   const mistakes = [
     ...parsed.flatMap(({ text, result }) => (typeof result === 'string' ? [`"${text}" ${result}`] : [])),
-    ...duplicatesOf(machines.map(({ id }) => id)).map((id) => `${id} is there twice`),
+    ...duplicatesOf(machines.map(({ id }) => id)).map((id) => `${id} is listed twice`),
     ...duplicatesOf(machines.map(formatHostAndPort)).map((address) => `two nodes have the address ${address}`),
   ];
   if (mistakes.length > 0)
@@ -40,12 +40,12 @@ export function machineOf({ id, url }: { readonly id: string; readonly url: stri
 function parseMachineAddress(text: string): MachineAddress | string {
   const [, id = '', bracketed, plain = '', digits = ''] = /^([^=]*)=(?:\[(.*)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain;
-  if (id === '' && host === '') return /^[^=]+=[^:]+$/.test(text) ? 'has no port' : 'is no NAME=HOST:PORT';
-  if (!NODE_ID.test(id)) return 'has no name that a node can have: letters, digits, _ and -, at most 32';
+  if (id === '' && host === '') return /^[^=]+=[^:]+$/.test(text) ? 'has no port' : 'is not in the form NAME=HOST:PORT';
+  if (!NODE_ID.test(id)) return 'has an invalid node name: use at most 32 letters, digits, _ and -';
   const isHost = bracketed === undefined ? isIP(host) === 4 || HOST_NAME.test(host) : isIP(host) === 6;
-  if (!isHost) return 'has no host name or address';
+  if (!isHost) return 'has an invalid host name or address';
   const port = Number(digits);
-  return port >= 1 && port <= MAX_PORT ? { id, host: host.toLowerCase(), port } : `has no port from 1 to ${MAX_PORT}`;
+  return port >= 1 && port <= MAX_PORT ? { id, host: host.toLowerCase(), port } : `needs a port from 1 to ${MAX_PORT}`;
 }
 
 function duplicatesOf(values: readonly string[]): readonly string[] {

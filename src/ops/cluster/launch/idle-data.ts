@@ -33,6 +33,6 @@ function isHeld(lock: PromiseSettledResult<DirectoryLock> | undefined): boolean 
 function refuseRunning(dir: string, running: readonly string[]): void {
   if (running.length === 0) return;
   throw new ClusterError(
-    `${running.join(', ')} of '${basename(dir)}' still run. Stop them first: ${cliCommandForCluster(dir, 'stop')}`,
+    `'${basename(dir)}' still has running nodes: ${running.join(', ')}. Stop them first: ${cliCommandForCluster(dir, 'stop')}`,
   );
 }

@@ -165,7 +165,7 @@ async function launchNodes(
 async function refuseUnmounted(folder: string): Promise<void> {
   const names = await readdir(folder);
   if (names.includes('data') || names.includes('node.json')) return;
-  throw new ClusterError(`${folder} is empty. Mount its disk, or begin with a new one: mkdir -m 700 '${folder}/data'`);
+  throw new ClusterError(`${folder} is empty. Mount its disk, or start with an empty one: mkdir -m 700 '${folder}/data'`);
 }
 
 function launchError(error: unknown, folder: string): string {
@@ -206,11 +206,11 @@ function withEtcdApi(
 function assertSameSizeAndEngine(dir: string, config: ClusterConfig, options: StartClusterOptions): void {
   if (config.engine !== options.engine?.name) {
     const kind = config.engine === 'etcd' ? 'an etcd cluster' : 'a cluster of this store, not of etcd';
-    throw new ClusterError(`'${config.name}' exists and is ${kind}. Begin another with --cluster NAME.`);
+    throw new ClusterError(`'${config.name}' exists and is ${kind}. Start another with --cluster NAME.`);
   }
   if (options.count === undefined || options.count === config.nodes.length) return;
   throw new ClusterError(
     `'${config.name}' has ${formatCountWithNoun(config.nodes.length, 'node')}, not ${options.count}. Resume it with: ${cliCommandForCluster(dir, `start ${config.nodes.length}`)};` +
-      ` or begin another with --cluster NAME; or delete it with: ${cliCommandForCluster(dir, 'rm')}`,
+      ` or start another with --cluster NAME; or delete it with: ${cliCommandForCluster(dir, 'rm')}`,
   );
 }

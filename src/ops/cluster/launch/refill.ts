@@ -50,7 +50,7 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
     await spawnNodeProcess(dir, node);
   });
   const leader = await waitUntilEqual(options, node, kept);
-  return { text: `filled ${node} again from ${leader}; its old data are in ${kept}`, fault: null };
+  return { text: `refilled ${node} from ${leader}; its old data is in ${kept}`, fault: null };
 }
 
 /** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
@@ -67,7 +67,7 @@ async function waitForOtherNodes({ file, client }: RefillOptions, node: NodeId):
       const have =
         level.length === 0 ? 'none has' : `only ${level.map(({ id }) => id).join(', ')} ${level.length === 1 ? 'has' : 'have'}`;
       throw new ClusterError(
-        `Nothing was changed: ${needed} nodes other than ${node} must run and have all that is committed, and ${have}. See status, and start the others.`,
+        `Nothing was changed: ${needed} nodes other than ${node} must be running and have all committed entries, and ${have}. See status, and start the others.`,
       );
     }
     await sleep(POLL_MS);
@@ -91,18 +91,18 @@ async function waitUntilEqual({ dir, file, client }: RefillOptions, node: NodeId
       // The refilled node has applied the leader's whole log from the beginning, so its state is correct. If it differs from the
       // leader's state, the leader's must be damaged.
       throw new ClusterError(
-        `${node} is filled from the log of ${leader.id} and still has other data: those of ${leader.id} are damaged. Let ${node} lead (transfer ${node}), then refill ${leader.id}. The old data of ${node} are in ${kept}`,
+        `${node} was refilled from the log of ${leader.id} and still differs, so the data of ${leader.id} is damaged. Make ${node} the leader (transfer ${node}), then refill ${leader.id}. The old data of ${node} is in ${kept}`,
       );
     }
     if (own === undefined && (await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
-      throw new ClusterError(`${node} ended while it was filled: ${reason}. Its old data are in ${kept}`);
+      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data is in ${kept}`);
     }
     deadline.update(own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : progressFingerprint(own));
     await sleep(POLL_MS);
   }
   throw new ClusterError(
-    `${node} runs with an empty folder and is not filled yet; status tells how far it is. Its old data are in ${kept}`,
+    `${node} was restarted with an empty folder and is still catching up; status shows its progress. Its old data is in ${kept}`,
   );
 }
 

@@ -14,7 +14,7 @@ export async function findEndedNodes(dir: string, ids: readonly string[]): Promi
   const found = await Promise.all(
     ids.map(async (node) => {
       if ((await findNodeProcess(dir, node)).state !== 'down') return null;
-      return { node, reason: `ended while the cluster was starting: ${await readNodeExitReason(dir, node)}` };
+      return { node, reason: `exited while the cluster was starting: ${await readNodeExitReason(dir, node)}` };
     }),
   );
   return found.filter((node) => node !== null);

@@ -197,7 +197,7 @@ export function describeApplyBacklog({
   appliedIndex,
 }: Pick<MemberStatus, 'commitIndex' | 'appliedIndex'>): string | null {
   const left = Math.ceil((commitIndex - appliedIndex) / MIN_SHOWN_BACKLOG) * MIN_SHOWN_BACKLOG;
-  return left > MIN_SHOWN_BACKLOG ? `applies its log, ${formatWithCommas(left)} entries left` : null;
+  return left > MIN_SHOWN_BACKLOG ? `is applying its log, ${formatWithCommas(left)} entries left` : null;
 }
 
 async function explainMissingLeader(
@@ -210,7 +210,7 @@ async function explainMissingLeader(
   const waits = new Set(repairing.flatMap(({ waitsFor }) => waitsFor ?? []));
   const damaged = repairing.filter(({ waitsFor }) => waitsFor === undefined).map(({ id }) => id);
   const lost =
-    damaged.length === 0 ? [] : [`Logs without a vote until others have given back what was lost: ${damaged.join(', ')}`];
+    damaged.length === 0 ? [] : [`These nodes cannot vote until their lost entries are restored: ${damaged.join(', ')}`];
   const damage = [...waits, ...lost].map((reason) => ` ${reason}.`).join('');
   const { faults } = await readLedger(dir);
   const active = faults.map((fault) => fault.command).join(', ');

@@ -62,8 +62,8 @@ export async function readLiveAccess(dir: string, from: Contact | null = null): 
 
 export function explainNoLeader(answers: readonly Pick<Answer, 'members' | 'status'>[]): string {
   const [named] = answers.flatMap(({ members, status }) => members.filter(({ id }) => id === status.leader));
-  if (named === undefined) return 'No node leads now, so nothing was changed. See status.';
-  return `${named.id} leads but does not answer at ${named.url}, so nothing was changed. If it has yet to move there, stop it first.`;
+  if (named === undefined) return 'There is no leader, so nothing was changed. See status.';
+  return `The leader ${named.id} does not answer at ${named.url}, so nothing was changed. If it has not moved there yet, stop it first.`;
 }
 
 /** Peers correct a wrong address in the log. A sole member has none, so it keeps the one of `urls` at which it answers. */

@@ -73,7 +73,7 @@ async function addLocalMember(control: LocalChangeOptions, action: Change<'add-m
   const where = `${added.id} runs at ${added.url}`;
   if (action.staysLearner) return { text: `${where}; it is a learner without a vote`, fault: null };
   const hasVote = await waitUntilVoter(admin, asNodeId(added.id));
-  const vote = hasVote ? 'has caught up and has a vote' : 'gets its vote once it has caught up; member ls tells';
+  const vote = hasVote ? 'has caught up and has a vote' : 'gets its vote once it has caught up; see member ls';
   return { text: `${where}; it ${vote}`, fault: null };
 }
 
@@ -131,7 +131,7 @@ async function removeLocalMember(control: LocalChangeOptions, action: Change<'re
     admin.replaceMembers(next.nodes);
     const kept = `${clusterFilePaths.node(dir, node)}-removed`;
     await rename(clusterFilePaths.node(dir, node), kept);
-    return { text: `${node} is not a member and has stopped; its data are kept in ${kept} until you delete them`, fault: null };
+    return { text: `${node} is not a member and has stopped; its data is kept in ${kept} until you delete it`, fault: null };
   });
 }
 
@@ -196,7 +196,7 @@ async function choosePort(address: NewMemberAddress): Promise<number> {
 
 async function readFile(dir: string): Promise<ClusterConfig> {
   const file = await readClusterConfig(dir);
-  if (file === null) throw new ClusterError(`There is no cluster in ${dir} any more.`);
+  if (file === null) throw new ClusterError(`The cluster in ${dir} no longer exists.`);
   return file;
 }
 

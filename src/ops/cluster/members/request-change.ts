@@ -48,7 +48,7 @@ export async function requestMembershipChange(
     const isLast = performance.now() > giveUpAt;
     if (leader === null) {
       if (isLast && mayBeDone) throw unknownOutcome();
-      if (isLast) throw new ClusterError('No node leads now, so nothing was changed. See status.');
+      if (isLast) throw new ClusterError('There is no leader, so nothing was changed. See status.');
       await sleep(RETRY_MS);
       continue;
     }
@@ -60,7 +60,7 @@ export async function requestMembershipChange(
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (error.kind === 'METHOD_NOT_FOUND')
-        throw new ClusterError(`${leader.id} leads and runs release 0.1.0, which cannot change members: update it first.`);
+        throw new ClusterError(`The leader ${leader.id} runs release 0.1.0, which cannot change members: update it first.`);
       if (!wasDone && error.data.reason !== undefined && error.data.reason === REFUSAL_WHEN_DONE[method]) return;
       if (!isRetryable(error)) throw error;
       mayBeDone ||= error.kind === 'UNKNOWN_OUTCOME';
@@ -73,7 +73,7 @@ export async function requestMembershipChange(
 const unknownOutcome = (): RpcError =>
   new RpcError('UNKNOWN_OUTCOME', {
     reason: 'member-change',
-    detail: 'No leader has answered in time. The change may have been made.',
+    detail: 'No leader answered in time. The change may have been made.',
   });
 
 /** True if the same membership change may succeed shortly: with another leader, or after the membership change in progress. */

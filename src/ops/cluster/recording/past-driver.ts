@@ -5,7 +5,7 @@ import type { LogRow } from '../../../store/replica/status.ts';
 import type { ClusterActionResult, ClusterDriver, ClusterEvent, ClusterStatus, DriverCapability } from '../driver.ts';
 import { NO_CHANGE, pastClient } from './past-keys.ts';
 
-const NO_KEYS = 'A recording holds no keys and values: they can be read in the present only.';
+const NO_KEYS = 'A recording has no keys or values. Read them from a running cluster.';
 
 export class RecordedClusterDriver implements ClusterDriver {
   readonly capabilities: ReadonlySet<DriverCapability> = new Set();

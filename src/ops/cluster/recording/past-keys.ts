@@ -7,8 +7,8 @@ import { RpcError } from '../../../base/errors.ts';
 import { type CallTable, dispatch, isReadOnly, type RouteOptions } from '../../../client/call.ts';
 import { KvClient } from '../../../client/kv-client.ts';
 
-export const NO_CHANGE = 'This is the past: nothing in it can be changed.';
-const NO_WATCH = 'The past does not change any more: watch works in the present, and history KEY tells what became of a key.';
+export const NO_CHANGE = 'A past state is read-only.';
+const NO_WATCH = 'A past state cannot be watched. Return to live, or use history KEY to see how a key changed.';
 
 /** After this time, a read from any node is repeated with the caller's own options. */
 const ANY_NODE_MS = 1_000;
@@ -30,15 +30,15 @@ export function atRevision(kv: KvClient, at: number): KvClient {
   const pinned = <Params extends { readonly revision?: number | undefined }>(params: Params): Params => {
     const { revision = at } = params;
     if (revision <= at) return { ...params, revision };
-    throw new RpcError('INVALID_PARAMS', { detail: `revision ${revision} was yet to come then; the newest was ${at}` });
+    throw new RpcError('INVALID_PARAMS', { detail: `revision ${revision} did not exist at that time; the newest was ${at}` });
   };
-  return pastClient('Only keys can be read in the past.', {
+  return pastClient('Only keys can be read from a past state.', {
     'kv.get': (params, options) => fromAnyNode(pinned(params), options, (...args) => kv.call('kv.get', ...args)),
     'kv.range': (params, options) => fromAnyNode(pinned(params), options, (...args) => kv.call('kv.range', ...args)),
     'kv.history': (params, options) =>
       fromAnyNode({ ...params, before: asRevision(Math.min(params.before ?? at + 1, at + 1)) }, options, async (...args) => {
         const found = await kv.call('kv.history', ...args);
-        if (found.revision < at) throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is yet to come on that node` });
+        if (found.revision < at) throw new RpcError('INVALID_PARAMS', { detail: `that node has not reached revision ${at}` });
         return { ...found, revision: asRevision(at) };
       }),
   });

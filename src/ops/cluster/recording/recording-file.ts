@@ -80,7 +80,7 @@ function readLine(recording: ClusterRecording, line: string, number: number, onS
 function describeError(error: unknown): string {
   if (!(error instanceof z.ZodError)) return error instanceof Error ? error.message.slice(0, 200) : String(error);
   const [issue] = error.issues;
-  return issue === undefined ? 'it does not fit' : `${issue.path.join('.')}: ${issue.message}`.slice(0, 200);
+  return issue === undefined ? 'invalid format' : `${issue.path.join('.')}: ${issue.message}`.slice(0, 200);
 }
 
 function parsedJson(text: string): unknown {

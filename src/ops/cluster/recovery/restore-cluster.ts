@@ -25,7 +25,7 @@ export async function assertClusterNameFree(which: ClusterSelector): Promise<voi
   const dir = resolveClusterDir(which);
   if ((await listNodeFolders(dir)) === null) return;
   throw new ClusterError(
-    `There is a cluster in ${dir} already. Restore into another with --cluster NAME, or replace it: add --yes.`,
+    `There is already a cluster in ${dir}. Restore into another with --cluster NAME, or replace it: add --yes.`,
   );
 }
 

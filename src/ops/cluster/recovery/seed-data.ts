@@ -56,7 +56,7 @@ export async function writeInitialNodeData(
     const { store, snapshots, recovered } = await open(node, clusterId);
     try {
       const isNew = recovered.hardState.term === 0 && recovered.entries.length === 0 && recovered.snapshot === null;
-      if (!isNew) throw new Error(`${node.dataDir} has data already`);
+      if (!isNew) throw new Error(`${node.dataDir} already has data`);
       const hardState = { term: last.term, votedFor: null, repairFrom: null };
       await append(store, { hardState, entries: [], commit: asLogIndex(0) });
       const configuration = { voters: voters.map(asNodeId), outgoing: [], learners: [] };

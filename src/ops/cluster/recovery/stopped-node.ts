@@ -37,6 +37,6 @@ async function assertStopped(data: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof DirectoryLockHeldError)) throw error;
     const holder = error.pid === null ? 'another process' : `process ${error.pid}`;
-    throw new NodeStillRunningError(`A node runs on ${data} (${holder}). Ask it with status, or stop it first.`);
+    throw new NodeStillRunningError(`A node is running on ${data} (${holder}). Use status to query it, or stop it first.`);
   }
 }

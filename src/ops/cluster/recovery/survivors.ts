@@ -45,15 +45,13 @@ export async function planRecovery(dirs: ReadonlyMap<string, string>, members: r
   }
   if (best === null) {
     const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`\n  ${problem}`]));
-    throw new ClusterError(`No disk has anything left. Only a backup helps: raftkv-tui restore FILE${problems.join('')}`);
+    throw new ClusterError(`No disk has any data left. Restore a backup: raftkv-tui restore FILE${problems.join('')}`);
   }
   const voters = best.configuration?.voters ?? members;
   const whole = nodes.filter(({ id, state }) => state === 'whole' && voters.some((voter) => voter === id));
   if (whole.length >= majority(voters.length)) {
     const names = whole.map(({ id }) => id).join(', ');
-    throw new ClusterError(
-      `Nothing was changed: ${names} ${whole.length === 1 ? 'is' : 'are'} whole, and a majority. The cluster needs no recovery: start it.`,
-    );
+    throw new ClusterError(`Nothing was changed: a majority is intact (${names}). The cluster needs no recovery: start it.`);
   }
   const isJoint = (best.configuration?.outgoing.length ?? 0) > 0;
   const losesNothing = !isJoint && whole.length > voters.length - majority(voters.length);

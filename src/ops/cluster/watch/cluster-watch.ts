@@ -142,7 +142,7 @@ export class ClusterMonitor {
   /** Reads the node processes and the active faults. Never rejects: after an error, the next call tries again. */
   poll(): Promise<void> {
     this.#polling ??= this.#pollAll()
-      .catch((error: unknown) => this.#emit(null, 'note', 'warn', `cannot look at the cluster: ${String(error)}`))
+      .catch((error: unknown) => this.#emit(null, 'note', 'warn', `cannot read the cluster's status: ${String(error)}`))
       .finally(() => {
         this.#polling = null;
       });

@@ -81,7 +81,7 @@ export class LiveClusterChecks {
     const { verdict, detail } = this.#traffic.status();
     if (verdict === 'not-linearizable' && !this.#reportedTraffic) {
       this.#reportedTraffic = true;
-      this.#onBreach(`what this console saw is not linearizable: ${detail}`);
+      this.#onBreach(`the operations of this console are not linearizable: ${detail}`);
     }
     this.#announce();
   }

@@ -159,7 +159,13 @@ export class LiveInvariantMonitor {
    */
   #checkKept({ term, candidate }: Vote, { id, term: now, votedFor }: MemberStatus): void {
     const kept = now > term || (now === term && votedFor === candidate);
-    this.#checker.noted('one-vote', kept, 'a vote that was told is kept', () => ({ id, term, candidate, now, votedFor }));
+    this.#checker.noted('one-vote', kept, 'a node keeps the vote that it has sent', () => ({
+      id,
+      term,
+      candidate,
+      now,
+      votedFor,
+    }));
   }
 
   #reader(id: NodeId): CommittedReader {

@@ -144,7 +144,7 @@ export class LinearizabilityMonitor {
 
   #tooOld(floor: number): void {
     const words = this.#newest === null ? '' : describeOperation(this.#newest);
-    this.#breach(`${words}: an answer that came before it was called had told revision ${floor}`, null);
+    this.#breach(`${words}: an earlier response had already reported revision ${floor}`, null);
     this.#options.onVerdict();
   }
 

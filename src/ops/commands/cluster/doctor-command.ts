@@ -10,7 +10,7 @@ export const DOCTOR_COMMAND = defineCommand({
   name: 'doctor',
   group: 'clusters',
   summary:
-    'List the problems of the cluster with their remedies. Exit 4: it does not serve; 1: another error, or data of etcd were not compared; 0: warnings at most.',
+    "List the cluster's problems and how to fix them. Exit 0: at most warnings; 4: the cluster does not serve; 1: another error, or etcd's data could not be compared.",
   examples: ['doctor'],
   effect: 'reads',
   watches: true,

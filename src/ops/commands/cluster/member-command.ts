@@ -22,7 +22,7 @@ type Change = (typeof CHANGES)[number];
 const EFFECTS: Partial<Record<Change, Effect>> = { ls: 'reads', remove: 'irreversible' };
 
 const FLAGS = {
-  out: flag.file('the folder that init has written, for the folder of the new machine'),
+  out: flag.file("the folder created by init; the new node's folder is written there"),
   learner: flag.switch('the new node never votes'),
   force: flag.switch('even if writes stop'),
 };
@@ -75,7 +75,7 @@ function changeOf(args: Args): Change {
   // The word `list` is accepted for `ls`, since etcdctl uses it.
   const change = typed === 'list' ? 'ls' : typed;
   if (!isChange(change))
-    throw new UsageError(`member cannot "${change}"`, { next: didYouMean(change, CHANGES) ?? CHANGES.join(', ') });
+    throw new UsageError(`unknown action "${change}" for member`, { next: didYouMean(change, CHANGES) ?? CHANGES.join(', ') });
   return change;
 }
 

@@ -25,7 +25,7 @@ const MAX_UNITS = 60;
 export const REFILL_NODE_COMMAND = defineCommand({
   name: 'refill',
   group: 'clusters',
-  summary: 'Copy all data of a node again from the leader: shows what only this node has, asks, keeps its old data.',
+  summary: "Replace a node's data with the leader's. Shows what only that node has, asks first, and keeps the old data.",
   params: [{ name: 'node', kind: 'node', summary: 'a node: n2', required: true }],
   flags: { yes: flag.switch('do not ask') },
   examples: ['refill n2', 'refill n2 --yes'],
@@ -38,7 +38,7 @@ export const REFILL_NODE_COMMAND = defineCommand({
     const { leader, nodes } = driver.status();
     if (leader === null) throw new UsageError('there is no leader to copy the data from', { next: 'see status' });
     if (leader === node)
-      throw new UsageError(`${node} is the leader: its data are the ones to copy`, {
+      throw new UsageError(`${node} is the leader, so it is the source of the data`, {
         next: 'transfer makes another node leader',
       });
     const isUp = nodes.some(({ id, state }) => id === node && state === 'up');

@@ -16,7 +16,7 @@ export const WHY_COMMAND = defineCommand({
       name: 'about',
       kind: 'node',
       summary:
-        'leader, refused, a node, the index of an entry, a term of Raft (topics lists them), or a question for a lesson (default: the most serious problem)',
+        'leader, refused, a node, a log index, a Raft concept (topics lists them), or a question that a lesson answers (default: the most serious problem)',
       required: false,
       isPhrase: true,
       also: new Map([['refused', 'the latest request that was refused here']]),

@@ -228,7 +228,7 @@ function stallTime(text: string): number {
   const ms = parseDuration(text);
   const { minStallMs, maxStallMs } = LIMITS;
   if (ms >= minStallMs && ms <= maxStallMs) return ms;
-  throw new UsageError(`a stall cannot last "${text}"`, { next: `from ${minStallMs}ms to ${maxStallMs / 1_000}s` });
+  throw new UsageError(`invalid stall time "${text}"`, { next: `from ${minStallMs}ms to ${maxStallMs / 1_000}s` });
 }
 
 const heal = defineFault(
@@ -244,7 +244,7 @@ const heal = defineFault(
 const undo = defineFault(
   {
     name: 'undo',
-    summary: 'End the latest fault; a changed link goes back one step.',
+    summary: 'Undo the latest fault, or the latest change to a link.',
     examples: ['undo'],
   },
   () => ({ type: 'undo' }),

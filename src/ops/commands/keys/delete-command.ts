@@ -36,7 +36,7 @@ export const DELETE_COMMAND = defineCommand({
   name: 'del',
   aliases: ['delete'],
   group: 'keys and values',
-  summary: 'Delete a key, or all keys of a range in one revision; exit code 3 when there was none.',
+  summary: 'Delete a key, or all keys of a range in one revision; exit code 3 when nothing matched.',
   params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix', 'from', 'to', 'all'] }],
   flags: FLAGS,
   examples: ['del user:42', 'del user:42 --if-revision 1287', 'del --prefix session:', 'del --from log:2024 --to log:2025'],
@@ -51,7 +51,9 @@ export const DELETE_COMMAND = defineCommand({
     const key = args.values.get('key');
     const range = rangeFromFlags(args);
     if (key !== undefined && range !== null)
-      throw new UsageError('del takes a key or a range', { next: 'write del KEY, del --prefix P, or del --from A --to B' });
+      throw new UsageError('del takes either a key or a range', {
+        next: 'write del KEY, del --prefix P, or del --from A --to B',
+      });
     if (range !== null) return deleteRange(context, args, range);
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
     if (args.flags.inBatches) throw new UsageError('--in-batches is for a range', { next: `write del ${key} alone` });
@@ -69,10 +71,10 @@ function rangeFromFlags(args: Args): KeyRange | null {
   if (args.flags.ifRevision !== null)
     throw new UsageError('--if-revision is for one key', { next: 'write del KEY --if-revision N' });
   if (isAll && Object.keys(bounds).length > 0)
-    throw new UsageError('--all takes no bounds', { next: 'leave --all out to delete these keys only' });
+    throw new UsageError('--all cannot be combined with a range', { next: 'leave --all out to delete these keys only' });
   // `del` refuses a range whose bounds are all empty texts: a script with an empty variable would delete everything.
   if (!isAll && Object.values(bounds).every((bound) => bound === ''))
-    throw new UsageError('an empty bound stands for all keys', { next: 'write del --all to delete them' });
+    throw new UsageError('an empty bound would match all keys', { next: 'write del --all to delete them' });
   return isAll ? { prefix: '' } : bounds;
 }
 
@@ -127,9 +129,9 @@ async function deleteRange(context: CommandContext, args: Args, range: KeyRange)
 function explainTooManyKeys(error: unknown): never {
   if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE') throw error;
   throw new UsageError(
-    `there are more than ${formatWithCommas(LIMITS.changesPerRevision)} keys, and one revision changes no more`,
+    `the range has more than ${formatWithCommas(LIMITS.changesPerRevision)} keys, which is the limit for one revision`,
     {
-      next: 'add --in-batches: other clients may then see a part of the keys deleted',
+      next: 'add --in-batches; other clients may then see the range partly deleted',
     },
   );
 }

@@ -147,7 +147,8 @@ const cas = defineCommand({
     const started = performance.now();
     const absent = args.flags.absent;
     const second = args.values.get('new');
-    if (absent && second !== undefined) throw new UsageError('--absent takes no OLD', { next: 'write cas KEY NEW --absent' });
+    if (absent && second !== undefined)
+      throw new UsageError('OLD cannot be given with --absent', { next: 'write cas KEY NEW --absent' });
     if (!absent && second === undefined)
       throw new UsageError('cas needs NEW', { next: 'write cas KEY OLD NEW, or cas KEY NEW --absent' });
     const value = second ?? getRequiredArgument(args, 'old');
@@ -188,7 +189,7 @@ const retry = defineCommand({
     const started = performance.now();
     const done = await context.driver.kv.retryUnknown(callOptions(context, args));
     if (done === null) {
-      const why = 'there is no write with an unknown result to retry: there was none here, or many writes followed it';
+      const why = 'nothing to retry: no write here had an unknown result, or too many writes have followed it';
       return { lines: [`(error) ${why}`, '  read the key instead'], json: { retried: null }, exit: 1, prose: true };
     }
     const name = RETRIED_WRITES[done.method];

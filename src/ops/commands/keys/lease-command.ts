@@ -97,7 +97,9 @@ function leaseActionOf(args: Args): LeaseAction {
   const own = Object.hasOwn(LEASE_ACTION_ALIASES, typed) ? LEASE_ACTION_ALIASES[typed] : typed;
   const action = LEASE_ACTIONS.find((known) => known === own);
   if (action === undefined)
-    throw new UsageError(`lease cannot "${typed}"`, { next: didYouMean(typed, LEASE_ACTIONS) ?? LEASE_ACTIONS.join(', ') });
+    throw new UsageError(`unknown action "${typed}" for lease`, {
+      next: didYouMean(typed, LEASE_ACTIONS) ?? LEASE_ACTIONS.join(', '),
+    });
   return action;
 }
 
@@ -140,7 +142,7 @@ async function showLease(store: KvClient, id: number, context: CommandContext, a
     raw: withKeys ? keys.map((key) => `${formatTsvRow([key])}\n`).join('') : `${Math.floor(lease.remainingMs)}\n`,
     json: leaseToJson(lease),
     exit: 0,
-    ...(hidden > 0 && { notice: `the first ${keys.length} of ${lease.keyCount} keys: a response takes no more` }),
+    ...(hidden > 0 && { notice: `the first ${keys.length} of ${lease.keyCount} keys; the rest do not fit into one response` }),
   };
 }
 

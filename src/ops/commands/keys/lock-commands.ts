@@ -33,7 +33,7 @@ const PROGRAM: CommandParamSpec = {
   rest: true,
 };
 const FLAGS = {
-  ttl: ttlFlag('release the name this long after its owner dies').default('10s'),
+  ttl: ttlFlag('release the name this long after its owner has died').default('10s'),
   deadline: flag.duration('give up waiting after this time (default: never)'),
   try: flag.switch('do not wait: exit code 4 if the name is taken'),
   leaveBackground: flag.switch('release the name when the program ends, and leave its background processes running'),
@@ -132,7 +132,7 @@ async function reportOwner({ emit }: CommandContext, store: KvClient, name: stri
     const { claims } = await listClaims(store, name, { signal: waiting });
     const [owner] = claims;
     if (owner === undefined || claims.length < 2) return;
-    const text = `waiting for ${name}: ${formatStoredValue(owner.value)} owns it since rev ${owner.createRevision}`;
+    const text = `waiting for ${name}: ${formatStoredValue(owner.value)} has owned it since rev ${owner.createRevision}`;
     await emit?.({ lines: [text], raw: '', json: null, notice: text });
   } catch {
     // Errors while reading the name's owner are ignored: the pending claim reports them.
@@ -153,7 +153,9 @@ async function holdUntilStopped({ emit, signal }: CommandContext, name: string, 
     () => true,
     () => false,
   );
-  const trailer = isReleased ? `${name} is free` : `${name} is free once its time to live is over: the cluster did not answer`;
+  const trailer = isReleased
+    ? `${name} is free`
+    : `${name} will be free when its time to live has passed: the cluster did not answer`;
   return { lines: [], raw: '', json: null, exit: 0, trailer };
 }
 
@@ -243,7 +245,7 @@ export const LOCKS_COMMAND = defineCommand({
 
 function listClaimsOn(name: string, claims: readonly KeyValue[]): CommandResult {
   const rows = claims.map(({ createRevision, lease, value }, at) => [
-    at === 0 ? 'owns it' : `waits, turn ${at}`,
+    at === 0 ? 'owner' : `waiting, position ${at}`,
     formatStoredValue(value),
     String(createRevision),
     String(lease ?? ''),

@@ -74,8 +74,7 @@ export const KEYS_COMMAND = defineCommand({
     // a pattern.
     if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '') return found;
     const prefix = prefixFromGlobPattern(text);
-    if (prefix === null)
-      throw new UsageError(`the pattern "${text}" is not understood`, { next: 'write PREFIX*, or the beginning alone' });
+    if (prefix === null) throw new UsageError(`unsupported pattern "${text}"`, { next: 'write PREFIX*, or the beginning alone' });
     return list(prefix);
   },
 });

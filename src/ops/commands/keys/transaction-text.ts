@@ -90,7 +90,9 @@ export function parseTransactionStatements(statements: readonly string[], store:
         steps.push(parseOperation(statement, store));
       } else if (steps === null) compare.push(comparison);
       else
-        throw new UsageError(`the comparison ${statement} stands behind an operation`, { next: 'write all comparisons first' });
+        throw new UsageError(`the comparison ${statement} must come before the operations`, {
+          next: 'write all comparisons first',
+        });
     }
   }
   if (success.length + failure.length === 0) {
@@ -115,7 +117,7 @@ function parseComparison(statement: string, store: Store): Comparison | null {
   if (target === 'lease' && store.isEtcd && operand !== '0')
     return { key: compared, lease: expect(operator, parseLeaseId(operand, store), statement) };
   if (!/^\d+$/.test(operand))
-    throw new UsageError(`${name}(${compared}) is a number, and "${operand}" is none`, {
+    throw new UsageError(`${name}(${compared}) must be compared with a number, not "${operand}"`, {
       next: `write ${name}(${compared}) = 0`,
     });
   return { key: compared, [target]: expect(operator, Number(operand), statement) };
@@ -130,7 +132,7 @@ function expect<Operand extends string | number>(
   if (operator === '!=') return { not: operand };
   if (operator === '>') return { above: operand };
   if (operator === '<') return { below: operand };
-  throw new UsageError(`${operator} is not known in ${statement}`, { next: 'compare with =, !=, < or >' });
+  throw new UsageError(`unknown operator ${operator} in ${statement}`, { next: 'compare with =, !=, < or >' });
 }
 
 function singleWord(text: string, statement: string): string {
@@ -145,7 +147,7 @@ function parseOperation(statement: string, store: Store): TransactionStep {
   const words = splitCommandLine(statement);
   const [name, ...rest] = words;
   const syntax = OPERATIONS.find((known) => known.name === operationName(name));
-  if (syntax === undefined) throw new UsageError(`a transaction cannot do "${statement}"`, { next: EXAMPLE });
+  if (syntax === undefined) throw new UsageError(`"${statement}" is not allowed in a transaction`, { next: EXAMPLE });
   return syntax.parse(rest, store);
 }
 

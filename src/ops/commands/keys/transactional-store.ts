@@ -13,7 +13,7 @@ export const ttlFlag = (summary: string): OptionalFlag<number> => flag.custom({ 
 export function requireTransactionalStore({ driver, wall }: Pick<CommandContext, 'driver' | 'wall'>): KvClient {
   if (driver.kv.hasTransactions) return driver.kv;
   if (wall === undefined) throw new UsageError('this cluster has no transactions and leases');
-  throw new UsageError('transactions, leases and locks of the past are not recorded', { next: 'Esc returns to the present' });
+  throw new UsageError('transactions, leases and locks are not recorded for past states', { next: 'Esc returns to live' });
 }
 
 /** Returns milliseconds. A bare number counts seconds, as in other tools. Throws UsageError. */
@@ -36,7 +36,7 @@ export function parseLeaseId(text: string, { isEtcd }: Pick<KvClient, 'isEtcd'>)
     const next = Number.isSafeInteger(number)
       ? `in decimal it is ${number}; lease ls lists the leases`
       : 'lease ls lists the leases by their numbers';
-    throw new UsageError(`"${text}" is hexadecimal, as etcdctl prints ids; this store takes decimal ones`, { next });
+    throw new UsageError(`"${text}" is a hexadecimal id, as etcdctl prints it; this store uses decimal ids`, { next });
   }
   if (!(isEtcd ? /^(?!0+$)[\da-f]{1,16}$/i : /^\d+$/).test(text))
     throw new UsageError(`"${text}" is not the id of a lease`, { next: 'lease ls lists the leases' });

@@ -12,12 +12,12 @@ import { defineCommand } from '../command.ts';
 export const PREFIX_USAGE_COMMAND = defineCommand({
   name: 'usage',
   group: 'keys and values',
-  summary: 'Show which prefixes hold the bytes and get the writes, and whose writes they are, the largest first.',
+  summary: 'Show the size, writes and writers of each key prefix, the largest first.',
   params: [{ name: 'prefix', kind: 'key', summary: 'the level below this prefix (default: the first level)', required: false }],
   examples: ['usage', 'usage user:'],
   effect: 'reads',
   run: async ({ driver, signal, wall }, args) => {
-    if (driver.usage === undefined) throw new UsageError('only a running cluster knows who writes', { next: 'attach to one' });
+    if (driver.usage === undefined) throw new UsageError('usage needs a running cluster', { next: 'attach to one' });
     const prefix = args.values.get('prefix') ?? '';
     const report = await driver.usage(prefix, { needsBytes: true, signal });
     return { lines: formatUsage(report, prefix, wall ?? Date.now()), json: { prefix, ...report }, exit: 0 };

@@ -81,7 +81,7 @@ function responseTo(request: ClientRequest, body: string | undefined, url: strin
 export function describeConnectionFailure(url: string, error: unknown): string {
   const code = systemErrorCodeOf(error) ?? '';
   if (/ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/.test(code))
-    return 'the server wants a client certificate of its own authority: --cert FILE --key FILE';
+    return 'the server requires a client certificate signed by its authority: --cert FILE --key FILE';
   const text = describeConnectError(url.replace(/^http/, 'ws'), error).replace(/\bws(s?):\/\//g, 'http$1://');
   return classifyConnectFailure(text) === 'untrusted' ? `${text} with --cacert FILE` : text;
 }
@@ -89,7 +89,7 @@ export function describeConnectionFailure(url: string, error: unknown): string {
 export async function readBody(response: IncomingMessage, { timeoutMs }: Timing): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  const timer = setTimeout(() => response.destroy(new Error(`no end within ${Math.round(timeoutMs)} ms`)), timeoutMs);
+  const timer = setTimeout(() => response.destroy(new Error(`it did not finish within ${Math.round(timeoutMs)} ms`)), timeoutMs);
   try {
     for await (const chunk of response) {
       bytes += chunk.length;

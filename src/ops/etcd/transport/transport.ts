@@ -243,7 +243,7 @@ export class EtcdTransport {
   #findMismatch({ url, memberId }: Address, { header, pageId }: Connection): string | null {
     if (this.endpoints.includes(url)) return null;
     const id = header === null ? pageId : toHex(header.member_id);
-    if (id === null) return 'it tells its id only after a login, and serves neither /debug/vars nor /metrics';
+    if (id === null) return 'it reports its id only after a login, and serves neither /debug/vars nor /metrics';
     return id === memberId ? null : 'another member answers there';
   }
 

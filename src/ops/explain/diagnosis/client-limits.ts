@@ -34,7 +34,7 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
     nodes: [id],
     text: `${id} ${state} ${describeLimit(name, usage)}.`,
     evidence: [
-      `Open ${name}: ${formatWithCommas(used)}${name === 'connections' ? ', with those of admins and of this program' : ''}. Refused since its start: ${formatWithCommas(refused)}.`,
+      `Open ${name}: ${formatWithCommas(used)}${name === 'connections' ? ', including those of admins and of this program' : ''}. Refused since its start: ${formatWithCommas(refused)}.`,
     ],
     remedy: [
       ...(isLocal(cluster)

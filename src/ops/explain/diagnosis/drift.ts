@@ -48,7 +48,7 @@ function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefine
     .join('; ');
   const file = `${cluster.operatorDir}/access.json`;
   const text = `Settings differ: ${values}${home === undefined ? '' : `; ${file} has ${describeSetting(home, name)}`}.`;
-  const evidence = name === 'quotaBytes' ? ['The quota of the leader counts.'] : [];
+  const evidence = name === 'quotaBytes' ? ["The leader's quota applies."] : [];
   const finding = { kind: 'settings', severity: 'warn', nodes: ids, text, evidence } as const;
   // `start` writes each node.json of a local cluster from its cluster.json.
   if (isLocal(cluster)) return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];

@@ -90,7 +90,7 @@ function describeConflict({ id, status: { halted } }: ReportingNode): Finding {
 function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: ReportingNode): Finding {
   const at = halted?.address === undefined ? '' : ` at ${hostOf(halted.address)}`;
   const isOlder = halted?.cause === 'older-disk';
-  const text = `${id} does not serve: its disk is ${isOlder ? 'older than the cluster knows it' : `a second copy of ${id}`}.`;
+  const text = `${id} does not serve: its disk is ${isOlder ? 'out of date' : `a second copy of ${id}`}.`;
   const evidence = [
     `${halted?.peer} ${isOlder ? 'has seen a newer state of that disk' : `was connected to another copy of ${id}`}${at}.`,
     `${id} refills itself once a majority of the other voters runs.`,

@@ -38,7 +38,7 @@ function judgeNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
     return status === null ? { ...finding, kind: 'node-down', severity: 'info', text: `${id} is starting.`, remedy: [] } : null;
   const down = { ...finding, kind: 'node-down', evidence: [...evidence, ...describeMissingEntries(cluster, node)] } as const;
   if (state === 'paused') {
-    const inspect = onMachines(cluster, [id], `look at the process and the disk of ${id}`);
+    const inspect = onMachines(cluster, [id], `check the process and the disk of ${id}`);
     if (silence !== undefined) return { ...down, text: `${id} does not answer: ${silence}.`, remedy: [inspect] };
     return { ...down, text: `${id} is paused.`, nodeState: 'paused', remedy: [runCommand('resume', id)] };
   }
@@ -74,7 +74,7 @@ function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, un
 function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[] {
   const link = reportOn(node, peer.id);
   if (link === undefined) return [];
-  if (reachesHaltedPeer(link)) return [`${node.id} reaches only a process of ${peer.id} that has halted, such as an old copy.`];
+  if (reachesHaltedPeer(link)) return [`${node.id} reaches only a halted process of ${peer.id}, such as an old copy.`];
   const facts = [
     ...(isPeerSilent(link) ? [`has not heard from ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
     ...(link.connected

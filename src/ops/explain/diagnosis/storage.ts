@@ -44,7 +44,7 @@ function findDivergence(cluster: ClusterStatus, { id, status: { divergence } }: 
   }
   const text = divergence.stopped
     ? `${id} does not serve: its data differ from the majority's.`
-    : `${id} has other data than ${others}, and no majority agrees.`;
+    : `The data of ${id} differs from that of ${others}, and no majority agrees.`;
   const evidence = [`Its data after entry ${divergence.index} differ from those of ${others}.`];
   return { ...finding, text, evidence, remedy: [runCommand('refill', id)] };
 }
@@ -57,10 +57,10 @@ function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk } }: Repo
   const text =
     id === cluster.leader || isNeeded
       ? `Writes are refused: the disk of ${id} is full (${fullDisk.dir}).`
-      : `The disk of ${id} is full (${fullDisk.dir}): it takes no new writes.`;
+      : `The disk of ${id} is full (${fullDisk.dir}): it cannot store new writes.`;
   const isStuck = (findLeaderNode(cluster)?.status?.commitWaitMs ?? 0) >= MAX_WAIT_MS;
   const evidence =
-    cluster.leader === null ? [] : [isStuck ? 'Deletes also wait until there is room.' : 'Reads and deletes continue.'];
+    cluster.leader === null ? [] : [isStuck ? 'Deletes also wait until there is free space.' : 'Reads and deletes continue.'];
   const remedy = [onMachines(cluster, [id], `free space on that disk; ${id} continues by itself`)];
   return { kind: 'disk-full', severity: 'error', nodes: [id], text, evidence, remedy };
 }
@@ -123,12 +123,12 @@ function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]):
     const endangers = election !== null && sync.p99Ms > MAX_SYNC_SHARE * election.timeoutMs;
     if (!endangers && (sync.p99Ms <= SLOW_SYNC_MS || sync.p99Ms <= 4 * quickest)) return [];
     const times = Math.round(sync.p99Ms / Math.max(0.1, quickest));
-    const beside = times >= 4 ? `, ${times} times as long as on the quickest node` : '';
+    const beside = times >= 4 ? `, ${times} times as long as on the fastest node` : '';
     const text = `A sync of the log takes ${sync.p99Ms.toFixed(1)} ms on ${id} (p99)${beside}.`;
     const evidence = endangers
       ? [`The election timeout is ${Math.round(election.timeoutMs)} ms: the leader may change without a failure.`]
       : [];
-    const remedy = [onMachines(cluster, [id], `give the data of ${id} a quicker disk, or one of its own`)];
+    const remedy = [onMachines(cluster, [id], `move the data of ${id} to a faster or dedicated disk`)];
     return [{ kind: 'slow-disk', severity: 'warn', nodes: [id], text, evidence, remedy }];
   });
 }

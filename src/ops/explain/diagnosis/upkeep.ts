@@ -49,7 +49,7 @@ function findBusyNodes(context: DiagnosisContext, nodes: readonly ReportingNode[
       ...WARNING,
       kind: 'busy-node',
       nodes: [id],
-      text: `${id} lacks processor time: its event loop is ${Math.round(status.loopDelay.p99Ms)} ms late (p99).`,
+      text: `${id} is short of CPU time: its event loop is ${Math.round(status.loopDelay.p99Ms)} ms late (p99).`,
       remedy: [onMachines(context.status, [id], 'move other work off the machine, or send fewer requests')],
     }));
 }
@@ -105,7 +105,7 @@ function findEvenVoters({ status: cluster }: DiagnosisContext, nodes: readonly R
   const newest = nodes.find(({ id }) => id === cluster.leader) ?? nodes[0];
   const voters = newest?.status.configuration.voters.length ?? 1;
   if (voters % 2 === 1) return [];
-  const text = `${voters} voters survive no more failures than ${voters - 1}, and each write waits for one more.`;
+  const text = `${voters} voters survive no more failures than ${voters - 1}, and each write needs one more acknowledgement.`;
   const remedy = [isLocal(cluster) ? runCommand('member', 'add') : byHand('add a member, or remove one')];
   return [{ ...WARNING, kind: 'even-voters', nodes: [], text, remedy }];
 }

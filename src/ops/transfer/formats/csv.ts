@@ -27,7 +27,7 @@ const OPTIONS: Options = {
 };
 
 const MESSAGES: Readonly<Record<string, string>> = {
-  INVALID_OPENING_QUOTE: 'a quote stands inside a cell: put the whole cell in quotes, and double those inside',
+  INVALID_OPENING_QUOTE: 'a cell contains a quote: put the whole cell in quotes, and double the quotes inside it',
   CSV_INVALID_CLOSING_QUOTE: 'text follows the closing quote of a cell: double the quotes inside a cell',
   CSV_QUOTE_NOT_CLOSED: 'a quoted cell never ends',
   CSV_MAX_RECORD_SIZE: 'the row is too long',

@@ -80,7 +80,7 @@ export class JsonSplitter {
   end(): readonly Part[] {
     if (this.#failed || this.#closed || (this.#isSequence && this.#startedAt === null)) return [];
     return [
-      this.#problem(this.#containers.length === 0 ? 'there is nothing in it' : 'the file ends in the middle of a JSON document'),
+      this.#problem(this.#containers.length === 0 ? 'the file is empty' : 'the file ends in the middle of a JSON document'),
     ];
   }
 

@@ -2,8 +2,8 @@
 export const REMARKS = {
   escape: 'backslash escapes were read as tabs, line ends and backslashes; --raw reads them literally',
   backslash: 'backslashes were read as escapes, as Java reads them; write \\\\ for a backslash',
-  quotes: 'quotes around a cell are read as text; --format csv takes them off',
-  'quoted-value': 'quotes are part of the value, as in Java; --format env takes them off',
+  quotes: 'quotes around a cell are read as text; --format csv removes them',
+  'quoted-value': 'quotes are part of the value, as in Java; --format env removes them',
   'raw-quotes': '--raw stores quotes as part of the value',
   apostrophe: 'a leading apostrophe is stored; an export for spreadsheets needs its column "apostrophe" to remove it',
   newline: '\\n in double quotes was read as a line end; single quotes keep it',

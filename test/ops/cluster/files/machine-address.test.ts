@@ -13,17 +13,17 @@ describe('parseMachineAddresses', () => {
   });
 
   it.each([
-    ['n1', 'is no NAME=HOST:PORT'],
+    ['n1', 'is not in the form NAME=HOST:PORT'],
     ['n1=host1', 'has no port'],
-    ['n1=host1:0', 'no port from 1'],
-    ['n1=host1:70000', 'no port from 1'],
-    ['n 1=host1:7000', 'no name'],
-    ['=host1:7000', 'no name'],
-    ['n1=:7000', 'no host'],
-    ['n1=ho st:7000', 'no host'],
-    ['n1=host1/x:7000', 'no host'],
-    ['n1=[host1]:7000', 'no host'],
-    ['n1=::1:7000', 'no NAME=HOST:PORT'],
+    ['n1=host1:0', 'needs a port from 1'],
+    ['n1=host1:70000', 'needs a port from 1'],
+    ['n 1=host1:7000', 'invalid node name'],
+    ['=host1:7000', 'invalid node name'],
+    ['n1=:7000', 'invalid host name'],
+    ['n1=ho st:7000', 'invalid host name'],
+    ['n1=host1/x:7000', 'invalid host name'],
+    ['n1=[host1]:7000', 'invalid host name'],
+    ['n1=::1:7000', 'not in the form NAME=HOST:PORT'],
   ])('refuses %s', (text, problem) => {
     expect(() => parseMachineAddresses([text])).toThrow(problem);
   });
@@ -31,7 +31,7 @@ describe('parseMachineAddresses', () => {
   it('names all mistakes at once', () => {
     const texts = ['n1=host1:7000', 'n1=host2:7000', 'n3=host1:7000', 'n4'];
     expect(() => parseMachineAddresses(texts)).toThrow(
-      '"n4" is no NAME=HOST:PORT; n1 is there twice; two nodes have the address host1:7000',
+      '"n4" is not in the form NAME=HOST:PORT; n1 is listed twice; two nodes have the address host1:7000',
     );
   });
 });

@@ -60,7 +60,7 @@ describe('createMachineFolders', () => {
     mkdirSync(out);
     await createMachineFolders({ out, machines });
     const before = readFileSync(join(out, 'ca.key'), 'utf8');
-    await expect(createMachineFolders({ out, machines })).rejects.toThrow(`${out} has files already`);
+    await expect(createMachineFolders({ out, machines })).rejects.toThrow(`${out} is not empty`);
     expect(readFileSync(join(out, 'ca.key'), 'utf8')).toBe(before);
     writeFileSync(join(parent, 'file'), 'text');
     await expect(createMachineFolders({ out: join(parent, 'file'), machines })).rejects.toThrow('is a file');

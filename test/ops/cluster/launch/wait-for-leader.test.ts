@@ -69,7 +69,7 @@ describe('the progress of a node', () => {
 describe('a node that applies its log', () => {
   it('reports a large backlog', () => {
     expect(describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 20 } as MemberStatus)).toBe(
-      'applies its log, 180,000 entries left',
+      'is applying its log, 180,000 entries left',
     );
     expect(describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 165_000 } as MemberStatus)).toBeNull();
     expect(describeApplyBacklog({ commitIndex: 3, appliedIndex: 3 } as MemberStatus)).toBeNull();

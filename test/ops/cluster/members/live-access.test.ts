@@ -4,8 +4,8 @@ import { explainNoLeader } from '../../../../src/ops/cluster/members/live-access
 import { fakeStatus } from '../../../support/fake-picture.ts';
 
 it.each([
-  [null, 'No node leads'],
-  [asNodeId('n1'), 'n1 leads but does not answer at wss://host5:7000/'],
+  [null, 'There is no leader'],
+  [asNodeId('n1'), 'The leader n1 does not answer at wss://host5:7000/'],
 ])('says why no leader answers when a follower names %s', (leader, words) => {
   const members = [{ id: 'n1', url: 'wss://host5:7000/' }];
   expect(explainNoLeader([{ members, status: fakeStatus('n2', { leader }) }])).toContain(words);

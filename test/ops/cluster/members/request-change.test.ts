@@ -48,7 +48,7 @@ it('does not say that nothing was changed when no leader has answered', async ()
     .change('cluster.removeMember', N3)
     .catch((thrown) => thrown);
   expect(commandResultFromError(error, true).lines).toEqual([
-    '(unknown) No leader has answered in time. The change may have been made.',
+    '(unknown) No leader answered in time. The change may have been made.',
     '  see member ls, and repeat the command',
   ]);
 });

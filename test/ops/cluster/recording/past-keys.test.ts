@@ -38,7 +38,7 @@ describe('keys of the past', () => {
     const { calls, reads } = asked();
     await reads.get('a', { revision: 12 });
     expect(calls).toEqual([expect.objectContaining({ revision: 12 })]);
-    await expect(reads.get('a', { revision: 41 })).rejects.toThrow('revision 41 was yet to come then; the newest was 40');
+    await expect(reads.get('a', { revision: 41 })).rejects.toThrow('revision 41 did not exist at that time; the newest was 40');
     expect(calls).toHaveLength(1);
   });
 
@@ -56,7 +56,7 @@ describe('keys of the past', () => {
     await reads.get('a', options);
     expect(calls[1]).toEqual({ key: 'a', revision: 40, ...options });
     const behind = asked(0, 39);
-    await expect(behind.reads.history('a')).rejects.toThrow('revision 40 is yet to come');
+    await expect(behind.reads.history('a')).rejects.toThrow('has not reached revision 40');
   });
 
   it('are asked of one node alone when that is named', async () => {

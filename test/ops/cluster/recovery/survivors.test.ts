@@ -50,13 +50,13 @@ describe('the plan of a recovery', () => {
   });
 
   it('refuses while a majority is whole, when nothing is left, and while a node runs', async () => {
-    await expect(plan(3, { n1: [1], n2: [1] })).rejects.toThrow(/n1, n2 are whole, and a majority/);
+    await expect(plan(3, { n1: [1], n2: [1] })).rejects.toThrow(/a majority is intact \(n1, n2\)/);
     rmSync(join(home, 'n2'), { recursive: true });
     const lock = await acquireDirectoryLock(join(home, 'n1'), 'node');
-    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/A node runs on .*n1 \(process \d+\)/);
+    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/A node is running on .*n1 \(process \d+\)/);
     await lock.release();
     rmSync(join(home, 'n1'), { recursive: true });
-    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Only a backup helps/);
+    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Restore a backup/);
   });
 
   it('counts a node with a damaged log as damaged, and uses what is before the damage', async () => {

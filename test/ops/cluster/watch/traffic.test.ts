@@ -90,7 +90,7 @@ describe('the traffic of this program', () => {
     await store.get('other');
     expect(traffic.status()).toMatchObject({
       verdict: 'not-linearizable',
-      detail: expect.stringContaining('had told revision 2'),
+      detail: expect.stringContaining('had already reported revision 2'),
     });
   });
 

@@ -144,7 +144,7 @@ describe('refill', () => {
   it('refuses the leader, and does nothing in a read-only console', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     expect((await runShellLine('refill n1 --yes', contextOf(driver))).lines[0]).toContain(
-      '(error) n1 is the leader: its data are the ones to copy',
+      '(error) n1 is the leader, so it is the source of the data',
     );
     expect((await runShellLine('refill n3 --yes', contextOf(driver, { readOnly: 'only looking' }))).lines[0]).toContain(
       'only looking',

@@ -47,7 +47,7 @@ describe('del', () => {
     ['del --from ""', 'del --all'],
     ['del a1 --prefix a', 'a key or a range'],
     ['del a1 --all', 'a key or a range'],
-    ['del --all --prefix a', '--all takes no bounds'],
+    ['del --all --prefix a', '--all cannot be combined with a range'],
     ['del --prefix a --if-revision 3', 'for one key'],
     ['del a1 --in-batches', 'for a range'],
     ['del a1 b1', 'del --from A --to B'],

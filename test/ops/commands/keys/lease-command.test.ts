@@ -35,7 +35,7 @@ describe('lease', () => {
     const cluster = fakeCluster();
     cluster.kv.leaseTimeToLive = async (id) => ({ id, ttlMs: 9_000, remainingMs: 9_000, keyCount: 3, keys: ['a'] });
     const { notice, raw } = await runShellLine('lease ttl 100 --keys', contextOf(cluster));
-    expect([raw, notice]).toEqual(['a\n', 'the first 1 of 3 keys: a response takes no more']);
+    expect([raw, notice]).toEqual(['a\n', 'the first 1 of 3 keys; the rest do not fit into one response']);
   });
 
   it('quotes a time to live that is too long as it was typed', async () => {

@@ -73,7 +73,7 @@ describe('lock', () => {
     const context = contextOf(cluster, { emit: (part) => void parts.push(part) });
     const result = await runShellLine('lock jobs --deadline 700ms', context);
     expect(result).toMatchObject({ exit: 4, lines: ["(error) 'jobs' was not free within 700 ms"] });
-    expect(parts).toMatchObject([{ notice: 'waiting for jobs: "host-a pid 7" owns it since rev 1', raw: '' }]);
+    expect(parts).toMatchObject([{ notice: 'waiting for jobs: "host-a pid 7" has owned it since rev 1', raw: '' }]);
     expect([...cluster.store.keys()]).toEqual(['jobs/64']);
   });
 
@@ -139,9 +139,9 @@ describe('locks', () => {
       'web   "10.0.0.7"      2        0',
     ]);
     expect((await runShellLine('locks jobs', context)).lines).toEqual([
-      'CLAIM          BY        TOKEN  LEASE',
-      'owns it        "host-a"      1    100',
-      'waits, turn 1  "host-b"      3    102',
+      'CLAIM                BY        TOKEN  LEASE',
+      'owner                "host-a"      1    100',
+      'waiting, position 1  "host-b"      3    102',
     ]);
     expect(await runShellLine('locks free', context)).toMatchObject({ exit: 3, trailer: 'free is free' });
   });
@@ -151,7 +151,7 @@ it('says what it waits for beside a pipe, unless it is to be quiet', async () =>
   const cluster = quietCluster();
   await cluster.kv.put('jobs/64', 'host-a', { lease: await cluster.kv.grantLease(9_000) });
   const argv = ['lock', 'jobs', '--deadline', '700ms'];
-  expect((await cli(argv, { cluster })).err).toMatch(/^raftkv-tui: waiting for jobs: "host-a" owns it/);
+  expect((await cli(argv, { cluster })).err).toMatch(/^raftkv-tui: waiting for jobs: "host-a" has owned it/);
   expect((await cli([...argv, '--quiet'], { cluster })).err).not.toContain('waiting');
   expect((await cli([...argv, '--json'], { cluster })).err).toBe('');
 });

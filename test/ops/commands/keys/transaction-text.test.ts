@@ -56,14 +56,14 @@ describe('transactions in the language of etcdctl', () => {
     [['version(a) = 0'], /no operation/],
     [[], /no operation/],
     [['size(a) = 0', 'get a'], /size\(\.\.\.\) cannot be compared/],
-    [['version(a) = x', 'get a'], /"x" is none/],
-    [['version(a) >= 1', 'get a'], />= is not known/],
+    [['version(a) = x', 'get a'], /a number, not "x"/],
+    [['version(a) >= 1', 'get a'], /unknown operator >=/],
     [['value(a) = two words', 'get a'], /too many words/],
     [['value(a) =', 'get a'], /something is missing/],
-    [['put a 1', 'version(a) = 0'], /stands behind an operation/],
+    [['put a 1', 'version(a) = 0'], /must come before the operations/],
     [['put', 'a', '1'], /put needs KEY/],
-    [['incr a'], /a transaction cannot do "incr a"/],
-    [['put a 1', 'else', 'get a', 'else', 'get b'], /a transaction cannot do "else"/],
+    [['incr a'], /"incr a" is not allowed in a transaction/],
+    [['put a 1', 'else', 'get a', 'else', 'get b'], /"else" is not allowed in a transaction/],
   ])('refuses %j', (statements, message) => {
     expect(() => parseTransactionStatements(statements)).toThrow(message);
   });

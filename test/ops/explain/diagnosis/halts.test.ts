@@ -79,7 +79,7 @@ describe('the cause of a failed connection', () => {
   it.each([
     ['it hung up (ECONNRESET): if it speaks no TLS, write ws:// instead of wss://', /read the log of n3/],
     ['nothing listens there (ECONNREFUSED)', /check that n3 listens at/],
-    ['there is no host of that name (ENOTFOUND)', /DNS/],
+    ['the host name is unknown (ENOTFOUND)', /DNS/],
     ['it does not answer', /network path/],
   ])('is not guessed from "%s"', (failure, step) => {
     for (const cluster of [unreachable(failure), withLinksToN3(remote, { connected: false, failure })]) {
@@ -100,7 +100,7 @@ it('does not blame a slow disk for nodes that are down', () => {
   const down = { state: 'down' } as const;
   const slow = withNode(remote, 'n2', {}, { sync: { p50Ms: 300, p99Ms: 420, maxMs: 900, count: 90 }, leader: null });
   const [outage] = examine({ ...withNode(withNode(slow, 'n1', down, null), 'n3', down, null), leader: null });
-  expect(outage).toMatchObject({ kind: 'quorum', fix: expect.not.stringContaining('quicker') });
+  expect(outage).toMatchObject({ kind: 'quorum', fix: expect.not.stringContaining('faster') });
 });
 
 it('does not advise recovering from an empty disk', () => {
