@@ -18,7 +18,9 @@ export function readBenchmarkBaseline(file: string): BenchmarkResult {
 export function assertSameBenchmarkLoad(wanted: BenchmarkLoadSettings, baseline: BenchmarkResult, file: string): void {
   const unlike = differingOptions(wanted, baseline);
   if (unlike.length === 0) return;
-  throw new UsageError(`${file} measured another load: ${unlike.join(', ')}`, { next: 'give the same options as then' });
+  throw new UsageError(`${file} measured a different load: ${unlike.join(', ')}`, {
+    next: 'use the same options as for that measurement',
+  });
 }
 
 type Row = readonly [name: string, of: (result: BenchmarkResult) => number | null, digits: number];
@@ -53,7 +55,8 @@ export function formatBenchmarkComparison(now: BenchmarkResult, then: BenchmarkR
     return [name, here?.toFixed(digits) ?? '-', there?.toFixed(digits) ?? '-', ratio === null ? '-' : `${ratio.toFixed(2)} x`];
   });
   const machine = ({ machine: { cores, model, node } }: BenchmarkResult): string => `${cores} x ${model}, Node ${node}`;
-  const elsewhere = machine(now) === machine(then) ? [] : [`note: then it was ${machine(then)}, now it is ${machine(now)}`];
+  const elsewhere =
+    machine(now) === machine(then) ? [] : [`note: the saved measurement ran on ${machine(then)}, this one on ${machine(now)}`];
   return [`compared with ${file}`, ...alignTextColumns([['', 'now', 'then', 'ratio'], ...rows], [1, 2, 3]), ...elsewhere];
 }
 

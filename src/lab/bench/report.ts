@@ -18,7 +18,7 @@ export function formatBenchmarkReport(
 ): readonly string[] {
   const { clients, connections, errors, latencyMs, mix, rate, readFrom, seconds, throughput, valueSize } = result;
   const where = readFrom === 'any' ? ', reads from all nodes in turn' : '';
-  const pace = rate === null ? 'as fast as they come' : `${formatWithCommas(rate)}/s, measured from when each was due`;
+  const pace = rate === null ? 'no rate limit' : `${formatWithCommas(rate)}/s, latency measured from the scheduled time`;
   const shape = latency.shape(HISTOGRAM_ROWS);
   const max = Math.max(1, ...shape.map(({ count }) => count));
   const failed = Object.entries(errors).map(([kind, count]) => `  ${kind} ${formatWithCommas(count)}`);
@@ -50,14 +50,17 @@ export function formatBenchmarkReport(
 function failureLines(slowest: BenchmarkMeasurements['slowestFailure']): readonly string[] {
   if (slowest === null) return [];
   const took = formatWithCommas(Math.round(slowest.tookMs));
-  return [`The latencies leave them out. The slowest failed after ${took} ms: ${escapeForTerminal(slowest.message)}`];
+  return [`Latencies exclude failed operations. The slowest failed after ${took} ms: ${escapeForTerminal(slowest.message)}`];
 }
 
 function paceLines({ latenessMs, neverSent, rate }: BenchmarkResult): readonly string[] {
   if (rate === null) return [];
-  const late = `the generator itself was late by p50 ${latenessMs.p50.toFixed(2)} ms, p99 ${latenessMs.p99.toFixed(2)} ms`;
+  const late = `the load generator itself was late: p50 ${latenessMs.p50.toFixed(2)} ms, p99 ${latenessMs.p99.toFixed(2)} ms`;
   if (neverSent === 0) return [late];
-  return [late, `${formatWithCommas(neverSent)} were due and never sent, all clients being busy: latencies are at least these`];
+  return [
+    late,
+    `${formatWithCommas(neverSent)} operations were never sent because all clients were busy, so the latencies are lower bounds`,
+  ];
 }
 
 /** Draws a benchmark value over time, with one point per time slice. The vertical axis starts at zero. */
@@ -90,6 +93,6 @@ function usageLines({ rolesChanged, usage }: BenchmarkResult): readonly string[]
     figure(microsPerOperation, 1, ' us'),
     figure(memoryBytes === null ? null : memoryBytes / 1_048_576, 0, ' MiB'),
   ]);
-  const changed = rolesChanged ? ['note: the roles changed on the way, so these are not the costs of a role'] : [];
+  const changed = rolesChanged ? ['note: roles changed during the run, so these costs do not belong to a single role'] : [];
   return [...alignTextColumns([['node', 'role', 'of a core', 'an operation', 'resident'], ...rows], [2, 3, 4]), ...changed];
 }

@@ -43,7 +43,7 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
       ascii: invocation.flags.ascii || !isUtf8Locale(io.env),
     });
     const drawn = timeline.length === 0 ? [] : ['', ...timeline];
-    const lines = [...summary, ...(page === null ? [] : [`the picture is in ${page}`]), ...drawn];
+    const lines = [...summary, ...(page === null ? [] : [`the timeline was saved to ${page}`]), ...drawn];
     await printLinesOrJson(io, globals, lines, { file: path, ...reportJson(report), ...facts, html: page });
     return EXIT[report.verdict];
   } finally {
@@ -74,7 +74,7 @@ async function read(path: string, io: CliIo, progress: ProgressBar): Promise<rea
       progress.update({ done, total: null, count: reader.operations.length, noun: 'operations read' });
     }
     reader.push(decoder.decode());
-    if (reader.end().length === 0) throw new Error('it holds no operation');
+    if (reader.end().length === 0) throw new Error('it contains no operations');
   } catch (error) {
     throw new Error(`cannot read ${path} as a history: ${errorMessageOf(error)}`);
   }
@@ -127,13 +127,13 @@ function summaryLines(report: LinearizabilityReport, facts: Facts, budget: numbe
   const asides = [
     facts.unknown > 0 ? `${formatWithCommas(facts.unknown)} with unknown outcome` : null,
     facts.failed > 0 ? `${formatWithCommas(facts.failed)} failed` : null,
-    facts.stale > 0 ? `${formatWithCommas(facts.stale)} that allowed an old answer` : null,
+    facts.stale > 0 ? `${formatWithCommas(facts.stale)} allowed to be stale` : null,
   ].filter((aside) => aside !== null);
   return [
     verdictLine(report, budget),
     ...report.violations.map(({ rule, text }) => `  ${rule}: ${text}`),
     `${formatCountWithNoun(facts.operations, 'operation')} of ${formatCountWithNoun(facts.processes, 'process', 'processes')} on ${formatCountWithNoun(facts.keys, 'key')}${
-      asides.length > 0 ? `, of them ${asides.join(', ')}` : ''
+      asides.length > 0 ? `, including ${asides.join(', ')}` : ''
     }`,
     `${formatCountWithNoun(report.groups, 'group')} of keys, ${formatCountWithNoun(report.states, 'state')} searched; ${formatCountWithNoun(report.revisions, 'operation')} replayed by revision; ${formatElapsedTime(facts.seconds * 1_000)}`,
   ];
@@ -144,7 +144,7 @@ function verdictLine({ verdict, givenUp, groups }: LinearizabilityReport, budget
   if (verdict === 'not-linearizable') return 'NOT linearizable';
   const names = givenUp.slice(0, MAX_NAMED).map((keys) => keys.join('+'));
   const more = givenUp.length > MAX_NAMED ? ` and ${formatWithCommas(givenUp.length - MAX_NAMED)} more` : '';
-  return `GAVE UP after ${formatWithCommas(budget)} states, which is no pass: still open: ${formatWithCommas(givenUp.length)} of ${formatCountWithNoun(groups, 'group')} (${names.join(', ')}${more}); raise --budget`;
+  return `GAVE UP after ${formatWithCommas(budget)} states, which is not a pass. Undecided: ${formatWithCommas(givenUp.length)} of ${formatCountWithNoun(groups, 'group')} (${names.join(', ')}${more}); raise --budget`;
 }
 
 function reportJson({ verdict, violations, culprit, states, revisions, givenUp }: LinearizabilityReport): object {

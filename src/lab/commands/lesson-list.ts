@@ -24,7 +24,7 @@ const EXERCISES_HEAD = bilingual(
 );
 const EXERCISE_SUMMARIES: Readonly<Record<(typeof EXERCISES)[number], BilingualText>> = {
   'try-split-vote': bilingual('Cause a split vote, and end it.', '制造一次选票瓜分，再结束它。'),
-  'try-log-repair': bilingual('Make logs that differ equal again.', '让不一致的日志重新一致。'),
+  'try-log-repair': bilingual('Repair logs that have diverged.', '让不一致的日志重新一致。'),
   'try-figure-8': bilingual('Build figure 8 of the paper yourself.', '亲手搭出论文的图 8。'),
 };
 

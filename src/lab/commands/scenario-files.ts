@@ -42,7 +42,7 @@ export function resolveScenarioPath(name: string): string {
   if (names.includes(name)) return join(SHIPPED, `${name}.txt`);
   if (EXERCISES.some((each) => each === name)) return join(SHIPPED, 'exercises', `${name}.txt`);
   const [near] = suggestSimilarWords(name, [...names, ...EXERCISES], 1);
-  const next = near === undefined ? 'scenario ls lists those that are shipped' : `did you mean ${near}?`;
+  const next = near === undefined ? 'scenario ls lists the built-in scenarios' : `did you mean ${near}?`;
   throw new UsageError(`there is no scenario "${name}"`, { next });
 }
 

@@ -74,7 +74,7 @@ export class DebugRun {
     run.outputs.clear();
     run.events.length = 0;
     run.log.clear();
-    run.log.note(run.movedAt, leader === null ? 'Ready: no node leads.' : `Ready: ${leader} leads term ${term}.`);
+    run.log.note(run.movedAt, leader === null ? 'Ready: there is no leader.' : `Ready: ${leader} leads term ${term}.`);
     return run;
   }
 

@@ -60,7 +60,7 @@ export function formatAction(action: ClusterAction): string {
     case 'defragment':
     case 'disarm':
     case 'stop':
-      throw new UsageError('virtual nodes have no addresses, folders or processes for this', {
+      throw new UsageError('this needs real nodes: virtual ones have no addresses, folders or processes', {
         next: 'try it after raftkv-tui start',
       });
     case 'stall':

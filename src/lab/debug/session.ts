@@ -126,7 +126,8 @@ export class DebugSession implements ClusterDebugger {
   }
 
   async send(line: string, signal: AbortSignal, emit: Pending['emit']): Promise<SentCommandResult> {
-    if (/[\r\n]/.test(line)) throw new UsageError('a scenario has one statement a line', { next: 'write a line break as "\\n"' });
+    if (/[\r\n]/.test(line))
+      throw new UsageError('a scenario has one statement per line', { next: 'write a line break as "\\n"' });
     const statement = parseScenarioStatement(line);
     if (statement.type !== 'command' || specOfCommand(statement) === null) throw new UsageError(`${line} cannot be sent here`);
     if (REAL_TIME_COMMANDS.test(statement.line))
@@ -369,7 +370,7 @@ export class DebugSession implements ClusterDebugger {
   #publish(): void {
     const { moves, run } = this.timeline;
     for (const pending of this.#pending) {
-      if (moves[pending.at] !== pending.move) this.#end(pending, noAnswer('Taken back by another action.'));
+      if (moves[pending.at] !== pending.move) this.#end(pending, noAnswer('Cancelled by another action.'));
       else if (run.step > pending.at) {
         const { emitted, outcome } = run.player.begun(pending.name);
         if (emitted.length > pending.emitted) pending.emit(emitted.slice(pending.emitted));

@@ -77,8 +77,7 @@ export class LessonPartRunner {
     const from = this.#world.wall();
     try {
       const statement = parseScenarioStatement(text);
-      if (statement.type === 'say' || statement.type === 'cluster')
-        throw new UsageError(`"${text}" is nothing that a lesson does`);
+      if (statement.type === 'say' || statement.type === 'cluster') throw new UsageError(`"${text}" cannot be used in a lesson`);
       const played = await this.#player.play(statement);
       this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#world.wall() });
       return played;

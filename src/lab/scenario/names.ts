@@ -40,8 +40,8 @@ export class ScenarioNodeNames {
     return text.replace(/(!?)\$([a-z][a-z0-9-]*)/g, (_, not: string, name: string) => {
       const nodes = this.#given.get(name);
       if (nodes === undefined) {
-        const next = didYouMean(name, [...this.#given.keys()]) ?? `write let ${name} = leader before`;
-        throw new UsageError(`nothing is called $${name}`, { next });
+        const next = didYouMean(name, [...this.#given.keys()]) ?? `define it first: let ${name} = leader`;
+        throw new UsageError(`$${name} is not defined`, { next });
       }
       return (not === '' ? nodes : this.#all.filter((id) => !nodes.includes(id))).join(',');
     });

@@ -72,7 +72,7 @@ export class ScenarioInterpreter {
     await this.#world.run(driver.kv.delete(UNUSED_KEY));
     await this.#settle(timeoutMs);
     const first = driver.status().leader;
-    if (first === null) throw new Error('no node leads');
+    if (first === null) throw new Error('there is no leader');
     this.#session = (await this.#world.run(this.#world.at(first)('session.open', {}, { deadlineMs: timeoutMs }))).session;
     await this.#settle(timeoutMs);
   }
@@ -191,7 +191,9 @@ export class ScenarioInterpreter {
     const index = this.#faults.findLastIndex(({ line }) => line === words || line.startsWith(`${words} `));
     const [fault] = index < 0 ? [] : this.#faults.splice(index, 1);
     if (fault === undefined)
-      throw new UsageError(`no fault was set by "${words}"`, { next: 'write end and the statement that injected it' });
+      throw new UsageError(`no fault was injected by "${words}"`, {
+        next: 'write end, followed by the statement that injected the fault',
+      });
     return this.#command({ type: 'command', line: `heal ${fault.id}`, at: null });
   }
 
@@ -232,7 +234,7 @@ export class ScenarioInterpreter {
   begun(name: string): Begun {
     const begun = this.#begun.get(name);
     if (begun !== undefined) return begun;
-    throw new UsageError(`nothing called ${name} was begun`, { next: `write begin ${name}: at n1 put x 1` });
+    throw new UsageError(`no request named ${name} was started`, { next: `write begin ${name}: at n1 put x 1` });
   }
 
   async #finish({ line, result }: Begun, name: string): Promise<ScenarioStatementResult> {

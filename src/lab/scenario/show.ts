@@ -21,7 +21,7 @@ function roleOf(stage: ScenarioContext, view: ObservedNode): string {
   if (state !== 'up') return state;
   if (status !== null && isNodeInScenarioState(view, 'leader')) {
     const term = stage.terms.name(status.term);
-    return stage.status.leader === id ? `leading in ${term}` : `believing that it leads, in ${term}`;
+    return stage.status.leader === id ? `leading in ${term}` : `acting as leader in ${term}`;
   }
   if (isNodeInScenarioState(view, 'follower') && status?.leader != null) return `following ${stage.names.nameOf(status.leader)}`;
   return 'without a leader';

@@ -231,7 +231,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
       case 'rot':
         return this.#faults.rot(action);
       case 'refill':
-        throw new Error('The data of a simulated node lie in no folder that could be put aside.');
+        throw new Error('A simulated node has no data folder, so it cannot be refilled.');
       case 'add-member':
         return this.#addMember(action.node ?? this.#cluster.unusedNodeId, action.staysLearner, action.force);
       case 'remove-member':
@@ -248,7 +248,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
       case 'disarm':
         throw new Error('A simulated node has no database file.');
       case 'stop':
-        throw new Error('A simulated cluster ends with its scenario.');
+        throw new Error('A simulated cluster stops when its scenario ends.');
       default:
         return assertUnreachable(action);
     }
@@ -275,11 +275,10 @@ export class SimulatedClusterDriver implements ClusterDriver {
   async #addMember(id: NodeId, learner: boolean, force: boolean): Promise<ClusterActionResult> {
     this.#cluster.addNode(id).start();
     await this.#change('cluster.addMember', { id, url: `ws://${id}`, learner, force });
-    if (learner) return { text: `${id} runs; it is a learner without a vote`, fault: null };
+    if (learner) return { text: `${id} is running as a learner, without a vote`, fault: null };
     for (;;) {
       const { outgoing, voters } = (await this.kv.call('node.status', {})).configuration;
-      if (voters.includes(id) && outgoing.length === 0)
-        return { text: `${id} runs; it has caught up and has a vote`, fault: null };
+      if (voters.includes(id) && outgoing.length === 0) return { text: `${id} has caught up and is a voter`, fault: null };
     }
   }
 

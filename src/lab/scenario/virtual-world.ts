@@ -161,7 +161,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   /** A leader has no election timer: for it, a whole timeout passes without an answer of its followers. */
   async timeOut(id: NodeId): Promise<void> {
     const node = this.#cluster.nodes.get(id);
-    if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} does not run, so it has no timer.`);
+    if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} is not running, so it has no timer.`);
     const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
     await this.#pass(TURN_MS, true);
@@ -204,7 +204,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return async (method, params) => {
       const route = routeOf(method);
       if (!isReadOnly(method) || route === 'leader')
-        throw new RpcError('FORBIDDEN', { detail: 'This needs messages. In virtual time, only a typed command sends some.' });
+        throw new RpcError('FORBIDDEN', {
+          detail: 'This needs a request to the cluster. In virtual time, only typed commands send requests.',
+        });
       const target = id ?? this.#target(route === 'node' || isStale(params));
       const node = target === null ? undefined : this.#cluster.nodes.get(target);
       if (node?.replica == null) throw new RpcError('NO_QUORUM');

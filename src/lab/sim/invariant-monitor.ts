@@ -91,7 +91,7 @@ export class SimInvariantMonitor {
     const vote = this.#votes.get(id) ?? null;
     const keepsVote =
       vote === null || hardState.term > vote.term || (hardState.term === vote.term && hardState.votedFor === vote.candidate);
-    assert(keepsVote, 'a vote is on the disk before it is told', () => ({ id, vote, hardState }));
+    assert(keepsVote, 'a vote is on disk before it is sent', () => ({ id, vote, hardState }));
     const acknowledged = this.#acknowledgements.get(id) ?? null;
     // A restarted node may lack acknowledged entries if its term is newer: that term's leader may have replaced those that were
     // not committed.
@@ -178,7 +178,7 @@ export class SimInvariantMonitor {
       changes.length === this.model.changesAt(at) &&
       isSameKv(this.model.at(key, at), change.type === 'put' ? change.kv : null) &&
       isSameKv(this.model.at(key, at - 1), change.previous);
-    assert(isTrue, 'what a node remembers is what happened', () => ({ id, at, change, expected: this.model.at(key, at) }));
+    assert(isTrue, "a node's key history matches the writes", () => ({ id, at, change, expected: this.model.at(key, at) }));
   }
 
   checkLast({ id, replica }: SimNode): void {
@@ -189,7 +189,7 @@ export class SimInvariantMonitor {
     const hash = replica.machine.hash();
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, hash);
     const recomputed = replica.machine.recomputedHash();
-    assert(hash === recomputed, 'the hash that is kept is that of the state', () => ({ id, hash, recomputed }));
+    assert(hash === recomputed, 'the incremental hash matches the state', () => ({ id, hash, recomputed }));
   }
 
   /** The write must be committed, with the right reply and a revision not below `floor`, the newest at its start. */
@@ -197,7 +197,7 @@ export class SimInvariantMonitor {
     this.acknowledgedEntry(at);
     const expected = this.model.replyAt(at.index);
     assert(expected !== null && isSame(expected, reply), 'the answer is what the log says', () => ({ at, reply, expected }));
-    assert(reply.type !== 'session-expired' || this.#mayForget, 'a session in use is not forgotten', () => at);
+    assert(reply.type !== 'session-expired' || this.#mayForget, 'a session in use does not expire', () => at);
     if (!('revision' in reply)) return;
     const isLater = hasChanged(reply) ? reply.revision > floor : reply.revision >= floor;
     assert(isLater, 'a write comes after all that ended before it began', () => ({ at, reply, floor }));

@@ -98,7 +98,7 @@ export class SimLeaseLifetimeChecker {
       const renewedAt = leadership.renewedAt.get(lease) ?? now;
       leadership.renewedAt.set(lease, renewedAt);
       const lateMs = judgedAt - Math.max(renewedAt + ttlMs, leadership.busyAt);
-      assert(lateMs <= LATE_MS, 'a leader ends a lease when its time is over', () => ({ id, term, lease, ttlMs, lateMs }));
+      assert(lateMs <= LATE_MS, 'a leader expires a lease when its TTL has passed', () => ({ id, term, lease, ttlMs, lateMs }));
     }
   }
 
@@ -106,7 +106,7 @@ export class SimLeaseLifetimeChecker {
   ended(lease: number, term: Term, { deleted, revision }: Pick<SimExpiredLease, 'deleted' | 'revision'>): void {
     const watched = this.#of(lease);
     const ending = watched.endings.get(term);
-    assert(ending !== undefined, 'only a leader that counts the time of a lease ends it', () => ({ lease, term }));
+    assert(ending !== undefined, 'only a leader that tracks the TTL of a lease expires it', () => ({ lease, term }));
     // A lease in the simulated cluster ends only once, even if two leaders have proposed its end.
     if (watched.ended !== null) return;
     watched.ended = ending;

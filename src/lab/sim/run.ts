@@ -188,7 +188,7 @@ class Simulation {
     this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
     this.#progressMs = this.#cluster.queue.now - healedAt;
     this.#workload.stop();
-    this.#until('what was begun comes to an end', () => this.#workload.isIdle);
+    this.#until('all pending operations finish', () => this.#workload.isIdle);
     // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
     // announced it yet.
     if (this.#setting.options.lastCrash) this.#crashLeader();
@@ -242,9 +242,9 @@ class Simulation {
     const { commitIndex } = this.#cluster.referee;
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     const isQuiet = this.#cluster.mayHaveLostEntries() && this.#cluster.referee.commitIndex === commitIndex;
-    assert(isQuiet, 'a cluster that may have forgotten commits nothing', () => this.#cluster.nodeSummaries());
+    assert(isQuiet, 'a cluster that may have lost data commits nothing', () => this.#cluster.nodeSummaries());
     this.#workload.stop();
-    this.#until('what was begun comes to an end', () => this.#workload.isIdle);
+    this.#until('all pending operations finish', () => this.#workload.isIdle);
     return true;
   }
 
@@ -260,10 +260,10 @@ class Simulation {
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
     const sinceMs = queue.now;
     this.#workload.expectProgress();
-    this.#until('a cluster with one ailing part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
+    this.#until('a cluster with one faulty part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
-    this.#until('a cluster with one ailing part is led', () => this.#cluster.hasLeader());
+    this.#until('a cluster with one faulty part has a leader', () => this.#cluster.hasLeader());
     const { elections } = this.#cluster;
     this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
     assert(this.#cluster.elections === elections, 'a leader that a majority hears is not deposed', () => ({

@@ -10,7 +10,7 @@ export function findConvergenceObstacle(status: ClusterStatus, index: number): s
 }
 
 export function findNodeBehind({ nodes, leader }: ClusterStatus, index: number): string | null {
-  if (leader === null) return 'nobody leads';
+  if (leader === null) return 'there is no leader';
   for (const { id, state, status } of nodes) {
     if (state !== 'up') return `${id} is ${state}`;
     if (status === null) return `${id} does not answer`;

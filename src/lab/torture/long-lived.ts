@@ -89,7 +89,7 @@ export class LongLivedClients {
         const holder = this.#release(name);
         await expect(
           () => this.#holders.get(name) !== holder,
-          () => `the released lock ${name} was not handed on`,
+          () => `the released lock ${name} did not pass to the next client`,
         );
       }
       await this.#writer.compact((await this.#writer.put(BUSY_KEY, '', options)).revision, options);

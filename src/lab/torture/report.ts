@@ -97,7 +97,7 @@ function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]):
   return [
     acked < min ? `only ${acked} operations were acknowledged, fewer than ${min}` : '',
     kinds.size === 0 ? 'no fault was injected' : '',
-    result.promises.every(({ checked }) => checked === 0) ? 'no node told anything of itself' : '',
+    result.promises.every(({ checked }) => checked === 0) ? 'no node reported its status' : '',
     DEPOSING_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0 ? 'the leader never changed' : '',
     kills >= MIN_KILLS_FOR_UNKNOWN && unknown === 0 ? `a leader was killed ${kills} times, and no outcome was unknown` : '',
   ].filter((text) => text !== '');
@@ -156,7 +156,7 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
     ['live invariants', `${counts.filter((times) => times > 0).length} of ${counts.length} compared, ${sum(counts)} times`],
     [
       'watches and locks',
-      `${longLived.events} events, ${longLived.watchErrors} watches ended, ${longLived.handovers} locks handed on`,
+      `${longLived.events} events, ${longLived.watchErrors} watch errors, ${longLived.handovers} lock handovers`,
     ],
     ['state', report.equalState ? 'equal on all nodes' : 'not compared, or not equal'],
     ['verdict', TORTURE_VERDICT_TEXTS[report.verdict]],

@@ -237,7 +237,9 @@ export class TortureRunner {
     });
     const rate = Math.round(this.#rate(RATE_WINDOW_MS));
     if (reached !== null || this.#aborted) return rate;
-    this.#failed.push(`epoch ${this.#epoch}: ${rate} acknowledged a second before the fault, not ${minPerSecond}`);
+    this.#failed.push(
+      `epoch ${this.#epoch}: only ${rate} operations/s were acknowledged before the fault; ${minPerSecond} are required`,
+    );
     return null;
   }
 
@@ -293,13 +295,13 @@ export class TortureRunner {
     if (recoveryMs === null && !this.#aborted) {
       const rate = Math.round(this.#rate(BACK_WINDOW_MS));
       this.#failed.push(
-        `epoch ${epoch}: ${rate} acknowledged a second ${RECOVERY_MS / 1_000} s after the healing, not ${options.minPerSecond}`,
+        `epoch ${epoch}: only ${rate} operations/s were acknowledged ${RECOVERY_MS / 1_000} s after healing; ${options.minPerSecond} are required`,
       );
     }
     const obstacle = await level;
     const convergenceMs = obstacle === null ? Math.round(performance.now() - since) : null;
     if (obstacle !== null && !this.#aborted && !this.#isViolated) {
-      this.#failed.push(`epoch ${epoch}: not whole ${CONVERGENCE_MS / 1_000} s after the healing: ${obstacle}`);
+      this.#failed.push(`epoch ${epoch}: the cluster had not converged ${CONVERGENCE_MS / 1_000} s after healing: ${obstacle}`);
     }
     return { recoveryMs, convergenceMs };
   }
@@ -334,7 +336,7 @@ export class TortureRunner {
     for (const key of tortureEpochKeys(epoch)) {
       if (this.#aborted) return;
       const answer = await reader.get(key).catch(() => null);
-      if (answer === null) this.#failed.push(`epoch ${epoch}: ${key} could not be read after the healing`);
+      if (answer === null) this.#failed.push(`epoch ${epoch}: ${key} could not be read after healing`);
       else final.set(key, answer.kv?.value ?? null);
     }
     this.#settled.push(...allowedFinalValues(final, this.#operations));
@@ -346,11 +348,11 @@ export class TortureRunner {
         this.#judged += 1;
         this.#epochs.push({ ...report, verdict: judgement.verdict });
         if (judgement.verdict === 'linearizable') return;
-        if (judgement.verdict === 'gave-up') this.#failed.push(`epoch ${report.epoch}: its history was too hard to judge`);
+        if (judgement.verdict === 'gave-up') this.#failed.push(`epoch ${report.epoch}: the checker gave up on its history`);
         this.#broken.push(...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`));
         this.#counterexamples.push(judgement);
       },
-      (error: Error) => void this.#failed.push(`epoch ${report.epoch} was not judged: ${error.message}`),
+      (error: Error) => void this.#failed.push(`epoch ${report.epoch} was not checked: ${error.message}`),
     );
     this.#verdicts.push(verdict);
   }
@@ -361,9 +363,9 @@ export class TortureRunner {
     this.#enter('last look');
     await pause(this.#leasesEndBy - performance.now(), this.#parts.signal);
     const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch((error: Error) => error);
-    if (found instanceof Error) this.#failed.push(`the last look failed: ${found.message}`);
+    if (found instanceof Error) this.#failed.push(`the final read failed: ${found.message}`);
     else this.#broken.push(...describeUnexpectedValues(this.#settled, found));
-    await this.#compareStates('the last look');
+    await this.#compareStates('the final check');
   }
 
   /** Without load, all nodes reach the same index, where their states must be equal (Raft, State Machine Safety). */
@@ -378,7 +380,7 @@ export class TortureRunner {
     );
     this.#equalState = unequal?.length === 0;
     if (this.#aborted) return;
-    if (unequal === null) this.#failed.push(`${when}: the nodes never stood at the same index`);
+    if (unequal === null) this.#failed.push(`${when}: the nodes never reached the same index`);
     else this.#broken.push(...unequal.filter((text) => !this.#broken.includes(text)));
   }
 

@@ -47,7 +47,7 @@ describe('--compare', () => {
     expect(saved).toEqual(resultWith());
     expect(() => assertSameBenchmarkLoad(resultWith({ throughput: 5 }), saved, file)).not.toThrow();
     expect(() => assertSameBenchmarkLoad(resultWith({ rate: 50, clients: 8 }), saved, 'saved.json')).toThrow(
-      'saved.json measured another load: clients 8 instead of 4, rate 50 instead of unlimited',
+      'saved.json measured a different load: clients 8 instead of 4, rate 50 instead of unlimited',
     );
   });
 
@@ -67,7 +67,7 @@ describe('--compare', () => {
       'f',
     ).join('\n');
     expect(text).toMatch(/follower us\/op +20\.0 +20\.0 +1\.00 x/);
-    expect(text).toContain('note: then it was 4 x a core, Node v22, now it is 2 x a core, Node v24');
+    expect(text).toContain('note: the saved measurement ran on 4 x a core, Node v22, this one on 2 x a core, Node v24');
   });
 });
 
@@ -80,8 +80,8 @@ describe('the report', () => {
     const text = formatBenchmarkReport(resultWith({ neverSent: 3, rate: 9, rolesChanged: true }), measured, true).join('\n');
     expect(text).toMatch(/n1 +leader +50\.0 % +40\.0 us +128 MiB/);
     expect(text).toMatch(/n3 +follower +- +30\.0 us +-/);
-    expect(text).toContain('3 were due and never sent');
-    expect(text).toContain('the roles changed');
+    expect(text).toContain('3 operations were never sent');
+    expect(text).toContain('roles changed during the run');
     expect(measured.latency.count).toBe(4);
   });
 
@@ -90,7 +90,7 @@ describe('the report', () => {
     tally.failed(10, 9_010, new Error('no majority'));
     expect(formatBenchmarkReport(resultWith({ errors: { OTHER: 1 } }), tally.result(9_010), true).slice(-2)).toEqual([
       '  OTHER 1',
-      'The latencies leave them out. The slowest failed after 9,000 ms: no majority',
+      'Latencies exclude failed operations. The slowest failed after 9,000 ms: no majority',
     ]);
   });
 

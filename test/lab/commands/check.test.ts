@@ -36,14 +36,14 @@ describe('check', () => {
     const run = await cli(['check', file(stale)]);
     expect(run.exit).toBe(5);
     expect(run.out).toMatch(/^NOT linearizable\n {2}overwritten: c2 get "x" → "1": c1 put "x" = "2" had already replaced it\n/);
-    expect(run.out).toContain('No place was found for\n! A  c2 get "x" -> "1"');
+    expect(run.out).toContain('No valid position exists for\n! A  c2 get "x" -> "1"');
   });
 
   it('gives up in words and in JSON, and that is no pass', async () => {
     const path = file(puzzle);
     const run = await cli(['check', path, '--budget', '5']);
     expect(run.exit).toBe(1);
-    expect(run.out).toMatch(/^GAVE UP after 5 states, which is no pass: still open: 1 of 1 group \(x\); raise --budget/);
+    expect(run.out).toMatch(/^GAVE UP after 5 states, which is not a pass\. Undecided: 1 of 1 group \(x\); raise --budget/);
     const json = await cli(['check', path, '--budget', '5', '--json']);
     expect(json.exit).toBe(1);
     expect(JSON.parse(json.out)).toMatchObject({ verdict: 'gave-up', givenUp: [['x']] });
@@ -64,7 +64,7 @@ describe('check', () => {
   it('writes the page', async () => {
     const page = join(dir, 'culprit.html');
     const run = await cli(['check', file(stale), '--html', page]);
-    expect(run.out).toContain(`the picture is in ${page}`);
+    expect(run.out).toContain(`the timeline was saved to ${page}`);
     expect(readFileSync(page, 'utf8')).toMatch(/^<!doctype html>[\s\S]*<svg/);
   });
 
@@ -86,7 +86,7 @@ describe('check', () => {
       async () => cli(['check', '-'], { input: `${encodeRecordedOperation(good[0] as RecordedOperation)}\n{"op":\n` }),
       /line 2: not JSON/,
     ],
-    ['no operation', async () => cli(['check', '-'], { input: '\n' }), /holds no operation/],
+    ['no operation', async () => cli(['check', '-'], { input: '\n' }), /contains no operations/],
     [
       'bytes that are no text',
       async () => cli(['check', '-'], { input: Buffer.from([0x7b, 0xff, 0x0a]) }),

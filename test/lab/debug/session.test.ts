@@ -27,7 +27,7 @@ it('ends a request that another way takes back', async () => {
   const answer = send('put x 1');
   await go(-1);
   await session.act('kill n2');
-  expect((await answer).lines).toEqual(['Taken back by another action.']);
+  expect((await answer).lines).toEqual(['Cancelled by another action.']);
 });
 
 it('replays once for steps back that wait together', async () => {
@@ -40,7 +40,7 @@ it.each(['lock a -- true', 'at n1 lease keep-alive 1', 'put x "a\nb"'])(
   'refuses %j, which could not be replayed',
   async (line) => {
     const { session, send } = await open();
-    await expect(send(line)).rejects.toThrow(/real clock|one statement a line/);
+    await expect(send(line)).rejects.toThrow(/real clock|one statement per line/);
     expect(session.status().step).toBe(0);
   },
 );

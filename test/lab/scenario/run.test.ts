@@ -104,7 +104,7 @@ describe('a scenario', () => {
 
   it('refuses an undefined name', async () => {
     const { failure } = await tell(['cluster 3', 'let old = leader', 'kill $odl']);
-    expect(failure?.message).toBe('a.txt:3: nothing is called $odl; did you mean old?');
+    expect(failure?.message).toBe('a.txt:3: $odl is not defined; did you mean old?');
   });
 
   it.each([1, 2, 3, 4, 5])('prints the same for any leader and timing: seed %i', async (seed) => {
@@ -161,6 +161,8 @@ describe('a scenario', () => {
       'expect n3 is down',
       'end pause',
     ]);
-    expect(failure?.message).toBe('a.txt:7: no fault was set by "pause"; write end and the statement that injected it');
+    expect(failure?.message).toBe(
+      'a.txt:7: no fault was injected by "pause"; write end, followed by the statement that injected the fault',
+    );
   });
 });

@@ -72,7 +72,7 @@ describe('the monitor of leases', () => {
     const { pass } = leaderWithLease();
     // Each turn is judged by the clock at the end of the one before.
     expect(() => pass(1_300)).not.toThrow();
-    expect(() => pass(100)).toThrow(/a leader ends a lease when its time is over/);
+    expect(() => pass(100)).toThrow(/a leader expires a lease when its TTL has passed/);
   });
 
   it('gives a leader whose clock leaps in a turn the next one to end the lease', () => {
@@ -85,6 +85,6 @@ describe('the monitor of leases', () => {
 
   it('refuses an end that no leader proposed which counts its time', () => {
     const { monitor } = leaderWithLease();
-    expect(() => monitor.ended(LEASE, TERM, { deleted: 0, revision: 1 })).toThrow(/only a leader that counts/);
+    expect(() => monitor.ended(LEASE, TERM, { deleted: 0, revision: 1 })).toThrow(/only a leader that tracks/);
   });
 });

@@ -31,5 +31,7 @@ it('reports a repeated event', async () => {
 
 it('reports silent watches, and locks that are not handed on', async () => {
   const clients = await start(repeating(0), 200);
-  await expect.poll(async () => (await clients.check()).join()).toMatch(/watches have not delivered.*not handed on/);
+  await expect
+    .poll(async () => (await clients.check()).join())
+    .toMatch(/watches have not delivered.*did not pass to the next client/);
 });

@@ -77,7 +77,7 @@ describe('a healed cluster', () => {
   it('has converged once all nodes are up, follow one leader and have applied enough', () => {
     expect(findConvergenceObstacle(level, 3)).toBeNull();
     expect(findConvergenceObstacle(level, 4)).toBe('n1 has applied 3 of 4');
-    expect(findConvergenceObstacle({ ...level, leader: null }, 3)).toBe('nobody leads');
+    expect(findConvergenceObstacle({ ...level, leader: null }, 3)).toBe('there is no leader');
     expect(findConvergenceObstacle(withNode(level, 'n2', { state: 'down' }), 3)).toBe('n2 is down');
     expect(findConvergenceObstacle(withNode(level, 'n3', {}, { repairing: true }), 3)).toBe('n3 repairs its log');
   });
@@ -159,7 +159,7 @@ describe('the report', () => {
     ['a broken promise', { broken: ['lost'], failed: ['slow'] }, 5, /lost/],
     ['a demand not met', { failed: ['slow'] }, 1, /slow/],
     ['too few operations', { acked: 100 }, 1, /only 100/],
-    ['a silent cluster', { promises: [] }, 1, /no node told/],
+    ['a silent cluster', { promises: [] }, 1, /no node reported/],
     ['no fault', { epochs: [epoch({ faults: [] })] }, 1, /no fault/],
     ['a leader that never changed', { leaderChanges: 0 }, 1, /never changed/],
     [

@@ -84,7 +84,7 @@ export class SimDiskDurabilityChecker {
       repairFrom,
     }));
     const given = lastMatchingWrite(this.#history, recovered);
-    assert(given !== null, 'what a damaged log still has was once its whole', () => ({
+    assert(given !== null, 'what remains of a damaged log is an earlier state of that log', () => ({
       node: this.#node,
       recovered: endOf(recovered),
     }));

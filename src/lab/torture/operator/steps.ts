@@ -14,7 +14,7 @@ export async function createCluster(op: Operator, command: string, count: number
   rmSync(op.site.path('prod'), { recursive: true, force: true });
   const nodes: string[] = [];
   while (nodes.length < count) nodes.push(`--node ${op.newName()}=${await op.site.newAddress()}`);
-  await op.command(`${command} ${nodes.join(' ')} ${TIMING} --out prod`, { writes: ['.'], done: /has files already/ });
+  await op.command(`${command} ${nodes.join(' ')} ${TIMING} --out prod`, { writes: ['.'], done: /is not empty/ });
   for (const id of op.members) op.site.install(id);
   await op.settle();
 }
