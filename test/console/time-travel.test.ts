@@ -217,7 +217,7 @@ describe('the past on the screen', () => {
       await bench.type('put a 1\r', has('this is a past moment'));
       driver.kv.set('a', '1');
       await bench.type('get a\r', has('"1"', 'at 12:04:31, revision 3'));
-      await bench.type('watch a\r', has('The past does not change any more'));
+      await bench.type('watch a\r', has('A past state cannot be watched'));
       await bench.type('why leader\r', has('n1 won term 1'));
       await bench.type('\x1b', has('as of rev'));
       await bench.type('\x1b', has('LIVE', 'n2 leads'));

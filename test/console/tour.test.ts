@@ -15,7 +15,7 @@ describe.each(LISTED)('in the view $title', ({ id }) => {
   const state = { ...consoleState({ columns: 200, rows: 60 }), view: id };
 
   it('w and f work', () => {
-    expect(press(state, ['w']).state.flash?.text ?? '').not.toContain('no function');
+    expect(press(state, ['w']).state.flash?.text ?? '').not.toContain('does nothing here');
     expect(press(state, ['f']).state.overlay?.type).toBe('menu');
   });
 

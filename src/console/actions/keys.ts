@@ -190,7 +190,7 @@ export const HEAL_KEYS: readonly Binding[] = [
     action: 'undo',
     keys: ['u'],
     hint: 'undo',
-    summary: 'End the latest fault; a changed link goes back one step.',
+    summary: 'Undo the latest fault, or the latest change to a link.',
     isOffered: canHeal,
     leavesPage: true,
     run: (state) => heal(state, 'undo', { type: 'undo' }),

@@ -54,7 +54,7 @@ export class ConsoleLessonController implements LessonController {
 
   #player(): ConsoleScenarioPlayer {
     if (this.#scenarios === null)
-      throw new UsageError('no scenario can be played during a lesson on a cluster of its own', {
+      throw new UsageError('scenarios are not available in a cluster that was started for a lesson', {
         next: 'raftkv-tui scenario ls',
       });
     return this.#scenarios;

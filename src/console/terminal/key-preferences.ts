@@ -77,7 +77,7 @@ const HOW =
 
 function usable(name: string, text: string): string {
   const same = SAME[name];
-  if (same !== undefined) throw new KeyBindingError(`"${text}" cannot be used: for a terminal it is ${same}`, HOW);
+  if (same !== undefined) throw new KeyBindingError(`"${text}" cannot be used: terminals send it as ${same}`, HOW);
   const reserved = RESERVED[name];
   if (reserved !== undefined) throw new KeyBindingError(`"${text}" cannot be used: ${reserved}`, HOW);
   return name;
@@ -88,13 +88,13 @@ function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap
   const wanted = keymap.find((binding) => binding.action === action);
   if (wanted === undefined) throw new KeyBindingError(`there is no action "${action}"`, 'config keys lists them');
   if (FIXED_ACTIONS.includes(wanted.action))
-    throw new KeyBindingError(`the keys of "${action}" stay as they are`, 'config keys lists those that can change');
+    throw new KeyBindingError(`the keys of "${action}" cannot be changed`, 'config keys lists those that can change');
   for (const key of keys) {
     const other = keymap.find((binding) => binding !== wanted && binding.keys.includes(key) && meets(binding, wanted));
     if (other !== undefined) {
       const where = other.views === null ? 'everywhere' : `in ${titles(other)}`;
       throw new KeyBindingError(
-        `${keyLabel(key)} is in use: "${other.action}" has it ${where} (${other.summary.replace(/\.$/, '')})`,
+        `${keyLabel(key)} is already bound to "${other.action}" ${where} (${other.summary.replace(/\.$/, '')})`,
         `give that action another key first: config keys.${other.action} KEY, or none`,
       );
     }

@@ -231,7 +231,7 @@ class Session {
 
   async #openLesson(name: string | null): Promise<string> {
     if (this.#lessons === null)
-      throw new UsageError('no lesson can be given in this console', {
+      throw new UsageError('lessons are not available in this console', {
         next: 'raftkv-tui learn gives one on a cluster of its own',
       });
     if (name !== null) return this.#lessons.open(name);
@@ -241,7 +241,7 @@ class Session {
 
   async #playScenario(name: string | null): Promise<string> {
     if (this.#lessons !== null) return this.#lessons.playScenario(name);
-    throw new UsageError('no scenario can be played in this console', { next: 'raftkv-tui scenario ls' });
+    throw new UsageError('scenarios are not available in this console', { next: 'raftkv-tui scenario ls' });
   }
 
   async #saveRecording(file: string | null): Promise<string> {

@@ -3,11 +3,11 @@ import { consoleState, press, send } from '../../support/console-state.ts';
 
 describe('a key without a function', () => {
   it.each([
-    ['ж', 'ж is a Cyrillic letter, and keys are Latin letters: switch the keyboard layout. Press ? for all keys.'],
-    ['Ａ', 'Ａ is a full-width character, and keys are Latin letters: switch the keyboard layout. Press ? for all keys.'],
-    ['あ', 'あ is text of an input method, and keys are Latin letters: switch the keyboard layout. Press ? for all keys.'],
-    ['X', 'X has no function here. Press ? for all keys.'],
-    ['ctrl-k', 'Ctrl-K has no function here. Press ? for all keys.'],
+    ['ж', 'ж is a Cyrillic letter, but shortcuts use Latin letters: switch the keyboard layout. Press ? for all keys.'],
+    ['Ａ', 'Ａ is a full-width character, but shortcuts use Latin letters: switch the keyboard layout. Press ? for all keys.'],
+    ['あ', 'あ is text of an input method, but shortcuts use Latin letters: switch the keyboard layout. Press ? for all keys.'],
+    ['X', 'X does nothing here. Press ? for all keys.'],
+    ['ctrl-k', 'Ctrl-K does nothing here. Press ? for all keys.'],
   ])('%s is explained in one line', (key, text) => {
     const { state, effects } = press(consoleState(), [key]);
     expect(state.flash).toMatchObject({ text, severity: 'info' });
@@ -16,7 +16,7 @@ describe('a key without a function', () => {
 
   it('takes pasted text for what it is', () => {
     const pasted = { type: 'key', key: { type: 'paste', text: 'kill n1' }, now: 1, wall: 1 } as const;
-    expect(send(consoleState(), pasted).state.flash?.text).toMatch(/^Text was pasted where keys are commands/);
+    expect(send(consoleState(), pasted).state.flash?.text).toMatch(/^Pasted text is ignored here/);
   });
 });
 

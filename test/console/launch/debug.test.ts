@@ -210,7 +210,7 @@ describe('the debugger', () => {
     for (const [key = '', node] of 'w1 r2 K1 e5 w5 K5 K1 e1 r3 K1 K5 e5 r2 r3'.split(' '))
       expect(await on(Number(node), key)).not.toContain('…');
     for (let back = 0; back < 5; back += 1) await move('z');
-    expect(await on(2, 'r')).toMatch(/ANOTHER OUTCOME.*\n│ This is case \(e\)/);
+    expect(await on(2, 'r')).toMatch(/DIFFERENT OUTCOME.*\n│ This is case \(e\)/);
   });
 
   it('names a partition, and what became of a message', async () => {

@@ -87,7 +87,7 @@ describe('the diagnosis on the status line', () => {
       {},
       { divergence: { ...divergence, from: [asNodeId('n1')], stopped: false } },
     );
-    expect(summarize(undecided).text).toBe('n2 has other data than n1, and no majority agrees. Next: refill n2');
+    expect(summarize(undecided).text).toBe('The data of n2 differs from that of n1, and no majority agrees. Next: refill n2');
   });
 
   it('reports entries that will be truncated', () => {

@@ -58,10 +58,10 @@ describe('the keys of an action', () => {
   ])('%s', (text, keys) => expect(parseKeys(text)).toEqual(keys));
 
   it.each([
-    ['Ctrl-H', 'for a terminal it is Backspace'],
-    ['ctrl-i', 'for a terminal it is Tab'],
-    ['Ctrl-J', 'for a terminal it is Enter'],
-    ['ctrl-m', 'for a terminal it is Enter'],
+    ['Ctrl-H', 'terminals send it as Backspace'],
+    ['ctrl-i', 'terminals send it as Tab'],
+    ['Ctrl-J', 'terminals send it as Enter'],
+    ['ctrl-m', 'terminals send it as Enter'],
     ['F5', 'terminals disagree'],
     ['shift-f12', 'terminals disagree'],
     ['Ctrl-C', 'it interrupts'],
@@ -94,8 +94,8 @@ describe('the keys of an action', () => {
           [action, 'z'],
         ]),
       ).problems[0];
-    expect(problemOf('cut-link')).toContain('z is in use: "quit" has it everywhere');
-    expect(problemOf('interrupt')).toContain('stay as they are');
+    expect(problemOf('cut-link')).toContain('z is already bound to "quit" everywhere');
+    expect(problemOf('interrupt')).toContain('cannot be changed');
     expect(problemOf('dance')).toContain('there is no action "dance"');
   });
 
@@ -123,7 +123,7 @@ describe('the keys of an action', () => {
       ]),
     );
     expect(bad.problems).toHaveLength(3);
-    expect(bad.problems[0]).toContain('keys.undo is ignored: X is in use');
+    expect(bad.problems[0]).toContain('keys.undo is ignored: X is already bound');
     expect(bad.keymap.find(({ action }) => action === 'undo')?.keys).toEqual(['u']);
     expect(bad.keymap.find(({ action }) => action === 'help')?.keys).toEqual(['X']);
   });

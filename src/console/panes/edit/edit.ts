@@ -62,7 +62,7 @@ function createEdit(purpose: KeyEdit['purpose'], { key, value }: KeyValue, base:
 
 function beginEdit(state: State, kv: KeyValue, inEditor: boolean): State {
   if (parseKubernetesObjectName(kv.value) !== null)
-    return notify(state, 'This is an object of Kubernetes: change it with kubectl edit.', 'warn');
+    return notify(state, 'This is a Kubernetes object: change it with kubectl edit.', 'warn');
   if (isNonUtf8ByteText(kv.value))
     return notify(state, 'This value is not text. In a terminal: raftkv-tui put KEY - < FILE', 'warn');
   const edit = createEdit('edit', kv, kv);

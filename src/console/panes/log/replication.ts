@@ -44,7 +44,7 @@ export function renderReplicationView(state: State, { height, width }: Area, gly
   ]);
   const isHidden = peers.length === 0 && status.nodes.length > 1;
   const body = isHidden
-    ? [textRow(` ${leader.id} does not tell the progress of its followers on this port.`, 'dim')]
+    ? [textRow(` ${leader.id} does not report its followers' progress on this port.`, 'dim')]
     : [header, ...lines];
   return [title, ...body, [], ...explanation(state, width, glyphs)].slice(0, height);
 }

@@ -107,7 +107,7 @@ export const messagesView: View = {
     virtual('next-change', 'n', 'Run until role, term or commit changes.', (state) =>
       askDebugger(state, { type: 'next-change' }),
     ),
-    virtual('take-back', 'z', 'Take back the last key or command.', (state) => askDebugger(state, { type: 'undo' })),
+    virtual('take-back', 'z', 'Undo the last key or command.', (state) => askDebugger(state, { type: 'undo' })),
     virtual('hint', 'i', 'Show or hide the hint of an exercise.', toggleHint),
     virtual('drop', 'x', 'Drop the marked message in flight.', onFlight('drop')),
     virtual('deliver', 'D', 'Deliver the marked message now.', onFlight('deliver')),

@@ -54,7 +54,7 @@ export const narrationDock: Dock = {
       return text === null ? [] : box(debug === null ? 'NARRATION' : 'SCENARIO', [[text, 'bold']]);
     }
     const { reached, count, hint: help, problem, wasSolved } = debug.goal;
-    if (wasSolved && problem !== null) return box('ANOTHER OUTCOME', describeGoal(state, debug.goal, glyphs));
+    if (wasSolved && problem !== null) return box('DIFFERENT OUTCOME', describeGoal(state, debug.goal, glyphs));
     const [action, offer] = reached === count ? ['quit', 'quit; raftkv-tui learn has more'] : ['hint', 'hint'];
     const remark = reached < count && help === '' ? [] : [span(keyFor(state.keymap, action), 'key'), dim(` ${offer}`)];
     return box(reached === count ? 'SOLVED' : `GOAL ${reached + 1} OF ${count}`, describeGoal(state, debug.goal, glyphs), remark);
