@@ -55,7 +55,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
       store.delete(isKeyName(name) ? `keys.${actionOf(name)}` : settingName(name));
       return 0;
     default:
-      throw new UsageError(`config cannot "${action}"`, {
+      throw new UsageError(`unknown action "${action}" for config`, {
         next: didYouMean(action, ['get', 'set', 'unset', 'path', 'keys']) ?? 'get, set, unset, path or keys',
       });
   }
@@ -133,7 +133,8 @@ function openStore(env: CliCommandInvocation['io']['env']): Conf<Values> {
   const schema = { ...Object.fromEntries(rules), keys: { type: 'object', additionalProperties: { type: 'string' } } } as const;
   const path = userSettingsPath(env);
   const text = existsSync(path) ? editedText(readFileSync(path)) : '';
-  const problem = findJsonFileProblem(path, text) ?? (/^\s*[^\s{]/.test(text) ? `${path}:1: settings stand in { }` : null);
+  const problem =
+    findJsonFileProblem(path, text) ?? (/^\s*[^\s{]/.test(text) ? `${path}:1: the settings must be a JSON object` : null);
   if (problem !== null) throw damaged(problem);
   // Deletes an empty preferences file, which a power failure can leave: the `conf` library would report it as damaged.
   if (text.trim() === '') rmSync(path, { force: true });
@@ -159,7 +160,7 @@ function openStore(env: CliCommandInvocation['io']['env']): Conf<Values> {
 }
 
 function damaged(problem: string): UsageError {
-  return new UsageError(problem, { next: 'correct the line, or delete the file to begin anew' });
+  return new UsageError(problem, { next: 'correct the line, or delete the file to start over' });
 }
 
 function set(store: Conf<Values>, name: Name, value: string | undefined): void {

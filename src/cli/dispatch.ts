@@ -146,10 +146,10 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
   }
   if (urls.length > 0) return;
   if (tokenFile !== null || caFile !== null) {
-    throw new UsageError(`${tokenFile === null ? '--ca' : '--token-file'} belongs to a --url, and there is none`, {
+    throw new UsageError(`${tokenFile === null ? '--ca' : '--token-file'} needs --url`, {
       next: 'add --url ws://HOST:PORT, or leave it out for the cluster on this machine',
     });
   }
   if (unclear != null && spec.cluster !== 'none')
-    throw new UsageError(unclear, { next: 'correct the line, or name both: --home DIR --cluster NAME' });
+    throw new UsageError(unclear, { next: 'correct the line, or give both --home DIR and --cluster NAME' });
 }

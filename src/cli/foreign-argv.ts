@@ -21,7 +21,7 @@ const SKIP_VERIFY = '--insecure-skip-tls-verify';
  */
 export function translateRedisEtcdArgv(argv: readonly string[]): readonly string[] | null {
   if (argv[0] === 'watch' && argv.indexOf('--') > 1)
-    throw new UsageError('watch runs no program', {
+    throw new UsageError('watch cannot run a program', {
       next: 'use a pipe: raftkv-tui watch KEY | while read -r change; do COMMAND; done',
     });
   // A command line that contains `--` is never translated from redis-cli or etcdctl.

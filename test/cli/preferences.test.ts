@@ -22,10 +22,10 @@ describe('a damaged preferences file', () => {
   const COMMA = '{\n  "theme": "mono",\n  "cluster": "demo",\n}\n';
 
   it.each([
-    ['one comma too many', COMMA, 3, /one comma too many/],
+    ['trailing comma', COMMA, 3, /extra comma/],
     ['a value that cannot be', '{\n  "ascii": true,\n  "theme": "neon"\n}\n', 3, /theme must be equal to one of/],
     ['keys that are no text', '{\n  "keys": {\n    "undo": 5\n  }\n}\n', 3, /keys\/undo must be string/],
-    ['a list', '["theme"]\n', 1, /settings stand in/],
+    ['a list', '["theme"]\n', 1, /must be a JSON object/],
   ])('with %s stays as it is, and its line is named', async (_what, text, line, problem) => {
     for (const argv of [
       ['config'],
@@ -87,6 +87,6 @@ it('a damaged file of lessons stays as it is, and its line is named', async () =
   progress.keep(lesson.name, INITIAL_LESSON_PROGRESS);
   const run = await cli(['learn', 'ls'], { env: env() });
   expect(run.exit).toBe(0);
-  expect(run.err).toContain(`${file('lessons')}:2: one comma too many`);
+  expect(run.err).toContain(`${file('lessons')}:2: extra comma`);
   expect(readFileSync(file('lessons'), 'utf8')).toBe(text);
 });

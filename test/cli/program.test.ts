@@ -137,7 +137,7 @@ describe('a remote cluster', () => {
       const opened: (ClusterTarget & CliDriverOptions)[] = [];
       const run = await cli(argv, {}, opened);
       expect([run.exit, opened]).toEqual([2, []]);
-      expect(run.err).toMatch(/belongs to a --url|one name, or urls/);
+      expect(run.err).toMatch(/needs --url|one name, or urls/);
     }
   });
 });
@@ -339,7 +339,7 @@ describe('sh', () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('OVERLOADED');
     const run = await cli(['sh'], { cluster, input: 'put a 1\nwhy refused\n' });
-    expect(run.out).toContain('The queue of the node was full');
+    expect(run.out).toContain("The node's queue was full");
   });
 
   it('lists the faults that outlive a script, and how to heal them', async () => {

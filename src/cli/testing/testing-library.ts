@@ -184,7 +184,7 @@ class RunningCluster implements TestCluster {
     this.#closed.signal.throwIfAborted();
     // A leader that is cut off still reports its role, but serves no read.
     await this.#driver.kv.get('leader', { deadlineMs: SETTLE_MS });
-    await until(this.#driver, () => (this.#driver.status().leader === null ? 'no node leads' : null));
+    await until(this.#driver, () => (this.#driver.status().leader === null ? 'there is no leader' : null));
     return this.#driver.status().leader ?? this.leader();
   }
 
