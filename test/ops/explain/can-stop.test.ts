@@ -27,7 +27,7 @@ describe('a voter that could not replace another', () => {
     ['is down', down(three, 'n3')],
     ['does not answer', withNode(three, 'n3', { silence: 'it does not answer' })],
     ['does not serve', withN3({ halted: { cause: 'files-removed', detail: '' } })],
-    ['has no vote', withN3({ repairing: true })],
+    ['cannot vote', withN3({ repairing: true })],
     ['cannot write to its disk', withN3({ fullDisk: { dir: '/data' } })],
     ['does not follow the leader', withN3({ leader: null, links: unlinked })],
   ])('counts in no statement if it %s', (reason, cluster) => {
