@@ -132,7 +132,7 @@ async function reportOwner({ emit }: CommandContext, store: KvClient, name: stri
     const { claims } = await listClaims(store, name, { signal: waiting });
     const [owner] = claims;
     if (owner === undefined || claims.length < 2) return;
-    const text = `waiting for ${name}: ${formatStoredValue(owner.value)} has owned it since rev ${owner.createRevision}`;
+    const text = `waiting for ${name}: ${formatOwner(owner.value, 'another program')} has owned it since rev ${owner.createRevision}`;
     await emit?.({ lines: [text], raw: '', json: null, notice: text });
   } catch {
     // Errors while reading the name's owner are ignored: the pending claim reports them.
@@ -172,7 +172,7 @@ async function runWhileOwned(
     owned.signal.throwIfAborted();
     return { lines: [], raw: '', json: null, exit: 0, programExit };
   } finally {
-    // If this fails, the lease expires by itself.
+    // If this fails, the lease expires later.
     await owned.release().catch(() => undefined);
   }
 }
@@ -181,6 +181,9 @@ const ownerToJson = (name: string, owner: ElectionWinner | null): object => ({
   name,
   ...(owner === null ? { value: null, token: null } : { value: '', ...encodeWireValue(owner.value), token: owner.token }),
 });
+
+/** A claim may have no value, such as that of `etcdctl lock`. */
+const formatOwner = (value: string, unnamed = '-'): string => (value === '' ? unnamed : formatStoredValue(value));
 
 const rawOwner = (owner: ElectionWinner | null): string =>
   owner === null ? '\n' : `${formatTsvRow([String(owner.token), owner.value])}\n`;
@@ -228,7 +231,7 @@ export const LOCKS_COMMAND = defineCommand({
     const names = leases === null ? [] : await readHeldLocksAndElections(store, leases, { signal });
     const rows = names.map(({ claims, name: owned }) => {
       const [owner, ...waiting] = claims;
-      return [owned, formatStoredValue(owner?.value ?? ''), String(owner?.createRevision ?? ''), String(waiting.length)];
+      return [owned, formatOwner(owner?.value ?? ''), String(owner?.createRevision ?? ''), String(waiting.length)];
     });
     const columns = ['NAME', 'OWNER', 'TOKEN', 'WAITING'];
     return {
@@ -246,7 +249,7 @@ export const LOCKS_COMMAND = defineCommand({
 function listClaimsOn(name: string, claims: readonly KeyValue[]): CommandResult {
   const rows = claims.map(({ createRevision, lease, value }, at) => [
     at === 0 ? 'owner' : `waiting, position ${at}`,
-    formatStoredValue(value),
+    formatOwner(value),
     String(createRevision),
     String(lease ?? ''),
   ]);

@@ -77,6 +77,17 @@ describe('lock', () => {
     expect([...cluster.store.keys()]).toEqual(['jobs/64']);
   });
 
+  it('prints no empty quotes for a claim without a value, such as that of etcdctl', async () => {
+    const cluster = quietCluster();
+    await cluster.kv.put('jobs/64', '', { lease: await cluster.kv.grantLease(9_000) });
+    const parts: PartialCommandResult[] = [];
+    const context = contextOf(cluster, { emit: (part) => void parts.push(part) });
+    expect((await runShellLine('locks', context)).table?.rows).toEqual([['jobs', '-', '1', '0']]);
+    expect((await runShellLine('locks jobs', context)).table?.rows[0]?.[1]).toBe('-');
+    await runShellLine('lock jobs --deadline 700ms', context);
+    expect(parts[0]?.notice).toContain('waiting for jobs: another program has');
+  });
+
   it('runs no program without a command line, and none that is not there', async () => {
     const cluster = quietCluster();
     expect((await runShellLine('lock jobs -- work', contextOf(cluster))).lines.join('\n')).toContain('raftkv-tui lock jobs --');
