@@ -142,15 +142,15 @@ export function packTextSizeAndEncoding(text: string): number {
   return text.isWellFormed() ? bytes * STEP + 1 : 2 * text.length * STEP + 2;
 }
 
-export const byteLengthFromPackedTextSize = (size: number): number => Math.floor(size / STEP);
+export const packedByteLength = (size: number): number => Math.floor(size / STEP);
 
 export function writeTextToPackedRecord({ bytes }: PackedRecordLocation, at: number, text: string, size: number): void {
   bytes.write(text, at, ENCODINGS[size % STEP]);
 }
 
 export function readPackedRecordText({ bytes }: PackedRecordLocation, at: number, size: number): string {
-  return bytes.toString(ENCODINGS[size % STEP], at, at + byteLengthFromPackedTextSize(size));
+  return bytes.toString(ENCODINGS[size % STEP], at, at + packedByteLength(size));
 }
 
 /** Returns what `packTextSizeAndEncoding` returns for a text of `characters` ASCII characters, without the text. */
-export const packAsciiTextSizeAndEncoding = (characters: number): number => characters * STEP;
+export const packAsciiSize = (characters: number): number => characters * STEP;

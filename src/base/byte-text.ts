@@ -14,7 +14,7 @@ const ESCAPE_BASE = 0xdc00;
 const REPLACEMENT = 0xfffd;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-/** What each byte outside of a longer sequence counts toward `maxJsonBytes`. */
+/** How much each byte outside of a longer sequence counts toward `maxJsonBytes`. */
 const SINGLE_JSON_BYTES = new Uint8Array(256)
   .fill(6, 0, 0x20)
   .fill(1, 0x20, 0x80)

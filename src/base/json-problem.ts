@@ -28,7 +28,7 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
     commaAt = mark === ',' ? at - 1 : null;
   }
   const rest = text.slice(at).trimStart();
-  if (rest !== '') return { line: lineOf(text, text.length - rest.length), problem: `unexpected ${shown(rest)}` };
+  if (rest !== '') return { line: lineOf(text, text.length - rest.length), problem: `unexpected ${excerpt(rest)}` };
   return expected === 'comma' && open.length === 0 ? null : { line: lineOf(text, at), problem: 'unexpected end of the text' };
 }
 
@@ -64,4 +64,4 @@ function expectedAfter(expected: Expected, token: string, open: string[]): Expec
 
 const lineOf = (text: string, at: number): number => text.slice(0, at).split('\n').length;
 
-const shown = (rest: string): string => (rest.split('\n', 1)[0] ?? '').trimEnd().slice(0, SHOWN_CHARACTERS);
+const excerpt = (rest: string): string => (rest.split('\n', 1)[0] ?? '').trimEnd().slice(0, SHOWN_CHARACTERS);

@@ -2,7 +2,7 @@
 export const MAX_JSON_BYTES_PER_UNIT = 6;
 
 const CONTROLS = Array.from({ length: 0x20 }, (_, unit) => String.fromCharCode(unit));
-/** What JSON adds to each byte of UTF-8. */
+/** The overhead of JSON for each byte of UTF-8. */
 const ESCAPE_BYTES = Uint8Array.from({ length: 256 }, (_, unit) => JSON.stringify(String.fromCharCode(unit)).length - 3);
 
 /** Whether a well-formed text takes more than `maxBytes` as a JSON string, without its quotes. */

@@ -1,5 +1,5 @@
 /**
- * What differs between operating systems. No other file asks which one it runs on.
+ * The differences between operating systems. No other file asks which one it runs on.
  * `test/support/as-macos.mjs` runs the branches for macOS on Linux.
  */
 import { readFileSync } from 'node:fs';

@@ -18,7 +18,7 @@ import {
   valuesSeenByTransaction,
 } from './transactions.ts';
 
-interface Numbered {
+interface Revisioned {
   readonly operation: RecordedOperation;
   readonly revision: number;
   /** Whether the recorded operation created its revision. False: it only read the store at this revision. */
@@ -32,25 +32,25 @@ export interface RevisionConsistencyReport {
 }
 
 export function checkRevisionConsistency(history: readonly RecordedOperation[]): RevisionConsistencyReport {
-  const numbered = history.flatMap(numberedOf).sort(byRevisionThenChange);
-  const violations = [twice(numbered), order(numbered), new Replay(history, numbered).run()];
+  const numbered = history.flatMap(withRevision).sort(byRevisionThenChange);
+  const violations = [findDuplicate(numbered), checkOrder(numbered), new Replay(history, numbered).run()];
   return { checked: numbered.length, violations: violations.filter((violation) => violation !== null) };
 }
 
-function numberedOf(operation: RecordedOperation): readonly Numbered[] {
+function withRevision(operation: RecordedOperation): readonly Revisioned[] {
   const { revision } = operation;
   if (operation.outcome !== 'ok' || revision === null) return [];
   const isChange = hasOperationChangedStore(operation);
-  // Null: the response does not tell whether the operation changed the store. Its revision then cannot be interpreted, so the
+  // Null: the response does not show whether the operation changed the store. Its revision then cannot be interpreted, so the
   // check by revisions skips the operation.
   return isChange === null ? [] : [{ operation, revision, isChange }];
 }
 
-function byRevisionThenChange(a: Numbered, b: Numbered): number {
+function byRevisionThenChange(a: Revisioned, b: Revisioned): number {
   return a.revision - b.revision || Number(b.isChange) - Number(a.isChange);
 }
 
-function twice(numbered: readonly Numbered[]): ConsistencyViolation | null {
+function findDuplicate(numbered: readonly Revisioned[]): ConsistencyViolation | null {
   const changes = numbered.filter(({ isChange }) => isChange);
   const at = changes.findIndex(({ revision }, index) => index > 0 && changes[index - 1]?.revision === revision);
   const [first, second] = [changes[at - 1], changes[at]];
@@ -63,10 +63,10 @@ function twice(numbered: readonly Numbered[]): ConsistencyViolation | null {
  * Checks that revisions respect real time. An operation called after another had returned must not have a lower revision; if it
  * is a write, its revision must be higher.
  */
-function order(numbered: readonly Numbered[]): ConsistencyViolation | null {
+function checkOrder(numbered: readonly Revisioned[]): ConsistencyViolation | null {
   const returned = [...numbered].sort((a, b) => latestEffectMicros(a.operation) - latestEffectMicros(b.operation));
   const called = numbered.filter(({ operation }) => !operation.stale).sort((a, b) => a.operation.call - b.operation.call);
-  let highest: Numbered | null = null;
+  let highest: Revisioned | null = null;
   let next = 0;
   for (const each of called) {
     for (; ; next += 1) {
@@ -91,7 +91,7 @@ function violation(
   return { rule, keys: [...keys], text, operations };
 }
 
-interface Known {
+interface KeyState {
   value: string | null;
   lease: string | null;
   /**
@@ -105,15 +105,15 @@ interface Known {
 }
 
 class Replay {
-  readonly #numbered: readonly Numbered[];
-  readonly #keys = new Map<string, Known>();
+  readonly #numbered: readonly Revisioned[];
+  readonly #keys = new Map<string, KeyState>();
   readonly #free: UnclaimedRevisions;
   readonly #uncertain: UnknownOutcomeWritesByKey;
   readonly #leases: KeysOfLeases;
   readonly #sorted: readonly string[];
   readonly #touched = new Map<string, readonly string[]>();
 
-  constructor(history: readonly RecordedOperation[], numbered: readonly Numbered[]) {
+  constructor(history: readonly RecordedOperation[], numbered: readonly Revisioned[]) {
     this.#numbered = numbered;
     const certain = new Set(numbered.map(({ operation }) => operation));
     this.#leases = findLeaseKeys(history);
@@ -127,44 +127,44 @@ class Replay {
       this.#leases,
     );
     for (const operation of history) {
-      for (const key of keysTouchedByOperation(operation, this.#leases)) this.#know(key);
-      if (operation.op === 'range') for (const { key } of operation.result?.kvs ?? []) this.#know(key);
+      for (const key of keysTouchedByOperation(operation, this.#leases)) this.#stateOf(key);
+      if (operation.op === 'range') for (const { key } of operation.result?.kvs ?? []) this.#stateOf(key);
     }
     this.#sorted = [...this.#keys.keys()].sort(compareByCodePoints);
   }
 
   run(): ConsistencyViolation | null {
     for (const each of this.#numbered) {
-      const trouble = this.#violation(each);
-      if (trouble !== null) return trouble;
+      const problem = this.#violation(each);
+      if (problem !== null) return problem;
       if (each.operation.op === 'revoke') this.#endLease(each.operation, each.revision);
-      else if (each.isChange) this.#change(each);
+      else if (each.isChange) this.#applyChange(each);
     }
     return null;
   }
 
-  #change({ operation, revision }: Numbered): void {
+  #applyChange({ operation, revision }: Revisioned): void {
     for (const { key, lease, value } of possibleWrites(operation, this.#leases)) {
-      Object.assign(this.#know(key), { value, lease, isOpen: false, since: revision, last: operation });
+      Object.assign(this.#stateOf(key), { value, lease, isOpen: false, since: revision, last: operation });
     }
   }
 
   #endLease(operation: RecordedOperation & { op: 'revoke' }, revision: number): void {
     for (const key of this.#leases.get(operation.lease) ?? []) {
-      const known = this.#know(key);
+      const known = this.#stateOf(key);
       if (this.#uncertain.of(key).length > 0) known.isOpen = true;
       else if (known.lease === operation.lease)
         Object.assign(known, { value: null, lease: null, since: revision, last: operation });
     }
   }
 
-  #know(key: string): Known {
+  #stateOf(key: string): KeyState {
     const known = this.#keys.get(key) ?? { value: null, lease: null, isOpen: false, since: 0, last: null };
     this.#keys.set(key, known);
     return known;
   }
 
-  #violation({ operation, revision, isChange }: Numbered): ConsistencyViolation | null {
+  #violation({ operation, revision, isChange }: Revisioned): ConsistencyViolation | null {
     // A write's response describes the state before the write, so it is compared with the previous revision.
     const at = isChange ? revision - 1 : revision;
     switch (operation.op) {
@@ -191,18 +191,18 @@ class Replay {
 
   #expectAll(operation: RecordedOperation & { op: 'txn' }, at: number): ConsistencyViolation | null {
     for (const [key, value] of valuesSeenByTransaction(operation)) {
-      const trouble = this.#expect(operation, key, value, at);
-      if (trouble !== null) return trouble;
+      const problem = this.#expect(operation, key, value, at);
+      if (problem !== null) return problem;
     }
     for (const [index, { key }] of possibleSteps(operation).entries()) {
       const deleted = operation.result?.results[index]?.deleted;
-      const trouble =
+      const problem =
         deleted === undefined
           ? null
           : deleted
             ? this.#expectOther(operation, key, null, at)
             : this.#expect(operation, key, null, at);
-      if (trouble !== null) return trouble;
+      if (problem !== null) return problem;
     }
     return null;
   }
@@ -212,9 +212,9 @@ class Replay {
    * value. Returns the violation, if any.
    */
   #expect(operation: RecordedOperation, key: string, value: string | null, at: number): ConsistencyViolation | null {
-    const known = this.#know(key);
+    const known = this.#stateOf(key);
     const fits = known.isOpen || known.value === value || this.#explain(operation, key, value, known, at);
-    if (!fits) return this.#blame(operation, key, known);
+    if (!fits) return this.#mismatch(operation, key, known);
     known.value = value;
     known.isOpen = false;
     known.since = Math.max(known.since, at);
@@ -223,25 +223,25 @@ class Replay {
 
   /** Checks that the key may have another value than `value` at `at`. A later response decides which write set it. */
   #expectOther(operation: RecordedOperation, key: string, value: string | null, at: number): ConsistencyViolation | null {
-    const known = this.#know(key);
+    const known = this.#stateOf(key);
     const fits =
       known.isOpen ||
       known.value !== value ||
       (this.#uncertain.of(key).length > 0 && this.#free.firstIn(known.since, at) !== null);
-    return fits ? null : this.#blame(operation, key, known);
+    return fits ? null : this.#mismatch(operation, key, known);
   }
 
   /** A write of unknown outcome may have set the value, at a revision that no response claims. */
-  #explain(operation: RecordedOperation, key: string, value: string | null, known: Known, at: number): boolean {
+  #explain(operation: RecordedOperation, key: string, value: string | null, known: KeyState, at: number): boolean {
     for (const write of this.#uncertain.of(key)) {
       if (write.value !== value || write.used || write.call > latestEffectMicros(operation)) continue;
       const after = Math.max(known.since, write.floor);
       // All changes of a transaction or a lease revocation share one revision, so that revision may already be claimed.
-      const place = write.isShared ? at : this.#free.firstIn(after, at);
-      if (place === null || place <= after) continue;
+      const position = write.isShared ? at : this.#free.firstIn(after, at);
+      if (position === null || position <= after) continue;
       known.lease = write.lease;
       if (write.isShared) return true;
-      this.#free.take(place);
+      this.#free.take(position);
       write.used = true;
       return true;
     }
@@ -259,11 +259,11 @@ class Replay {
       if (left === 0 && cut) return null;
       const value = rows.get(key);
       if (value !== undefined) left -= 1;
-      const trouble =
+      const problem =
         value !== undefined && range.keysOnly
           ? this.#expectOther(operation, key, null, at)
           : this.#expect(operation, key, value ?? null, at);
-      if (trouble !== null) return trouble;
+      if (problem !== null) return problem;
     }
     return null;
   }
@@ -275,7 +275,7 @@ class Replay {
     return touched;
   }
 
-  #blame(operation: RecordedOperation, key: string, known: Known): ConsistencyViolation {
+  #mismatch(operation: RecordedOperation, key: string, known: KeyState): ConsistencyViolation {
     const state = formatModelState([[key, known.value]]);
     const by = known.last === null ? 'from the beginning' : `since ${describeOperation(known.last)}`;
     const text = `${describeOperation(operation)}: according to the revisions, ${state} ${by}`;

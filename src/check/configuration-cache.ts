@@ -34,7 +34,7 @@ export class VisitedStates {
   add(placed: Pick<LinearizedOperationSet, 'hash' | 'size' | 'write'>, state: number): boolean {
     const hash = mix(placed.hash ^ Math.imul(state + 1, 0x9e3779b1));
     this.#reserve(HEADER + placed.size);
-    // The new record is written behind the last one, so that it can be compared with the others. It is kept only if no equal
+    // The new record is written after the last one, so that it can be compared with the others. It is kept only if no equal
     // record exists.
     const at = this.#end;
     const end = placed.write(this.#pool, at + HEADER);

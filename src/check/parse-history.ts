@@ -65,7 +65,7 @@ export class HistoryParser {
       );
     }
     try {
-      this.operations.push(operationOf(line));
+      this.operations.push(parseOperation(line));
     } catch (error) {
       throw new HistoryParseError(this.#line, errorMessageOf(error));
     }
@@ -74,9 +74,9 @@ export class HistoryParser {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function operationOf(line: string): RecordedOperation {
-  const fields = object(json(line), 'a line');
-  const outcome = outcomeOf(fields['outcome']);
+function parseOperation(line: string): RecordedOperation {
+  const fields = object(parseJson(line), 'a line');
+  const outcome = parseOutcome(fields['outcome']);
   const call = time(fields['call'], 'call');
   const ended = fields['return'] === null || fields['return'] === undefined ? null : time(fields['return'], 'return');
   if (ended === null && outcome !== 'unknown') throw new Error(`an operation with outcome "${outcome}" needs a "return" time`);
@@ -88,13 +88,13 @@ function operationOf(line: string): RecordedOperation {
     call,
     return: ended,
     outcome,
-    revision: optional(fields['revision'], (value) => whole(value, 'revision')),
+    revision: optional(fields['revision'], (value) => integer(value, 'revision')),
     stale: fields['consistency'] === 'stale',
-    ...actionOf(fields, outcome === 'ok' ? resultOf(fields) : null),
+    ...parseCall(fields, outcome === 'ok' ? parseResult(fields) : null),
   };
 }
 
-function json(line: string): unknown {
+function parseJson(line: string): unknown {
   try {
     return JSON.parse(line);
   } catch {
@@ -102,22 +102,22 @@ function json(line: string): unknown {
   }
 }
 
-function outcomeOf(value: unknown): OperationOutcome {
+function parseOutcome(value: unknown): OperationOutcome {
   if (value === 'ok' || value === 'failed' || value === 'unknown') return value;
   throw new Error('"outcome" must be "ok", "failed" or "unknown"');
 }
 
 /** The field may be absent for operations without a result, such as a put. */
-function resultOf(fields: Fields): Fields {
+function parseResult(fields: Fields): Fields {
   return object(fields['result'] ?? {}, '"result"');
 }
 
-function actionOf(fields: Fields, result: Fields | null): RecordedCall {
+function parseCall(fields: Fields, result: Fields | null): RecordedCall {
   const { op } = fields;
-  if (op === 'range') return { op, range: rangeOf(fields), result: result && rangeAnswerOf(result) };
+  if (op === 'range') return { op, range: parseRange(fields), result: result && rangeAnswerOf(result) };
   if (op === 'txn') return createTransactionAction(fields, result);
   if (op === 'revoke') {
-    const deleted = optional(result?.['deleted'], (value) => whole(value, 'result.deleted'));
+    const deleted = optional(result?.['deleted'], (value) => integer(value, 'result.deleted'));
     return { op, lease: text(fields['lease'], 'lease'), result: result && { deleted } };
   }
   if (op !== 'put' && op !== 'get' && op !== 'delete' && op !== 'cas') {
@@ -150,18 +150,18 @@ function putOf(fields: Fields): RecordedStep & { readonly op: 'put' } {
 
 function createTransactionAction(fields: Fields, result: Fields | null): RecordedCall & { readonly op: 'txn' } {
   const steps = (name: string): readonly RecordedStep[] => listOf(fields[name], name).map(stepOf);
-  const compare = listOf(fields['compare'], 'compare').map(comparisonOf);
+  const compare = listOf(fields['compare'], 'compare').map(parseComparison);
   const [success, failure] = [steps('success'), steps('failure')];
   if (result === null) return { op: 'txn', compare, success, failure, result };
   const succeeded = flag(result['succeeded'], 'result.succeeded');
   const { length } = succeeded ? success : failure;
-  const results = resultsOf(result);
+  const results = parseResults(result);
   if (results.length !== length)
     throw new Error(`"result.results" must have one element for each of the ${length} steps that ran`);
   return { op: 'txn', compare, success, failure, result: { succeeded, results } };
 }
 
-function comparisonOf(fields: Fields): RecordedComparison {
+function parseComparison(fields: Fields): RecordedComparison {
   const equal = optional(fields['equal'], (value) => flag(value, 'equal')) ?? true;
   return { key: text(fields['key'], 'key'), value: textOrNull(fields['value'], 'value'), equal };
 }
@@ -173,7 +173,7 @@ function stepOf(fields: Fields): RecordedStep {
   throw new Error('"op" of a step must be "put", "get" or "delete"');
 }
 
-function resultsOf(result: Fields): readonly RecordedStepResult[] {
+function parseResults(result: Fields): readonly RecordedStepResult[] {
   return listOf(result['results'], 'result.results').map(({ deleted, value }) => ({
     ...(value === undefined ? {} : { value: textOrNull(value, 'value') }),
     ...(deleted === undefined ? {} : { deleted: flag(deleted, 'deleted') }),
@@ -192,13 +192,13 @@ function casAnswerOf(result: Fields): { readonly swapped: boolean; readonly curr
   return result['current'] === undefined ? { swapped } : { swapped, current: textOrNull(result['current'], 'result.current') };
 }
 
-function rangeOf(fields: Fields): RecordedRangeQuery {
+function parseRange(fields: Fields): RecordedRangeQuery {
   const option = (name: string): boolean => optional(fields[name], (value) => flag(value, name)) ?? false;
   return {
     start: optional(fields['start'], (value) => text(value, 'start')) ?? '',
     end: optional(fields['end'], (value) => text(value, 'end')),
     prefix: optional(fields['prefix'], (value) => text(value, 'prefix')),
-    limit: optional(fields['limit'], (value) => whole(value, 'limit')) ?? 0,
+    limit: optional(fields['limit'], (value) => integer(value, 'limit')) ?? 0,
     reverse: option('reverse'),
     keysOnly: option('keysOnly'),
     countOnly: option('countOnly'),
@@ -209,13 +209,13 @@ function rangeAnswerOf(result: Fields): RecordedRangeResult {
   const kvs = result['kvs'] ?? [];
   if (!Array.isArray(kvs)) throw new Error('"result.kvs" must be a list');
   return {
-    kvs: kvs.map(rowOf),
-    count: optional(result['count'], (value) => whole(value, 'result.count')),
+    kvs: kvs.map(parseRow),
+    count: optional(result['count'], (value) => integer(value, 'result.count')),
     more: optional(result['more'], (value) => flag(value, 'result.more')),
   };
 }
 
-function rowOf(row: unknown): RecordedRangeRow {
+function parseRow(row: unknown): RecordedRangeRow {
   const fields = object(row, 'a row of "result.kvs"');
   return { key: text(fields['key'], 'key'), value: optional(fields['value'], (value) => text(value, 'value')) ?? '' };
 }
@@ -245,7 +245,7 @@ function flag(value: unknown, name: string): boolean {
   return value;
 }
 
-function whole(value: unknown, name: string): number {
+function integer(value: unknown, name: string): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw new Error(`"${name}" must be a whole number, 0 or more`);
 }

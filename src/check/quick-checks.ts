@@ -31,10 +31,10 @@ export function findObviousViolations(history: readonly RecordedOperation[], max
   const add = (violation: ConsistencyViolation | null): void => {
     if (violation !== null && !found.has(violation.operations[0])) found.set(violation.operations[0], violation);
   };
-  for (const operation of history) add(impossibleAnswer(operation));
+  for (const operation of history) add(checkResponse(operation));
   for (const [key, of] of byKey(history)) {
     const finder = new ChangeFinder(of.changes);
-    for (const { value, by } of of.seen) add(judge(key, value, by, of, finder));
+    for (const { value, by } of of.seen) add(checkValue(key, value, by, of, finder));
   }
   return [...found.values()].sort((a, b) => (a.operations[0]?.call ?? 0) - (b.operations[0]?.call ?? 0)).slice(0, max);
 }
@@ -49,7 +49,7 @@ function byKey(history: readonly RecordedOperation[]): ReadonlyMap<string, KeyHi
   const leases = findLeaseKeys(history);
   for (const operation of history) {
     for (const write of possibleWrites(operation, leases)) noteWrite(at(write.key), operation, write);
-    for (const [key, value] of seenBy(operation)) at(key).seen.push({ value, by: operation });
+    for (const [key, value] of observedValues(operation)) at(key).seen.push({ value, by: operation });
   }
   return keys;
 }
@@ -67,7 +67,7 @@ function noteWrite(of: KeyHistory, operation: RecordedOperation, { value }: Poss
 }
 
 /** Keys and their values that the response of a recorded operation proves for one instant between call and return. */
-function seenBy(operation: RecordedOperation): readonly (readonly [string, string | null])[] {
+function observedValues(operation: RecordedOperation): readonly (readonly [string, string | null])[] {
   if (operation.outcome !== 'ok' || operation.op === 'put' || operation.result === null) return [];
   switch (operation.op) {
     case 'get':
@@ -88,7 +88,7 @@ function seenBy(operation: RecordedOperation): readonly (readonly [string, strin
   }
 }
 
-function judge(
+function checkValue(
   key: string,
   value: string | null,
   by: RecordedOperation,
@@ -144,7 +144,7 @@ class ChangeFinder {
 }
 
 /** Detects recorded responses that no state of the store allows, since they contradict themselves or their request. */
-function impossibleAnswer(operation: RecordedOperation): ConsistencyViolation | null {
+function checkResponse(operation: RecordedOperation): ConsistencyViolation | null {
   if (operation.outcome !== 'ok') return null;
   const text = operation.op === 'cas' ? casProblem(operation) : operation.op === 'range' ? rangeProblem(operation) : null;
   if (text === null) return null;

@@ -63,14 +63,14 @@ ${violations}
 </ol>
 <p>${escapeHtml(order)}Numbers are positions in that order, and letters mark operations without one. Red marks the contradiction, and a dashed bar is a call that never returned. ${hidden}Time runs
 to the right, one column for all calls up to the next return.</p>
-<figure>${drawing(layout, marks)}</figure>
+<figure>${renderSvg(layout, marks)}</figure>
 <table>
 ${layout.bars.map((bar, at) => tableRow(bar, marks[at] ?? '')).join('\n')}
 </table>
 `;
 }
 
-function drawing({ lanes, bars, columns }: TimelineLayout, marks: readonly string[]): string {
+function renderSvg({ lanes, bars, columns }: TimelineLayout, marks: readonly string[]): string {
   const width = NAMES + columns * PITCH + PITCH;
   const height = (lanes.length + 1) * LANE;
   const rows = lanes.map((name, lane) => {

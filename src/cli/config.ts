@@ -135,7 +135,7 @@ function openStore(env: CliCommandInvocation['io']['env']): Conf<Values> {
   const text = existsSync(path) ? editedText(readFileSync(path)) : '';
   const problem =
     findJsonFileProblem(path, text) ?? (/^\s*[^\s{]/.test(text) ? `${path}:1: the settings must be a JSON object` : null);
-  if (problem !== null) throw damaged(problem);
+  if (problem !== null) throw configError(problem);
   // Deletes an empty preferences file, which a power failure can leave: the `conf` library would report it as damaged.
   if (text.trim() === '') rmSync(path, { force: true });
   try {
@@ -155,11 +155,11 @@ function openStore(env: CliCommandInvocation['io']['env']): Conf<Values> {
       .replace(/^Config schema violation: /, '')
       .split('; ');
     const name = /`(?:[^`]*\/)?([^`/]+)`/.exec(message)?.[1] ?? '';
-    throw damaged(`${path}:${settingLineNumber(text, name)}: ${message.replaceAll('`', '')}`);
+    throw configError(`${path}:${settingLineNumber(text, name)}: ${message.replaceAll('`', '')}`);
   }
 }
 
-function damaged(problem: string): UsageError {
+function configError(problem: string): UsageError {
   return new UsageError(problem, { next: 'correct the line, or delete the file to start over' });
 }
 

@@ -26,7 +26,7 @@ export type Call = <M extends RpcMethodName>(
   options: RouteOptions,
 ) => Promise<RpcMethodResult<M>>;
 
-/** What a store implements to get a `KvClient`. */
+/** The interface that a store implements to get a `KvClient`. */
 export interface Backend {
   readonly call: Call;
   readonly watch: (query: WatchQuery, options: WatchOptions) => AsyncIterable<WatchEvent>;

@@ -37,7 +37,7 @@ export class WriteSessionExpiredError extends Error {
   override readonly name = 'SessionGone';
 }
 
-/** Converts the error of an aborted call to an AbortError that also tells the write's outcome. */
+/** Converts the error of an aborted call to an AbortError that also gives the write's outcome. */
 export function toAbortError(error: RpcError): RpcError {
   return Object.defineProperty(error, 'name', { value: 'AbortError' });
 }
@@ -220,17 +220,17 @@ class Attempts {
       // A single node that rejects the client's token may be another program on an old port. If all nodes reject it, the token is
       // wrong. If all are at their limit of connections, more attempts would only add to their load.
       const isRefusedByAll = this.#refusedBy.size >= this.#finder.endpoints.length;
-      if (isRefusedByAll || this.#call.once) throw this.#final(outcome.error);
+      if (isRefusedByAll || this.#call.once) throw this.#finalError(outcome.error);
       return this.#prepareRetry(endpoint);
     }
     const { error } = outcome;
     if (isUnknownToNode(this.#call, error.kind)) {
       const detail = explainMemberBlockingFeatures({ id: endpoint.id ?? endpoint.url, isOlder: true });
-      throw this.#final(new RpcError('UPGRADE_NEEDED', { detail }));
+      throw this.#finalError(new RpcError('UPGRADE_NEEDED', { detail }));
     }
     switch (this.#reaction(error.kind)) {
       case 'give-up':
-        throw this.#final(error);
+        throw this.#finalError(error);
       case 'follow-hint':
         return this.#followHint(endpoint, error);
       case 'ask-around':
@@ -269,7 +269,7 @@ class Attempts {
     try {
       return await this.#finder.locate(this.#call.deadline);
     } catch (error) {
-      throw error instanceof RpcError ? this.#final(error) : error;
+      throw error instanceof RpcError ? this.#finalError(error) : error;
     }
   }
 
@@ -284,8 +284,8 @@ class Attempts {
     const last = this.#last?.kind === 'UNKNOWN_OUTCOME' ? undefined : this.#last?.message;
     const found = this.#finder.failures.join('; ');
     // The NOT_LEADER error of a single node explains less than the result of asking all nodes for the leader.
-    const trouble = this.#last?.kind === 'NOT_LEADER' && found !== '' ? `${found}.` : (last ?? found);
-    const detail = trouble === '' ? '' : ` Last error: ${trouble}`;
+    const problem = this.#last?.kind === 'NOT_LEADER' && found !== '' ? `${found}.` : (last ?? found);
+    const detail = problem === '' ? '' : ` Last error: ${problem}`;
     if (this.#call.changes && this.#maybeApplied) {
       return new RpcError('UNKNOWN_OUTCOME', { detail: `${end} without an answer; the write may have been applied.${detail}` });
     }
@@ -293,7 +293,7 @@ class Attempts {
     return new RpcError(kind, { ...this.#last?.data, detail: `${end}; nothing was changed.${detail}` });
   }
 
-  #final(error: RpcError): Error {
+  #finalError(error: RpcError): Error {
     if (!this.#call.changes) return error;
     if (error.kind === 'SESSION_EXPIRED') return this.#maybeApplied ? error : new WriteSessionExpiredError();
     if (!this.#maybeApplied) return error;

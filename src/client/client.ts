@@ -231,7 +231,7 @@ export class ClusterClient extends KvClient {
     return (await this.#ask(method, params, 'node', { ...options, node }, changes)) as AdminRpcMethodResults[M];
   }
 
-  /** Releases the locks and closes all connections. Calls in flight reject with an error that tells what is known of their outcome. */
+  /** Releases the locks and closes all connections. Calls in flight reject with an error that says what is known of their outcome. */
   close(): void {
     this.#renewer.close();
     this.#sendRevocations(this.#locks.close());

@@ -46,14 +46,14 @@ export async function surveyNodesForLeader(
   endpoints: readonly NodeEndpoint[],
   notAwaited: ReadonlySet<NodeEndpoint> = new Set(),
 ): Promise<LeaderSurveyResult> {
-  const answers: Answer[] = [];
+  const responses: Answer[] = [];
   const isComplete = (): boolean =>
-    endpoints.every((each) => notAwaited.has(each) || answers.some(({ endpoint }) => endpoint === each));
+    endpoints.every((each) => notAwaited.has(each) || responses.some(({ endpoint }) => endpoint === each));
   await new Promise<void>((resolve) => {
     // After this time, the response of a single node is enough for the search for the leader. Slower connections continue to
     // open, for the next search.
     const timer = setTimeout(() => {
-      if (answers.some(({ status }) => status !== null)) resolve();
+      if (responses.some(({ status }) => status !== null)) resolve();
     }, STATUS_TIMEOUT_MS);
     const end = (): void => {
       clearTimeout(timer);
@@ -61,34 +61,34 @@ export async function surveyNodesForLeader(
     };
     for (const endpoint of endpoints) {
       void askOne(pool, endpoint).then((answer) => {
-        answers.push(answer);
-        if (isComplete() || isConclusive(answers, endpoints.length)) end();
+        responses.push(answer);
+        if (isComplete() || isConclusive(responses, endpoints.length)) end();
       });
     }
   });
-  const leader = leaderOf(answers)?.endpoint ?? null;
-  const unanswered = answers.every(({ status }) => status === null);
+  const leader = leaderOf(responses)?.endpoint ?? null;
+  const unanswered = responses.every(({ status }) => status === null);
   return {
     leader,
-    follower: followerOf(answers),
-    failed: endpoints.filter((each) => !answers.some(({ endpoint, status }) => endpoint === each && status !== null)),
-    reasons: summarizeNodeFailures(answers),
-    refusal: unanswered ? (answers.find(({ refusal }) => refusal !== null)?.refusal ?? null) : null,
+    follower: followerOf(responses),
+    failed: endpoints.filter((each) => !responses.some(({ endpoint, status }) => endpoint === each && status !== null)),
+    reasons: summarizeNodeFailures(responses),
+    refusal: unanswered ? (responses.find(({ refusal }) => refusal !== null)?.refusal ?? null) : null,
   };
 }
 
-function isConclusive(answers: readonly Answer[], total: number): boolean {
-  const terms = answers.flatMap(({ status }) => status?.term ?? []);
-  return 2 * terms.length > total && leaderOf(answers)?.status?.term === Math.max(...terms);
+function isConclusive(responses: readonly Answer[], total: number): boolean {
+  const terms = responses.flatMap(({ status }) => status?.term ?? []);
+  return 2 * terms.length > total && leaderOf(responses)?.status?.term === Math.max(...terms);
 }
 
-function leaderOf(answers: readonly Answer[]): Answer | null {
-  const leaders = answers.filter(({ status }) => status?.role === 'leader');
+function leaderOf(responses: readonly Answer[]): Answer | null {
+  const leaders = responses.filter(({ status }) => status?.role === 'leader');
   return leaders.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0] ?? null;
 }
 
-function followerOf(answers: readonly Answer[]): LeaderSurveyResult['follower'] {
-  const followers = answers.flatMap(({ endpoint, status }) =>
+function followerOf(responses: readonly Answer[]): LeaderSurveyResult['follower'] {
+  const followers = responses.flatMap(({ endpoint, status }) =>
     status === null || status.leader === null || status.leader === status.id
       ? []
       : [{ endpoint, leader: status.leader, term: status.term }],
@@ -117,9 +117,9 @@ function refusalOf(error: unknown): RpcError | null {
 export const describeStoppedNode = (id: NodeEndpoint['id']): string => `${id} is not running`;
 
 /** Groups the nodes that failed by reason, for error messages: `n1, n4: no answer in time`. */
-export function summarizeNodeFailures(answers: readonly Pick<Answer, 'endpoint' | 'problem'>[]): readonly string[] {
+export function summarizeNodeFailures(responses: readonly Pick<Answer, 'endpoint' | 'problem'>[]): readonly string[] {
   const nodes = new Map<string, string[]>();
-  for (const { endpoint, problem } of answers) {
+  for (const { endpoint, problem } of responses) {
     if (problem === null) continue;
     // A request for a node's role changes nothing, so an unknown outcome only means that the node did not respond.
     const isSilent = problem instanceof RpcError && problem.kind === 'UNKNOWN_OUTCOME';

@@ -2,7 +2,7 @@
 import { assert } from '../../src/base/assert.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { initialMembership } from '../../src/store/node/config.ts';
-import { MembershipHistory, parseMembershipConfiguration } from '../../src/store/raft/log/membership.ts';
+import { decodeConfiguration, MembershipHistory } from '../../src/store/raft/log/membership.ts';
 import type { RaftMessage } from '../../src/store/raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../src/store/raft/quorum.ts';
 import { type ClusterOptions, CoreCluster, type CoreNode } from '../support/core-cluster.ts';
@@ -125,7 +125,7 @@ export class World {
     const isLost = ({ disk }: CoreNode): boolean => disk.hasLostData && (disk.isEmpty || disk.hardState.repairFrom !== null);
     const lost = new Set([id, ...nodes.filter(isLost).map((node) => node.id)]);
     const sent = this.cluster.wire.flatMap((message) => (message.type === 'append-request' ? message.entries : []));
-    const coming = sent.flatMap(({ data, kind }) => (kind === 'config' ? (parseMembershipConfiguration(data) ?? []) : []));
+    const coming = sent.flatMap(({ data, kind }) => (kind === 'config' ? (decodeConfiguration(data) ?? []) : []));
     if (coming.some((configuration) => containsVoterMajority(configuration, lost))) return false;
     return nodes.every(({ core, disk }) => {
       const stored = new MembershipHistory(this.cluster.configuration, disk.entries).current;

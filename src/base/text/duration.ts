@@ -39,7 +39,7 @@ export function formatDuration(ms: number): string {
   return `${ms}ms`;
 }
 
-/** Formats a measured time for people: `0.4 ms`, `41 ms`, `1.24 s`, `2m 05s`. */
+/** Formats a measured time for display: `0.4 ms`, `41 ms`, `1.24 s`, `2m 05s`. */
 export function formatElapsedTime(ms: number): string {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 1_000) return `${Math.round(ms)} ms`;

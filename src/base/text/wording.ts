@@ -1,4 +1,4 @@
-/** Formats numbers, times and lists in sentences for people. */
+/** Formats numbers, times and lists in sentences for display. */
 
 /** Formats a number with commas: `128,000`. */
 export function formatWithCommas(count: number): string {

@@ -167,7 +167,7 @@ export class Locks {
       signal.throwIfAborted();
       throw error;
     } finally {
-      // If this fails, the lease expires by itself.
+      // If this fails, the lease expires later.
       if (result === null) await lease.revoke().catch(() => undefined);
     }
   }

@@ -57,7 +57,7 @@ export class NameElection {
   /** Reads again when the leader may have changed. Null after an abort. */
   async #next(last: LeaderRead, options: WatchOptions): Promise<LeaderRead | null> {
     const { maxOutageMs = Number.POSITIVE_INFINITY, signal } = options;
-    /** Since when an answer is due. Null while a watch that has started limits the outage itself. */
+    /** The time since which a response is due. Null while a watch that has started limits the outage itself. */
     let since: number | null = performance.now();
     const onStart = (node: string, revision: number): void => {
       since = null;

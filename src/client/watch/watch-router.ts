@@ -16,7 +16,7 @@ export interface WatchListener {
   readonly onEnd: (error: RpcError | null) => void;
 }
 
-/** What nodes of every release accept. */
+/** The form that nodes of every release accept. */
 const WATCHES_PER_CONNECTION = 64;
 const ACCEPT_MS = 2_000;
 

@@ -13,7 +13,7 @@ import { Watch, type WatchHost } from './watch.ts';
 import { type WatchParams, WatchRouter } from './watch-router.ts';
 
 const CHECK_MS = 2_000;
-/** The cheapest read that tells the revision, on nodes of every release. */
+/** The cheapest read that returns the revision, on nodes of every release. */
 const REVISION_QUERY = { prefix: ' ', countOnly: true } as const;
 
 export class Watches {
@@ -98,8 +98,8 @@ export class Watches {
   async #revisionOf(node: NodeEndpoint): Promise<number> {
     try {
       const connection = await this.#pool.connect(node);
-      const answer = await connection.request('kv.range', { ...REVISION_QUERY, consistency: 'stale' }, CHECK_MS);
-      return parseRpcResult('kv.range', answer).revision;
+      const response = await connection.request('kv.range', { ...REVISION_QUERY, consistency: 'stale' }, CHECK_MS);
+      return parseRpcResult('kv.range', response).revision;
     } catch {
       return 0;
     }

@@ -1,4 +1,4 @@
-/** What a write changes and reads. The order of two writes matters only if one changes what the other touches. */
+/** The keys that a write changes and reads. The order of two writes matters only if one changes what the other touches. */
 import { compareKeys } from '../../store/kv/key-order.ts';
 import type { RpcMethodName, RpcMethodParams } from '../../store/wire/methods.ts';
 import { toKeyBounds } from '../range-pages.ts';

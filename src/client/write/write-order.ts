@@ -10,7 +10,7 @@ import { conflicts, contains, covers, type Footprint, type Point, type Span } fr
 const MAX_WAITING = LIMITS.proposalQueue + LIMITS.sessionReplies / 2;
 
 export interface Place {
-  /** Null if the write may be sent at once. */
+  /** Null if the write may be sent immediately. */
   readonly turn: Promise<void> | null;
   /** Called once, when the write has ended. */
   readonly leave: (hasSucceeded: boolean) => void;
@@ -27,13 +27,13 @@ interface Write {
 }
 
 /** The newest write that changes a key, and those after it that only read the key. Older ones are ahead of these. */
-interface Users {
+interface KeyUsers {
   writer: Write | null;
   readers: Set<Write> | null;
 }
 
 export class WriteOrder {
-  readonly #points = new Map<Point['key'], Users>();
+  readonly #points = new Map<Point['key'], KeyUsers>();
   readonly #spans = new Map<Span, Write>();
   #waiting = 0;
   #advancedAt = 0;
@@ -68,7 +68,7 @@ export class WriteOrder {
 
   #findEarlier({ points, spans }: Footprint): Set<Write> {
     const found = new Set<Write>();
-    const addUsers = ({ writer, readers }: Users, changes: boolean): void => {
+    const addUsers = ({ writer, readers }: KeyUsers, changes: boolean): void => {
       if (writer !== null) found.add(writer);
       if (changes) for (const reader of readers ?? []) found.add(reader);
     };

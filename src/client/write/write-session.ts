@@ -17,7 +17,7 @@ export class ClientWriteSession {
   readonly #waiting: (() => void)[] = [];
 
   /**
-   * `open` requests a new write session and resolves to its id, within a deadline of its own. `onFull` is called when too many
+   * `open` requests a new write session and resolves to its id, within its own deadline. `onFull` is called when too many
    * sequence numbers are open, and may settle a write that is only held for a retry.
    */
   constructor(open: () => Promise<number>, onFull: () => void, isClosed: () => boolean) {
@@ -37,12 +37,12 @@ export class ClientWriteSession {
    */
   async ticket(deadline: ClientCallDeadline): Promise<WriteTicket | null> {
     while (deadline.remainingMs > 0) {
-      if (!this.#numbers.isOpen) await this.#opened(deadline);
+      if (!this.#numbers.isOpen) await this.#ensureOpen(deadline);
       if (!this.#numbers.isOpen) continue;
       if (this.#numbers.room === 0) this.#onFull();
       const ticket = this.next();
       if (ticket !== null) return ticket;
-      await this.#room(deadline);
+      await this.#waitForSlot(deadline);
     }
     return null;
   }
@@ -54,7 +54,7 @@ export class ClientWriteSession {
   }
 
   /** All waiting writes share one attempt to open the session, so the attempt has its own deadline. */
-  async #opened(deadline: ClientCallDeadline): Promise<void> {
+  async #ensureOpen(deadline: ClientCallDeadline): Promise<void> {
     this.#opening ??= this.#open()
       .then((id) => this.#numbers.opened(id))
       .finally(() => {
@@ -69,7 +69,7 @@ export class ClientWriteSession {
     }
   }
 
-  async #room(deadline: ClientCallDeadline): Promise<void> {
+  async #waitForSlot(deadline: ClientCallDeadline): Promise<void> {
     if (this.#waiting.length >= LIMITS.proposalQueue) {
       throw new RpcError('OVERLOADED', { detail: `More than ${LIMITS.proposalQueue} writes of this client are queued.` });
     }

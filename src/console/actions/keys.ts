@@ -20,8 +20,8 @@ export function activeBindings(state: State): readonly (Binding & KeyBinding)[] 
 const withUserKeys = memoize(['keymap', 'capabilities'], ({ keymap, capabilities }, view: View, global: readonly Binding[]) => {
   const usable = new Map(bindingsIn(keymap, view.id, capabilities).map((each) => [each.action, each]));
   return [...view.keys, ...global].flatMap((binding) => {
-    const chosen = usable.get(binding.action);
-    return chosen === undefined ? [] : { ...binding, ...chosen };
+    const selected = usable.get(binding.action);
+    return selected === undefined ? [] : { ...binding, ...selected };
   });
 });
 

@@ -35,7 +35,7 @@ export interface Span {
   readonly target?: ClickTarget;
 }
 
-/** What a click on a span selects. `row`: a position in the view's list; `item`: one in an open menu or page. */
+/** The target of a click on a span. `row`: a position in the view's list; `item`: one in an open menu or page. */
 export type ClickTarget =
   | { readonly type: 'view'; readonly view: string }
   | { readonly type: 'node'; readonly node: NodeId; readonly to?: NodeId }

@@ -88,7 +88,7 @@ const ALARMS: Partial<Record<FindingKind, string>> = {
   refused: 'NODE REFUSED',
 };
 
-/** The header keeps an error in sight while a prompt or a message takes the status line. */
+/** The header keeps an error visible while a prompt or a message takes the status line. */
 function alarmPart(state: State): Row {
   const [label] = findingsOf(state).flatMap(({ kind, severity }) => (severity === 'error' ? (ALARMS[kind] ?? []) : []));
   return label === undefined ? [] : [span(label, 'bad')];

@@ -17,7 +17,7 @@ import { renderTortureLine } from '../widgets/torture.ts';
 
 export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain', warn: 'warn', error: 'bad' };
 
-/** What the band needs beside its reason. */
+/** The cells that the band needs besides its reason. */
 const BAND_CELLS = 45;
 
 /** `wall` is the present time, even if a past moment is shown. */

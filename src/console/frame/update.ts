@@ -14,7 +14,7 @@ import { RTT_JITTER_MS, RTT_REFRESH_MS, steadyRoundTrips } from '../state/round-
 import { expireNotice, notify, type State } from '../state/state.ts';
 import { setTheme, setWritable } from './general-keys.ts';
 import { takeClick, takeKey } from './input.ts';
-import { takeDebugStatus } from './virtual-time.ts';
+import { applyDebugStatus } from './virtual-time.ts';
 
 const NEWS: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'];
 
@@ -38,7 +38,7 @@ function apply(state: State, message: Message): State {
     case 'click':
       return takeClick(state, message.x, message.y);
     case 'trace':
-      return message.debug === undefined ? state : takeDebugStatus(state, message.debug.status, message.debug.events);
+      return message.debug === undefined ? state : applyDebugStatus(state, message.debug.status, message.debug.events);
     case 'resize':
       return { ...state, size: message.size };
     case 'flash':

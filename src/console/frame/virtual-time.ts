@@ -12,7 +12,7 @@ import { NO_METRICS } from '../state/metrics.ts';
 import { NO_PREDICTIONS } from '../state/predictions.ts';
 import { isRewound, type State } from '../state/state.ts';
 
-export function takeDebugStatus(before: State, debug: DebuggerStatus, items: readonly ClusterEvent[]): State {
+export function applyDebugStatus(before: State, debug: DebuggerStatus, items: readonly ClusterEvent[]): State {
   const state = { ...before, debug, narration: debug.narration, events: { ...before.events, items } };
   if (!isRewound(state, before)) return state;
   const cleared: State = { ...state, metrics: NO_METRICS, predictions: NO_PREDICTIONS, rate: { perSecond: 0, samples: [] } };

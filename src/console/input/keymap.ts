@@ -49,7 +49,7 @@ export function keyFor(keymap: Keymap, action: string): string {
   return key === undefined ? '(no key)' : keyLabel(key);
 }
 
-/** Formats a key's name from the key map for people: `Ctrl-C`, `Space`, `j`. */
+/** Formats a key's name from the key map for display: `Ctrl-C`, `Space`, `j`. */
 export function keyLabel(name: string): string {
   const [, held, letter] = /^(ctrl|alt)-(.)$/.exec(name) ?? [];
   if (letter === undefined) return SHOWN[name] ?? name;

@@ -15,11 +15,11 @@ import type { LessonController } from '../terminal/options.ts';
 import { assertPlayable, environmentOf } from './own-cluster.ts';
 import type { ConsoleScenarioPlayer } from './scenario-player.ts';
 
-type Show = (shown: LessonPage | null) => void;
+type ShowPage = (shown: LessonPage | null) => void;
 
 const onOwnCluster = (name: string): string => `start it on a cluster of its own: raftkv-tui learn ${name}`;
 
-interface Class {
+interface ActiveLesson {
   readonly run: LessonRun;
   readonly leaving: AbortController;
   /** Resolves when the lesson has ended and its faults are healed. */
@@ -37,9 +37,9 @@ export class ConsoleLessonController implements LessonController {
   readonly #driver: ClusterDriver;
   readonly #onOver: (lesson: Lesson, error: Error | null) => void;
   readonly #scenarios: ConsoleScenarioPlayer | null;
-  #show: Show = () => {};
+  #show: ShowPage = () => {};
   #shown: LessonPage | null = null;
-  #class: Class | null = null;
+  #class: ActiveLesson | null = null;
 
   constructor(
     invocation: LessonInvocation,
@@ -80,7 +80,7 @@ export class ConsoleLessonController implements LessonController {
     return 'scenario ended';
   };
 
-  readonly show = (show: Show): (() => void) => {
+  readonly show = (show: ShowPage): (() => void) => {
     this.#show = show;
     if (this.#shown !== null) show(this.#shown);
     return () => {
@@ -128,10 +128,10 @@ export class ConsoleLessonController implements LessonController {
       onShown: (shown) => this.#publish(shown),
       onProgress: (now) => progress.keep(lesson.name, now),
     });
-    this.#class = { run, leaving, over: this.#teach(lesson, run, leaving.signal) };
+    this.#class = { run, leaving, over: this.#runLesson(lesson, run, leaving.signal) };
   }
 
-  async #teach(lesson: Lesson, run: LessonRun, signal: AbortSignal): Promise<void> {
+  async #runLesson(lesson: Lesson, run: LessonRun, signal: AbortSignal): Promise<void> {
     const error = await run.run().then(
       () => null,
       (reason: unknown) => toError(reason),

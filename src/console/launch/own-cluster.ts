@@ -5,7 +5,7 @@ import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
 import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { driverWith } from '../../ops/cluster/driver-with.ts';
 
-/** Throws a UsageError unless the cluster is on this machine and whole. `next` says how to get a cluster that is. */
+/** Throws a UsageError unless the cluster is on this machine and healthy. `next` says how to get a cluster that is. */
 export function assertPlayable({ dir, nodes, faults }: ClusterStatus, what: 'lesson' | 'scenario', next: string): void {
   if (dir === null) throw new UsageError(`a ${what} injects faults, so it needs a cluster on this machine`, { next });
   if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });

@@ -34,7 +34,7 @@ export interface PredictionOutcome {
   readonly wrong: readonly string[];
 }
 
-/** What was observed of a fault's effects until the time `end`. */
+/** The observed effects of a fault until the time `end`. */
 interface Observation {
   readonly prediction: Prediction;
   readonly end: number;
@@ -45,7 +45,7 @@ interface Observation {
   readonly written: readonly number[];
   /** Whether the leader had uncommitted entries when the observation of the fault ended. */
   readonly waits: boolean;
-  /** Since when entries have waited without a break. An idle cluster commits nothing either. */
+  /** The time since which entries have waited without a break. An idle cluster commits nothing either. */
   readonly waitsSince: number;
   /** Whether commits before the fault were so frequent that a later gap is an effect of the fault. */
   readonly steady: boolean;

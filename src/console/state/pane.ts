@@ -1,4 +1,4 @@
-/** What the frame knows of a pane. A pane is a view, an overlay, or a dock below the view. */
+/** The interface between the frame and a pane. A pane is a view, an overlay, or a dock below the view. */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -138,7 +138,7 @@ export interface View extends Pane {
   dueInMs?(state: State): number | null;
   /** The view shows measurements, so it is redrawn while nothing else changes. */
   readonly isLive?: true;
-  /** What the cursor keys, the wheel and clicks move in. */
+  /** The list that the cursor keys, the wheel and clicks move through. */
   list?(state: State): List;
   /** The list is usually long: the wheel moves faster, and the footer offers the filter earlier. */
   readonly isLong?: true;

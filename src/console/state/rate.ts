@@ -8,7 +8,7 @@ const WINDOW_MS = { subscribed: 2_000, polled: 10_000 };
 
 const STEADY_PER_SECOND = 10;
 
-/** Whether commits are so frequent that frames follow each other anyway, and other news can wait for the next one. */
+/** Whether commits are so frequent that frames follow each other anyway, and other updates can wait for the next one. */
 export const isUnderSteadyLoad = ({ rate, moment }: State): boolean => rate.perSecond >= STEADY_PER_SECOND && moment === null;
 
 /** The number of entries by which the statuses of healthy nodes differ under steady load; otherwise 0. */

@@ -1,5 +1,5 @@
 /** The only module that imports Ink, so that the renderer can be replaced here. */
-// biome-ignore lint/performance/noBarrelFile: this file is a door on purpose
+// biome-ignore lint/performance/noBarrelFile: this file is the single entry point
 export {
   Box,
   type Key,

@@ -55,18 +55,18 @@ export const REBINDABLE_ACTIONS: readonly string[] = DEFAULT_KEYMAP.map(({ actio
 /** Parses key bindings such as `Ctrl-S,s` into key names; `none` means no key. Throws KeyBindingError. */
 export function parseKeys(text: string): readonly string[] {
   if (text === 'none') return [];
-  const keys = text === ',' ? [','] : text.split(',').map((part) => keyOf(part.trim()));
+  const keys = text === ',' ? [','] : text.split(',').map((part) => parseKey(part.trim()));
   if (keys.length > MAX_KEYS) throw new KeyBindingError(`at most ${MAX_KEYS} keys for one action`, 'leave some out');
   return [...new Set(keys)];
 }
 
-function keyOf(text: string): string {
+function parseKey(text: string): string {
   const lower = text.toLowerCase();
   const name = ALSO[lower] ?? (NAMED.includes(lower) ? lower : null);
   const [letter = ''] = [...text];
-  if (name !== null) return usable(name, text);
+  if (name !== null) return checkKey(name, text);
   if (text === letter && text !== '' && !/[\p{C}\p{Z}\p{M}]/u.test(text)) return text;
-  if (/^(?:ctrl|alt)-\S$/.test(lower)) return usable(lower, text);
+  if (/^(?:ctrl|alt)-\S$/.test(lower)) return checkKey(lower, text);
   if (/^(?:ctrl-|alt-|shift-)*f\d+$/.test(lower))
     throw new KeyBindingError(`"${text}" cannot be used: terminals disagree on what it sends`, HOW);
   throw new KeyBindingError(`there is no key "${text}"`, HOW);
@@ -75,7 +75,7 @@ function keyOf(text: string): string {
 const HOW =
   'a character, Space, Enter, Tab, PgUp, Home, Ctrl-X or Alt-X; several with commas between them; the comma itself is "comma"';
 
-function usable(name: string, text: string): string {
+function checkKey(name: string, text: string): string {
   const same = SAME[name];
   if (same !== undefined) throw new KeyBindingError(`"${text}" cannot be used: terminals send it as ${same}`, HOW);
   const reserved = RESERVED[name];
@@ -90,7 +90,7 @@ function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap
   if (FIXED_ACTIONS.includes(wanted.action))
     throw new KeyBindingError(`the keys of "${action}" cannot be changed`, 'config keys lists those that can change');
   for (const key of keys) {
-    const other = keymap.find((binding) => binding !== wanted && binding.keys.includes(key) && meets(binding, wanted));
+    const other = keymap.find((binding) => binding !== wanted && binding.keys.includes(key) && overlaps(binding, wanted));
     if (other !== undefined) {
       const where = other.views === null ? 'everywhere' : `in ${titles(other)}`;
       throw new KeyBindingError(
@@ -102,7 +102,7 @@ function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap
   return keymap.map((binding) => (binding === wanted ? { ...binding, keys } : binding));
 }
 
-const meets = (a: KeyBinding, b: KeyBinding): boolean =>
+const overlaps = (a: KeyBinding, b: KeyBinding): boolean =>
   a.views === null || b.views === null || a.views.some((view) => b.views?.includes(view));
 
 function titles({ views }: KeyBinding): string {
@@ -129,10 +129,10 @@ export const formatKeyForConfig = (key: string): string => (key === ',' ? 'comma
 export function buildKeymap(choices: KeyBindingPreferences): { readonly keymap: Keymap; readonly problems: readonly string[] } {
   const problems: string[] = [];
   const applied = new Set<string>();
-  let chosen: Keymap = DEFAULT_KEYMAP.map((binding) => ({ ...binding, keys: [] }));
+  let selected: Keymap = DEFAULT_KEYMAP.map((binding) => ({ ...binding, keys: [] }));
   for (const [action, keys] of choices) {
     try {
-      chosen = rebind(chosen, action, parseKeys(keys));
+      selected = rebind(selected, action, parseKeys(keys));
       applied.add(action);
     } catch (error) {
       if (!(error instanceof KeyBindingError)) throw error;
@@ -140,8 +140,8 @@ export function buildKeymap(choices: KeyBindingPreferences): { readonly keymap: 
     }
   }
   const keymap = DEFAULT_KEYMAP.map((usual, i): KeyBinding => {
-    const isFree = (key: string): boolean => !chosen.some((other) => other.keys.includes(key) && meets(other, usual));
-    if (applied.has(usual.action)) return { ...usual, keys: chosen[i]?.keys ?? [], isOwn: true };
+    const isFree = (key: string): boolean => !selected.some((other) => other.keys.includes(key) && overlaps(other, usual));
+    if (applied.has(usual.action)) return { ...usual, keys: selected[i]?.keys ?? [], isOwn: true };
     return { ...usual, keys: usual.keys.filter(isFree) };
   });
   return { keymap, problems };

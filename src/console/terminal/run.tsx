@@ -70,7 +70,7 @@ class Session {
   #away: Promise<void> = Promise.resolve();
   #exited: Promise<void> = Promise.resolve();
   readonly #cleanups: (() => void)[] = [];
-  /** These remove signal handlers last: if Ink's handler were the only one, it would kill the process at once. */
+  /** These remove signal handlers last: if Ink's handler were the only one, it would kill the process immediately. */
   readonly #lastCleanups: (() => void)[] = [];
 
   constructor(
@@ -336,7 +336,7 @@ class Session {
     const closing = new AbortController();
     this.#cleanups.push(() => closing.abort());
     await this.#leaveScreen(async () => {
-      // An editor in a window of its own leaves the terminal empty.
+      // An editor in its own window leaves the terminal empty.
       this.#stdout.write('raftkv-tui is waiting for your editor to close the file. Keys typed here are ignored.\n');
       outcome = await editInExternalEditor(text, process.env, closing.signal);
       if (!this.#ended) await discardInput(this.#stdin);

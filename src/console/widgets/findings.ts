@@ -52,7 +52,7 @@ export function renderFindingsPanel(state: State, width: number, height: number,
   return [panelTitle(`PROBLEMS ${problems.length}`, width, glyphs, remark), ...rows].slice(0, height);
 }
 
-/** Draws each problem with its evidence and its remedy, scrolled so that the one under the cursor is whole. */
+/** Draws each problem with its evidence and its remedy, scrolled so that the one under the cursor is fully visible. */
 export function renderFindingsPage(state: State, cursor: number, { height, width }: Area, glyphs: Glyphs): readonly Row[] {
   const problems = problemsOf(state);
   const selected = Math.min(cursor, problems.length - 1);

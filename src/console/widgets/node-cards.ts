@@ -52,7 +52,7 @@ const WALL_CELLS = 3;
 /** A smaller lag passes in a moment. */
 const CLOSE_ENTRIES = 64;
 
-/** Takes at most `height` rows: 5 for short cards, and 7 for whole ones with the captions of their groups. */
+/** Takes at most `height` rows: 5 for short cards, and 7 for full ones with the captions of their groups. */
 export function drawNodes(scene: NodesScene, width: number, height: number): readonly Row[] {
   const { status, shown = status.nodes } = scene;
   const all = groupNodes(status);

@@ -33,9 +33,9 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
   const startedAt = performance.now();
   try {
     const history = await read(path, io, progress);
-    const report = await judge(history, budget, progress);
+    const report = await runChecker(history, budget, progress);
     progress.end();
-    const facts = factsOf(history, report, performance.now() - startedAt);
+    const facts = statisticsOf(history, report, performance.now() - startedAt);
     const summary = summaryLines(report, facts, budget);
     await pageFile?.writeFile(renderTimelineHtml(report, { title: path, lines: summary }));
     const timeline = renderTimelineText(report, {
@@ -81,7 +81,7 @@ async function read(path: string, io: CliIo, progress: ProgressBar): Promise<rea
   return reader.operations;
 }
 
-async function judge(
+async function runChecker(
   history: readonly RecordedOperation[],
   budget: number,
   progress: ProgressBar,
@@ -95,7 +95,7 @@ async function judge(
   return check.report();
 }
 
-interface Facts {
+interface Statistics {
   readonly operations: number;
   readonly processes: number;
   readonly keys: number;
@@ -105,11 +105,11 @@ interface Facts {
   readonly seconds: number;
 }
 
-function factsOf(
+function statisticsOf(
   history: readonly RecordedOperation[],
   { groups }: LinearizabilityReport,
   elapsedMs: number,
-): Facts & { readonly groups: number } {
+): Statistics & { readonly groups: number } {
   const count = (is: (operation: RecordedOperation) => boolean): number => history.filter(is).length;
   return {
     operations: history.length,
@@ -123,7 +123,7 @@ function factsOf(
   };
 }
 
-function summaryLines(report: LinearizabilityReport, facts: Facts, budget: number): readonly string[] {
+function summaryLines(report: LinearizabilityReport, facts: Statistics, budget: number): readonly string[] {
   const asides = [
     facts.unknown > 0 ? `${formatWithCommas(facts.unknown)} with unknown outcome` : null,
     facts.failed > 0 ? `${formatWithCommas(facts.failed)} failed` : null,

@@ -58,13 +58,13 @@ export function formatLessonList(progress: LessonProgressStore, language: Lesson
 
 function stateOf(lesson: Lesson, progress: LessonProgressStore, language: LessonLanguage): string {
   const { done } = progress.of(lesson);
-  const at = placeOf(lesson, progress);
+  const at = positionOf(lesson, progress);
   if (at !== null) return bilingual(`at ${at.step}/${at.of}`, `到 ${at.step}/${at.of}`)[language];
   return (done ? DONE : NEW)[language];
 }
 
 /** The page at which an interrupted lesson continues, for the lesson list; null if the lesson was not begun. */
-function placeOf(lesson: Lesson, progress: LessonProgressStore): { readonly step: number; readonly of: number } | null {
+function positionOf(lesson: Lesson, progress: LessonProgressStore): { readonly step: number; readonly of: number } | null {
   const now = progress.of(lesson);
   if (!isLessonStarted(now)) return null;
   const lengths = lesson.parts.map(({ steps }) => steps.length);
@@ -77,7 +77,7 @@ export function lessonListJson(progress: LessonProgressStore, language: LessonLa
     const { name, title, summary, nodes, minutes } = lesson;
     const { done, verdicts } = progress.of(lesson);
     const common = { name, title: title[language], summary: summary[language], nodes, minutes };
-    return { ...common, done, goesOnAt: placeOf(lesson, progress), predictions: verdicts };
+    return { ...common, done, goesOnAt: positionOf(lesson, progress), predictions: verdicts };
   });
 }
 

@@ -57,7 +57,7 @@ export class DebugRun {
     });
   }
 
-  /** `cluster` is the first statement of a scenario. The moves of `setup` follow it, and lie before step 0. */
+  /** `cluster` is the first statement of a scenario. The moves of `setup` follow it, and come before step 0. */
   static async open(cluster: string, setup: readonly Move[] = []): Promise<DebugRun> {
     const statement = parseScenarioStatement(cluster);
     if (statement.type !== 'cluster') throw new UsageError('a scenario begins with its cluster');
@@ -88,8 +88,8 @@ export class DebugRun {
   }
 
   /**
-   * Plays a move, unless it lies more than `budgetMs` after the previous one: then only that time passes, and the result is
-   * false. Throws a UsageError for a statement that cannot be carried out.
+   * Plays a move, unless it comes more than `budgetMs` after the previous one: then only that time passes, and the result is
+   * false. Throws a UsageError for a statement that cannot be executed.
    */
   async play(move: Move, budgetMs = Number.POSITIVE_INFINITY): Promise<boolean> {
     const dueMs = move === STEP ? LONGEST_STEP_MS : move.waitMs;
@@ -100,7 +100,7 @@ export class DebugRun {
       const hasStepped = waitMs > this.waitedMs && (await this.world.step(this.movedAt + waitMs));
       this.waitedMs = waitMs;
       if (!hasStepped && waitMs < dueMs) return false;
-      if (move !== STEP) await this.#carryOut(move.line);
+      if (move !== STEP) await this.#execute(move.line);
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
       this.violation = error;
@@ -126,7 +126,7 @@ export class DebugRun {
     return this.#begun;
   }
 
-  async #carryOut(line: string): Promise<void> {
+  async #execute(line: string): Promise<void> {
     const statement = parseScenarioStatement(line);
     this.hasNews = true;
     if (statement.type === 'cluster') throw new UsageError('a scenario has one cluster');

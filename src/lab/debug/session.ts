@@ -1,4 +1,4 @@
-/** Carries out the user's requests on a timeline, one after the other, and lets its time run. */
+/** Executes the user's requests on a timeline, one after the other, and lets its time run. */
 import { writeFile } from 'node:fs/promises';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
@@ -55,7 +55,7 @@ export class DebugSession implements ClusterDebugger {
   readonly #listeners = new Set<() => void>();
   readonly #pending = new Set<Pending>();
   #queue: Promise<unknown> = Promise.resolve();
-  /** The steps at which the user stood before each request or action. `undo` returns to the newest. */
+  /** The steps at which the user was before each request or action. `undo` returns to the newest. */
   #stops: number[] = [];
   /** Explains the position that the last request led to. */
   #summary: string | null = null;
@@ -101,7 +101,8 @@ export class DebugSession implements ClusterDebugger {
   }
 
   request(request: DebuggerRequest): Promise<string> {
-    if (request.type !== 'go' || request.unit !== 'step' || request.count > 0) return this.#inTurn(() => this.#carryOut(request));
+    if (request.type !== 'go' || request.unit !== 'step' || request.count > 0)
+      return this.#serialize(() => this.#execute(request));
     const waiting = this.#nextBack;
     if (waiting !== null) {
       waiting.request = { ...request, count: waiting.request.count + request.count };
@@ -109,9 +110,9 @@ export class DebugSession implements ClusterDebugger {
     }
     const back = {
       request,
-      done: this.#inTurn((): Promise<string> => {
+      done: this.#serialize((): Promise<string> => {
         if (this.#nextBack === back) this.#nextBack = null;
-        return this.#carryOut(back.request);
+        return this.#execute(back.request);
       }),
     };
     this.#nextBack = back;
@@ -119,7 +120,7 @@ export class DebugSession implements ClusterDebugger {
   }
 
   act(line: string): Promise<CommandResult | null> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       await this.#act(line);
       return this.timeline.run.result;
     });
@@ -133,7 +134,7 @@ export class DebugSession implements ClusterDebugger {
     if (REAL_TIME_COMMANDS.test(statement.line))
       throw new UsageError('this command renews a lease by the real clock', { next: 'use lease grant and put --lease' });
     const { promise, resolve } = Promise.withResolvers<SentCommandResult>();
-    const pending = await this.#inTurn(async () => {
+    const pending = await this.#serialize(async () => {
       const [name, at] = [requestName(this.timeline), this.timeline.run.step];
       const begun = { name, at, line, emit, resolve, emitted: 0, move: await this.#act(`begin ${name}: ${line}`) };
       this.#pending.add(begun);
@@ -154,14 +155,14 @@ export class DebugSession implements ClusterDebugger {
     await this.idle();
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #serialize<T>(work: () => Promise<T>): Promise<T> {
     this.#nextBack = null;
     const done = this.#queue.then(work).finally(() => this.#publish());
     this.#queue = done.catch(() => {});
     return done;
   }
 
-  async #carryOut(request: DebuggerRequest): Promise<string> {
+  async #execute(request: DebuggerRequest): Promise<string> {
     const { timeline } = this;
     switch (request.type) {
       case 'go':
@@ -349,7 +350,7 @@ export class DebugSession implements ClusterDebugger {
   #runAfter(delayMs: number): void {
     clearTimeout(this.#timer);
     this.#isRunning = !this.#closed && this.timeline.run.violation === null;
-    if (this.#isRunning) this.#timer = setTimeout(() => void this.#inTurn(() => this.#tick()), delayMs);
+    if (this.#isRunning) this.#timer = setTimeout(() => void this.#serialize(() => this.#tick()), delayMs);
   }
 
   async #tick(): Promise<void> {

@@ -17,7 +17,7 @@ const TRACE_COPY_STEPS = 500;
 /** Each copy keeps a few thousand rows in memory. */
 const TRACE_COPIES = 16;
 
-/** What is known of a position without going there. */
+/** The facts about a position that need no replay. */
 export interface Mark {
   readonly timeMs: number;
   readonly hasNews: boolean;

@@ -29,7 +29,7 @@ export interface Lesson {
   readonly title: BilingualText;
   readonly summary: BilingualText;
   readonly remember: BilingualText;
-  /** What `raftkv-tui debug` takes to show the lesson's messages. The last page names it. */
+  /** The argument with which `raftkv-tui debug` shows the lesson's messages. The last page names it. */
   readonly debug?: string;
   readonly nodes: number;
   /** Present if the lesson works on a cluster of any size; otherwise it needs exactly `nodes` nodes. */
@@ -113,7 +113,7 @@ export function resolveChoices(step: ChoicePredictionStep, facts: LessonObservat
   return typeof step.choices === 'function' ? step.choices(facts) : step.choices;
 }
 
-/** What the function that draws an animation in a lesson can use: the cluster, the recorded events, and pauses. */
+/** The context of a lesson's animation: the cluster, the recorded events, and pauses. */
 export interface LessonAnimationContext {
   readonly world: ScenarioEnvironment;
   readonly facts: LessonObservations;

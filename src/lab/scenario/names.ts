@@ -1,5 +1,5 @@
 /**
- * Names nodes in scenario output. Only nodes that the scenario names are told apart; the others form one group, since
+ * Names nodes in scenario output. Only nodes that the scenario names are distinguished; the others form one group, since
  * their roles differ between runs.
  */
 import type { NodeId } from '../../base/brand.ts';

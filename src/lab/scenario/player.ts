@@ -34,7 +34,7 @@ interface LineResult extends CommandResult {
   readonly isRead: boolean;
 }
 
-interface Begun {
+interface RunningCommand {
   readonly line: string;
   /** Sequence numbers of the command's writes, for `retry`. Null if the client chose the node and its own numbers. */
   readonly sequences: number[] | null;
@@ -56,7 +56,7 @@ export class ScenarioInterpreter {
   #stageOrNull: ScenarioContext | null = null;
   #session = 0;
   #sequence = 0;
-  readonly #begun = new Map<string, Begun>();
+  readonly #running = new Map<string, RunningCommand>();
   readonly #faults: { readonly line: string; readonly id: number }[] = [];
 
   constructor(world: ScenarioEnvironment) {
@@ -110,7 +110,7 @@ export class ScenarioInterpreter {
       case 'command':
         return this.#command(statement);
       case 'begin':
-        this.#begun.set(statement.name, this.#start(statement.command));
+        this.#running.set(statement.name, this.#start(statement.command));
         // The request leaves before the next statement.
         await this.#world.run(Promise.resolve());
         return done();
@@ -139,7 +139,7 @@ export class ScenarioInterpreter {
       const { key, value } = statement;
       const node = this.#stage.node(statement.node);
       assertLeads(this.#stage, node);
-      this.#begun.set(`${key}=${value}`, this.#start({ type: 'command', line: `put ${key} ${value}`, at: node }));
+      this.#running.set(`${key}=${value}`, this.#start({ type: 'command', line: `put ${key} ${value}`, at: node }));
       await virtual.runOnly(() => false);
       const entry = (await this.#stage.entries(node))?.findLast((row) => describeEntry(row) === `${key}=${value}`);
       const summary =
@@ -197,7 +197,7 @@ export class ScenarioInterpreter {
     return this.#command({ type: 'command', line: `heal ${fault.id}`, at: null });
   }
 
-  #start({ line, at }: ScenarioCommand, sequences: number[] = []): Begun {
+  #start({ line, at }: ScenarioCommand, sequences: number[] = []): RunningCommand {
     const stage = this.#stage;
     const filled = stage.names.fill(line);
     if (at === null) return this.#begin(filled, null, this.#world.driver);
@@ -210,13 +210,13 @@ export class ScenarioInterpreter {
     return this.#begin(filled, sequences, driverWith(this.#world.driver, { kv }));
   }
 
-  #begin(line: string, sequences: number[] | null, driver: ClusterDriver): Begun {
+  #begin(line: string, sequences: number[] | null, driver: ClusterDriver): RunningCommand {
     const emitted: string[] = [];
     const result = this.#runLine(line, driver, emitted).then((outcome) => {
       begun.outcome = outcome;
       return outcome;
     });
-    const begun: Begun = { line, sequences, result, emitted, outcome: null };
+    const begun: RunningCommand = { line, sequences, result, emitted, outcome: null };
     return begun;
   }
 
@@ -231,13 +231,13 @@ export class ScenarioInterpreter {
     return { ...(await parsed.line.run()), emitted, isRead: parsed.line.effect === 'reads' };
   }
 
-  begun(name: string): Begun {
-    const begun = this.#begun.get(name);
+  begun(name: string): RunningCommand {
+    const begun = this.#running.get(name);
     if (begun !== undefined) return begun;
     throw new UsageError(`no request named ${name} was started`, { next: `write begin ${name}: at n1 put x 1` });
   }
 
-  async #finish({ line, result }: Begun, name: string): Promise<ScenarioStatementResult> {
+  async #finish({ line, result }: RunningCommand, name: string): Promise<ScenarioStatementResult> {
     return this.#report(await this.#world.run(result), line, name);
   }
 

@@ -59,7 +59,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
   readonly #faults: FaultController;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #onChange: () => void;
-  /** The newest process of each node. After its end it still tells what is on the node's disk. */
+  /** The newest process of each node. After its end it still shows what is on the node's disk. */
   readonly #replicas = new Map<NodeId, KvReplica>();
   /** For each term, the virtual times at which its leader appended entries, by index. */
   readonly #appendedAt = new Map<number, Map<number, number>>();

@@ -155,7 +155,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
 
   async control(verb: FlightVerb, id: number): Promise<void> {
     this.flights.control(verb, id);
-    if (verb === 'deliver') await this.#pass(TURN_MS, true);
+    if (verb === 'deliver') await this.#advanceTime(TURN_MS, true);
   }
 
   /** A leader has no election timer: for it, a whole timeout passes without an answer of its followers. */
@@ -164,7 +164,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} is not running, so it has no timer.`);
     const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
-    await this.#pass(TURN_MS, true);
+    await this.#advanceTime(TURN_MS, true);
   }
 
   countVoters(id: NodeId): number | null {
@@ -183,13 +183,13 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       const status = state === 'up' ? replica?.coreStatus() : undefined;
       return state === 'opening' || (status !== undefined && status.durableIndex < status.lastIndex);
     };
-    // A message to a stopped node is lost at once. Otherwise it would wait for the node's next start.
+    // A message to a stopped node is lost immediately. Otherwise it would wait for the node's next start.
     const admits: FlightGate = (message) =>
       gate(message) || isUpkeep(message) || this.#cluster.nodes.get(message.to)?.isRunning !== true;
     for (let round = 0, seen = -1; round < MAX_QUIET_ROUNDS && (seen < flights.records || nodes.some(isBusy)); round += 1) {
       seen = flights.records;
       flights.admit(admits);
-      await this.#pass(QUIET_MS, true);
+      await this.#advanceTime(QUIET_MS, true);
     }
     flights.admit(() => false);
     for (const restart of restarts) restart();
@@ -199,7 +199,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return hashOfCluster(this.#cluster, this.#history.hash());
   }
 
-  /** Reads a node's own state at once, without a message or a draw of chance. Null: the leader, or for a stale read any node. */
+  /** Reads a node's own state at once, without a message or a random draw. Null: the leader, or for a stale read any node. */
   peek(id: NodeId | null): Call {
     return async (method, params) => {
       const route = routeOf(method);
@@ -253,11 +253,11 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   pass(ms: number): Promise<void> {
-    return this.#pass(ms, false);
+    return this.#advanceTime(ms, false);
   }
 
   /** `keepsGate`: the messages that `runOnly` has postponed continue to wait. */
-  async #pass(ms: number, keepsGate: boolean): Promise<void> {
+  async #advanceTime(ms: number, keepsGate: boolean): Promise<void> {
     this.#cluster.queue.after(ms, () => {});
     await this.#advance(this.now + ms, () => false, keepsGate);
   }
@@ -456,7 +456,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 }
 
-/** Covers the time, the state of each node and the messages in flight. `history` stands for all that was delivered before. */
+/** Covers the time, the state of each node and the messages in flight. `history` represents all that was delivered before. */
 function hashOfCluster({ network, nodes, queue }: SimCluster, history: string): string {
   const states = [...nodes.values()].map(({ id, state, replica }) => [id, state, replica?.coreStatus(), replica?.machine.hash()]);
   const hasher = new StateHasher();

@@ -140,7 +140,7 @@ export class SimInvariantMonitor {
       const command = this.model.apply(entry);
       if (command !== null) this.features.committed(command, status);
       // A lease revocation by a client has a request id; that of a leader, for an expired lease, has none.
-      if (command?.type === 'revoke-lease' && command.request === null) this.#leaseEnded(command.lease, entry);
+      if (command?.type === 'revoke-lease' && command.request === null) this.#onLeaseEnd(command.lease, entry);
       if (entry.kind === 'command') this.#reference.apply(entry.index, entry.data, entry.time);
       this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());
     }
@@ -153,7 +153,7 @@ export class SimInvariantMonitor {
     this.#checkPast(id, replica);
   }
 
-  #leaseEnded(lease: number, { index, term }: LogEntry): void {
+  #onLeaseEnd(lease: number, { index, term }: LogEntry): void {
     const reply = this.model.replyAt(index);
     if (reply?.type === 'revoked') this.leases.ended(lease, term, reply);
   }

@@ -171,7 +171,7 @@ class Simulation {
       failure = this.#failureOf(error);
     }
     const { options } = this.#setting;
-    const figures = this.#figures();
+    const figures = this.#statistics();
     const operations = this.#workload.operations;
     return { options, schedule: this.#schedule, hash: this.#trace.hash(), failure, figures, operations };
   }
@@ -329,7 +329,7 @@ class Simulation {
     };
   }
 
-  #figures(): SimStatistics {
+  #statistics(): SimStatistics {
     return {
       steps: this.#trace.steps,
       virtualMs: this.#cluster.queue.now,

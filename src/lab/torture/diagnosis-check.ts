@@ -37,7 +37,7 @@ export class DiagnosisCheck {
     this.#hasError = false;
   }
 
-  /** What a healed cluster must not have. A failed snapshot is rightly reported until the next one is due. */
+  /** Findings that a healed cluster must not have. A failed snapshot is rightly reported until the next one is due. */
   problems(): readonly Finding[] {
     const status = { ...this.#driver.status(), faults: [] };
     const findings = listFindings({ status, events: [], wall: Date.now(), now: performance.now() });

@@ -1,6 +1,6 @@
 /**
  * Clients that live through a whole run, as an application's do. Each watch must deliver every change or end with an error, and
- * each released lock must pass to its waiter. They are told no new addresses, and the watching client makes no calls of its own.
+ * each released lock must pass to its waiter. They get no new addresses, and the watching client makes no calls of its own.
  */
 import { setMaxListeners } from 'node:events';
 import { errorMessageOf } from '../../base/cluster-error.ts';

@@ -153,7 +153,7 @@ export class TortureRunner {
       random,
       perSecond: options.perSecond,
       epoch: planned.number,
-      // etcd's API does not tell the log entry of a write.
+      // etcd's API does not report the log entry of a write.
       onWritten: (written) => written.index > 0 && this.#parts.driver.noteAcknowledged(written),
     });
     const stopWork = this.#longLived.work();
@@ -212,7 +212,7 @@ export class TortureRunner {
       for (const action of this.#members.length < LIMITS.maxNodes ? [add, remove] : [remove, add]) {
         if (this.#isOver) return;
         this.#enter('fault');
-        this.#excuse(action);
+        this.#expectEffects(action);
         const obstacle = await this.#parts.driver.act(action).then(() => this.#waitForConvergence(), errorMessageOf);
         if (obstacle !== null && !this.#aborted) this.#failed.push(`replacing ${node}: ${obstacle}`);
       }
@@ -255,7 +255,7 @@ export class TortureRunner {
         done.push(Promise.resolve({ kind, text: 'not possible in this cluster', hit: false }));
         continue;
       }
-      this.#excuse(action);
+      this.#expectEffects(action);
       const result = driver.act(action).then(
         ({ text }): TortureFaultResult => ({ kind, text, hit: true }),
         (error: Error): TortureFaultResult => ({ kind, text: error.message, hit: false }),
@@ -270,7 +270,7 @@ export class TortureRunner {
     return done;
   }
 
-  #excuse(action: ClusterAction): void {
+  #expectEffects(action: ClusterAction): void {
     if (action.type === 'remove-member' || action.type === 'update-member') this.#watcher.excuse([action.node], false);
     if (!('nodes' in action)) return;
     if (action.type === 'rot') for (const node of action.nodes) this.#rotten.add(node);
@@ -309,7 +309,7 @@ export class TortureRunner {
   /** Waits until all nodes have converged. Returns null then, or the remaining obstacle after a timeout. */
   async #waitForConvergence(): Promise<string | null> {
     const { driver } = this.#parts;
-    const giveUpAt = performance.now() + CONVERGENCE_MS;
+    const deadline = performance.now() + CONVERGENCE_MS;
     let goal = 0;
     for (;;) {
       await this.#restartExited();
@@ -317,7 +317,7 @@ export class TortureRunner {
       const status = driver.status();
       if (goal === 0) goal = highestNodeCommitIndex(status);
       const obstacle = findConvergenceObstacle(status, goal);
-      if (obstacle === null || this.#aborted || this.#isViolated || performance.now() > giveUpAt) return obstacle;
+      if (obstacle === null || this.#aborted || this.#isViolated || performance.now() > deadline) return obstacle;
       await pause(POLL_MS, this.#parts.signal);
     }
   }
@@ -335,9 +335,9 @@ export class TortureRunner {
     const final = new Map<string, string | null>();
     for (const key of tortureEpochKeys(epoch)) {
       if (this.#aborted) return;
-      const answer = await reader.get(key).catch(() => null);
-      if (answer === null) this.#failed.push(`epoch ${epoch}: ${key} could not be read after healing`);
-      else final.set(key, answer.kv?.value ?? null);
+      const response = await reader.get(key).catch(() => null);
+      if (response === null) this.#failed.push(`epoch ${epoch}: ${key} could not be read after healing`);
+      else final.set(key, response.kv?.value ?? null);
     }
     this.#settled.push(...allowedFinalValues(final, this.#operations));
   }

@@ -50,7 +50,7 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     const made = await writeBackup(invocation, { kv: driver.kv, target, revision, from, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;
     const summary = `saved ${describeBackup(made)} in ${formatElapsedTime(seconds * 1_000)}`;
-    const json = { file: path, ...jsonOf(made), ...(from !== null && { from }), seconds };
+    const json = { file: path, ...toJson(made), ...(from !== null && { from }), seconds };
     const notes = driver.kv.isEtcd ? [ETCD_NOTE] : staleNotes(made);
     if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}`, ...notes], json);
     else if (!globals.quiet) io.err.write(`${[summary, ...staleNotes(made)].join('\n')}\n`);
@@ -85,7 +85,7 @@ function describeBackup({ keys, revision, time, keysHash }: BackupSummary): stri
   return `${formatCountWithNoun(keys, 'key')} at revision ${revision} of ${new Date(time).toISOString()}, hash ${keysHash}`;
 }
 
-const jsonOf = ({ keys, revision, time, keysHash, mayBeStale }: BackupSummary): object => ({
+const toJson = ({ keys, revision, time, keysHash, mayBeStale }: BackupSummary): object => ({
   keys,
   revision,
   time: new Date(time).toISOString(),
@@ -103,7 +103,7 @@ async function verify({ io, globals }: CliCommandInvocation, path: string): Prom
       {
         file: path,
         valid: true,
-        ...jsonOf(found),
+        ...toJson(found),
       },
     );
     return 0;

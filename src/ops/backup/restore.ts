@@ -44,7 +44,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   );
   const lines = [...describe(restored, file.name), `  start:     raftkv-tui start${formatClusterSelectionFlags(invocation)}`];
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
-  await printLinesOrJson(io, globals, lines, { ...cluster, ...jsonOf(restored) });
+  await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored) });
   return 0;
 }
 
@@ -67,7 +67,7 @@ async function restoreForMachines(
     fillDataDir: (dataDir, { id, clusterId }) => writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
   });
   const lines = [...describe(restored, created.clusterName), ...describeMachineFolders(created, machines)];
-  await printLinesOrJson(io, globals, lines, { ...created, ...jsonOf(restored) });
+  await printLinesOrJson(io, globals, lines, { ...created, ...toJson(restored) });
   return 0;
 }
 
@@ -101,7 +101,7 @@ function describe({ description, seed, settings }: LoadedBackup, cluster: string
   ];
 }
 
-const jsonOf = ({ description, seed }: LoadedBackup): object => ({
+const toJson = ({ description, seed }: LoadedBackup): object => ({
   keys: description.keys,
   time: new Date(description.time).toISOString(),
   revision: seed.machine.revision,

@@ -116,7 +116,7 @@ export interface ClusterAudit {
   readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;
   /** Why a running node did not list its credentials. */
   readonly errors: ReadonlyMap<NodeId, ErrorKind>;
-  /** What the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
+  /** The settings that the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
   readonly folder?: {
     readonly settings: ClusterSettings;
     readonly adopted: readonly (keyof ClusterSettings)[];

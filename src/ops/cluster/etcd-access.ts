@@ -1,4 +1,4 @@
-/** What a client of etcd's API needs to reach a cluster: its endpoints, and a certificate. */
+/** The access data for a client of etcd's API: its endpoints, and a certificate. */
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';

@@ -206,7 +206,7 @@ export class NativeDriver implements ClusterDriver {
     const stranger = nodesNamed(action).find((node) => !known.has(node));
     const mayBeGone = action.type === 'remove-member' && this.hasFolderOf(action.node);
     if (stranger !== undefined && !mayBeGone) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
-    const result = await (local === null ? this.#actRemotely(action) : this.#carryOut(local, action));
+    const result = await (local === null ? this.#actRemotely(action) : this.#actLocally(local, action));
     await this.#watch.poll();
     return result;
   }
@@ -226,7 +226,7 @@ export class NativeDriver implements ClusterDriver {
     return this.#closing;
   }
 
-  #carryOut(local: LocalDriverOptions, action: ClusterAction): Promise<ClusterActionResult> {
+  #actLocally(local: LocalDriverOptions, action: ClusterAction): Promise<ClusterActionResult> {
     if (isLastingFaultAction(action)) return this.#setFault(local, action);
     switch (action.type) {
       case 'rot':
@@ -263,7 +263,7 @@ export class NativeDriver implements ClusterDriver {
     }
   }
 
-  /** Carries out the actions that need only an admin token: leadership transfers, elections and member changes. */
+  /** Executes the actions that need only an admin token: leadership transfers, elections and member changes. */
   async #actRemotely(action: ClusterAction): Promise<ClusterActionResult> {
     const remote = this.#remote;
     if (remote === null || (action.type !== 'transfer' && action.type !== 'campaign' && !isMembershipChangeAction(action)))

@@ -20,7 +20,7 @@ export type CommandGroup =
   | 'proofs'
   | 'this program';
 
-/** What a call does to the selected cluster. gate.ts enforces what follows from it. */
+/** The effect of a call on the selected cluster. gate.ts enforces what follows from it. */
 export type Effect = 'reads' | 'changes' | 'irreversible';
 
 export interface CommandParamSpec {
@@ -122,7 +122,7 @@ export interface ConsoleControls {
   playScenario(name: string | null): Promise<string>;
 }
 
-/** `lines` is for people and not escaped: print it through `escapeForTerminal`. `json` is the same for programs. */
+/** `lines` is for display and not escaped: print it through `escapeForTerminal`. `json` is the same for programs. */
 export interface CommandResult {
   readonly lines: readonly string[];
   readonly json: unknown;

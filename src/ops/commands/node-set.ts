@@ -30,13 +30,13 @@ export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
 
 /** Parses `n1,n3` or `!leader`. The result is in cluster order, distinct and never empty. Throws UsageError. */
 export function parseNodeSet(text: string, scope: NodeSelectionContext): readonly NodeId[] {
-  const chosen = new Set<NodeId>();
+  const selected = new Set<NodeId>();
   for (const part of text.split(',')) {
     const name = part.trim();
     if (name === '') throw new UsageError(`"${text}" has an empty name`, { next: 'write n1,n3 without a comma at the ends' });
-    for (const id of evaluate(name, scope)) chosen.add(id);
+    for (const id of evaluate(name, scope)) selected.add(id);
   }
-  const ordered = idsOf(scope).filter((id) => chosen.has(id));
+  const ordered = idsOf(scope).filter((id) => selected.has(id));
   if (ordered.length === 0)
     throw new UsageError(`"${text}" matches no node`, { next: `the nodes are ${idsOf(scope).join(', ')}` });
   return ordered;
@@ -62,18 +62,18 @@ export const PARTITION_LAYOUT_KEYWORDS: ReadonlyMap<string, string> = new Map([
 export function parsePartitionGroups(text: string, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
   const [name = '', bridge, ...others] = text.trim().split(/\s+/);
   if (PARTITION_LAYOUT_KEYWORDS.has(name) && others.length === 0)
-    return name === 'ring' ? ring(bridge, scope) : bridged(bridge, scope);
+    return name === 'ring' ? ringGroups(bridge, scope) : bridgeGroups(bridge, scope);
   return listedGroups(text, scope);
 }
 
-function ring(after: string | undefined, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
+function ringGroups(after: string | undefined, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
   const ids = idsOf(scope);
   if (after !== undefined) throw new UsageError('a ring takes all nodes', { next: 'write partition ring' });
   if (ids.length < 4) throw new UsageError('a ring needs at least 4 nodes', { next: 'cut a link: cut n1 n2 --both' });
   return ringPartitionGroups(ids);
 }
 
-function bridged(name: string | undefined, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
+function bridgeGroups(name: string | undefined, scope: NodeSelectionContext): readonly (readonly NodeId[])[] {
   const ids = idsOf(scope);
   if (ids.length < 3) throw new UsageError('a bridge needs at least 3 nodes', { next: 'cut a link: cut n1 n2 --both' });
   const middle = name === undefined ? ids[Math.floor(ids.length / 2)] : parseSingleNodeId(name, scope);
@@ -152,7 +152,7 @@ function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly N
       return [randomNode(scope)];
     case 'selected':
     case 'marked':
-      return marked(scope);
+      return markedNodes(scope);
     default:
       throw new UsageError(`there is no node "${name}"`, {
         next: didYouMean(name, [...ids, ...NODE_SELECTOR_KEYWORDS.keys()]) ?? `the nodes are ${ids.join(', ')}`,
@@ -181,8 +181,8 @@ function randomNode({ status, random }: NodeSelectionContext): NodeId {
   return node.id;
 }
 
-function marked({ marked: chosen, cursor }: NodeSelectionContext): readonly NodeId[] {
-  if (chosen.length > 0) return chosen;
+function markedNodes({ marked: selected, cursor }: NodeSelectionContext): readonly NodeId[] {
+  if (selected.length > 0) return selected;
   if (cursor === null)
     throw new UsageError('no node is selected', { next: 'select nodes with Space in the console, or name them' });
   return [cursor];

@@ -1,4 +1,4 @@
-/** Commands that need a process of their own: its streams, its signals, or no running cluster. cli/loaders.ts loads their code. */
+/** Commands that need their own process: its streams, its signals, or no running cluster. cli/loaders.ts loads their code. */
 
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';

@@ -198,18 +198,14 @@ export class EtcdClusterObserver {
     const { caller } = this.#options;
     if (caller.transport.describe(member.url) === null)
       await caller.transport.connect(member, { timeoutMs: Math.max(timeoutMs, FIRST_CONNECTION_MS) });
-    const answer = await this.#answerOf(member, question, timeoutMs);
+    const response = await this.#query(member, question, timeoutMs);
     const certificateEndsAt = caller.transport.describe(member.url)?.certificateEndsAt ?? null;
-    this.#reports.set(id, { ...NO_ETCD_MEMBER_REPLIES, ...this.#reports.get(id), ...answer, certificateEndsAt });
+    this.#reports.set(id, { ...NO_ETCD_MEMBER_REPLIES, ...this.#reports.get(id), ...response, certificateEndsAt });
     caller.noteAnswer(member.url);
     await this.#update(member);
   }
 
-  async #answerOf(
-    member: EtcdMember,
-    question: EtcdMemberPollKind,
-    timeoutMs: number,
-  ): Promise<Partial<EtcdMemberNewestReplies>> {
+  async #query(member: EtcdMember, question: EtcdMemberPollKind, timeoutMs: number): Promise<Partial<EtcdMemberNewestReplies>> {
     const { transport } = this.#options.caller;
     const old = this.#reports.get(member.id);
     if (question === 'metrics') {
@@ -222,7 +218,7 @@ export class EtcdClusterObserver {
       const raft = parseRaftPage((await transport.read(member, '/debug/vars', { timeoutMs })) ?? '');
       if (raft?.id === member.memberId) return { raft };
     }
-    // Some releases tell their status only to administrators.
+    // Some releases report their status only to administrators.
     const status = await transport.call(member, 'Status', {}, { timeoutMs }).catch(nullIfRefused);
     if (status?.header !== undefined && member.memberId !== '' && toHex(status.header.member_id) !== member.memberId)
       throw new EtcdCallError('another member answers there', { wasSent: false });
@@ -254,7 +250,7 @@ export class EtcdClusterObserver {
     return [...this.#reports].flatMap(([id, { status }]) => (status === null || this.#silences.has(id) ? [] : [status]));
   }
 
-  /** Lists the alarms if no member tells its status. Otherwise it is avoided, since it adds an entry to the log. */
+  /** Lists the alarms if no member reports its status. Otherwise it is avoided, since it adds an entry to the log. */
   async #readHiddenAlarms(deadlineMs: number): Promise<void> {
     if (this.#statuses().length > 0 || this.store.status.nodes.every(({ state }) => state !== 'up')) return;
     this.#alarms = await listAlarms(this.#options.caller, deadlineMs).catch(() => this.#alarms);
@@ -271,11 +267,11 @@ export class EtcdClusterObserver {
     if (this.store.node(id)?.seenAt !== seenAt) return;
     this.#silences.set(id, silence);
     if (found !== null) this.store.updateNode(id, { ...found, unknown: undefined });
-    else this.store.updateNode(id, this.#judge(member, silence));
+    else this.store.updateNode(id, this.#silentState(member, silence));
   }
 
   /** Silence at an address that has never answered says nothing about the member: the address may not work from here. */
-  #judge({ id, memberId, name, url }: EtcdMember, { state, reason }: Silence): Partial<ObservedNode> {
+  #silentState({ id, memberId, name, url }: EtcdMember, { state, reason }: Silence): Partial<ObservedNode> {
     const wasReached = this.#options.caller.transport.endpoints.includes(url) || this.store.node(id)?.seenAt != null;
     if (wasReached || name === '') return { state, silence: reason, unknown: undefined };
     const links = [...this.#reports].flatMap(([other, { metrics }]) =>
@@ -301,7 +297,7 @@ export class EtcdClusterObserver {
       this.store.updateNode(member.id, {
         ...(!isDeepStrictEqual(alarms, node?.alarms) && { alarms }),
         ...(!isDeepStrictEqual(names, node?.names) && { names }),
-        ...(silence !== undefined && silence.reason !== '' && this.#judge(member, silence)),
+        ...(silence !== undefined && silence.reason !== '' && this.#silentState(member, silence)),
       });
     }
     const formerAlarms = this.#alarms.filter((alarm) => !members.some(({ memberId }) => memberId === alarm.memberId));

@@ -54,7 +54,7 @@ async function describeVersion(transport: EtcdTransport, target: DiagnosedEtcdTa
   return `etcd${version === undefined ? '' : ` ${version}`}, over ${transport.describe(target.url)?.protocol}`;
 }
 
-/** Only a read shows whether etcd requires a login. A user who is denied this key has logged in all the same. */
+/** Only a read shows whether etcd requires a login. A denied read still proves that the login worked. */
 async function describeLogin(transport: EtcdTransport, target: DiagnosedEtcdTarget): Promise<string> {
   const { cert, user } = target.credentials;
   const who = user ?? (cert === null ? null : 'the certificate');

@@ -8,7 +8,7 @@ import { observeMargin } from './diagnosis/margin.ts';
 
 type DatabaseAction = Extract<ClusterAction, { readonly type: 'compact' | 'defragment' | 'disarm' }>;
 
-/** Level 0 runs at once; level 1 must be confirmed by the user. */
+/** Level 0 runs immediately; level 1 must be confirmed by the user. */
 export interface DatabaseConsequence {
   readonly level: 0 | 1;
   readonly text: string;
@@ -21,36 +21,36 @@ const DEFRAGMENT_BYTES_PER_SECOND = 4e9 / 15;
 export function predictEtcdDatabaseAction(status: ClusterStatus, action: DatabaseAction): DatabaseConsequence {
   switch (action.type) {
     case 'compact':
-      return ofCompaction(status, action.revision);
+      return predictCompact(status, action.revision);
     case 'defragment':
-      return ofDefragmentation(status, action);
+      return predictDefragment(status, action);
     case 'disarm':
-      return ofDisarming(status);
+      return predictDisarm(status);
   }
 }
 
 /** Predicts the effect of compacting etcd's old revisions. It cannot be undone, so the user must confirm it. */
-function ofCompaction({ nodes }: ClusterStatus, revision: number | null): DatabaseConsequence {
+function predictCompact({ nodes }: ClusterStatus, revision: number | null): DatabaseConsequence {
   const newest = Math.max(0, ...nodes.map(({ status }) => status?.revision ?? 0));
   const below = revision === null ? `${newest} (the newest)` : String(revision);
   const harm = 'cannot be read any longer, and watches that still need them are cancelled';
   return { level: 1, text: `revisions before ${below} ${harm}; all keys stay as they are`, harm };
 }
 
-function ofDefragmentation(
+function predictDefragment(
   status: ClusterStatus,
   { nodes }: DatabaseAction & { readonly type: 'defragment' },
 ): DatabaseConsequence {
-  const chosen = status.nodes.filter(({ id, state }) => nodes.includes(id) && state === 'up');
-  if (chosen.length === 0) return { level: 0, text: `${nodes.join(', ')}: no answer, so nothing can be defragmented` };
-  const freed = chosen.reduce(
+  const selected = status.nodes.filter(({ id, state }) => nodes.includes(id) && state === 'up');
+  if (selected.length === 0) return { level: 0, text: `${nodes.join(', ')}: no answer, so nothing can be defragmented` };
+  const freed = selected.reduce(
     (sum, { database }) => sum + (database === undefined ? 0 : database.allocatedBytes - database.usedBytes),
     0,
   );
-  const order = chosen
+  const order = selected
     .map(({ id }) => id)
     .toSorted((one, other) => Number(one === status.leader) - Number(other === status.leader));
-  const max = Math.max(0, ...chosen.map(secondsOf));
+  const max = Math.max(0, ...selected.map(secondsOf));
   const each = `${order.join(', then ')}: each stops answering for about ${max < 1 ? 'a second' : `${Math.ceil(max)} s`}`;
   const { running } = observeMargin(status);
   const voters = listVoters(status);
@@ -66,7 +66,7 @@ function ofDefragmentation(
 const secondsOf = ({ database }: ObservedNode): number => (database?.allocatedBytes ?? 0) / DEFRAGMENT_BYTES_PER_SECOND;
 
 /** Predicts the effect of disarming etcd's alarms. A database that is still full raises its alarm again at the next write. */
-function ofDisarming({ databases, nodes }: ClusterStatus): DatabaseConsequence {
+function predictDisarm({ databases, nodes }: ClusterStatus): DatabaseConsequence {
   const armed = nodes.filter(({ alarms = [] }) => alarms.length > 0);
   if (armed.length + (databases?.formerAlarms?.length ?? 0) === 0) return { level: 0, text: 'no alarm is known' };
   const full = armed.filter(({ database }) => database?.quotaBytes != null && database.allocatedBytes >= database.quotaBytes);

@@ -48,7 +48,7 @@ const FINDING_KINDS = [
 ] as const;
 export type FindingKind = (typeof FINDING_KINDS)[number];
 
-/** `error`: writes fail or data is at risk. `warn`: the cluster serves, but needs attention. `info`: passes by itself. */
+/** `error`: writes fail or data is at risk. `warn`: the cluster serves, but needs attention. `info`: needs no action. */
 const SEVERITIES = ['error', 'warn', 'info'] as const;
 export type FindingSeverity = (typeof SEVERITIES)[number];
 
@@ -73,9 +73,9 @@ export interface Finding {
   readonly clause?: string;
   /** For a node that is down or paused: what follows "n2 is" in `text`. */
   readonly nodeState?: string;
-  /** The observations behind it, one sentence each. */
+  /** The observations that support it, one sentence each. */
   readonly evidence: readonly string[];
-  /** The steps that fix it, in order; none if it passes by itself. */
+  /** The steps that fix it, in order; none if it needs no action. */
   readonly remedy: readonly RemedyStep[];
   /** The injected faults that cause it. */
   readonly faults?: readonly ActiveFault[];

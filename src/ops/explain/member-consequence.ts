@@ -43,9 +43,9 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
       );
     }
     case 'update-member': {
-      const place = action.address === null ? 'another port' : `${action.address.host}:${action.address.port}`;
-      if (status.nodes.length === 1) return harmless(`${name} is the only node: clients must be told of ${place}`);
-      return harmless(`the other nodes will look for ${name} at ${place}`);
+      const position = action.address === null ? 'another port' : `${action.address.host}:${action.address.port}`;
+      if (status.nodes.length === 1) return harmless(`${name} is the only node: clients must be told of ${position}`);
+      return harmless(`the other nodes will look for ${name} at ${position}`);
     }
   }
 }

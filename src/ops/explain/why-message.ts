@@ -17,8 +17,8 @@ interface Context {
 type Wording = readonly [word: string, tone: OutcomeTone, why: (context: Context) => string];
 
 const entry = (index: unknown, term: unknown): string => `${index}/T${term}`;
-const ownLast = ({ receiver }: Context): string => entry(receiver.lastIndex, receiver.lastTerm);
-const askedLast = ({ fields }: Context): string => entry(fields['lastLogIndex'], fields['lastLogTerm']);
+const receiverLast = ({ receiver }: Context): string => entry(receiver.lastIndex, receiver.lastTerm);
+const candidateLast = ({ fields }: Context): string => entry(fields['lastLogIndex'], fields['lastLogTerm']);
 const previous = ({ fields }: Context): string => entry(fields['prevLogIndex'], fields['prevLogTerm']);
 
 const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
@@ -35,7 +35,7 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
     'granted',
     'good',
     (c) =>
-      `${c.to} grants its ${c.vote}: it has not voted for another node, and the log of ${c.from} (${askedLast(c)}) is not behind its own (${ownLast(c)}).`,
+      `${c.to} grants its ${c.vote}: it has not voted for another node, and the log of ${c.from} (${candidateLast(c)}) is not behind its own (${receiverLast(c)}).`,
   ],
   'rival-members': ['ignored', 'bad', (c) => `${c.to} gives no answer: nodes with another member list may elect another leader.`],
   'leader-is-alive': [
@@ -62,7 +62,7 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   'log-behind': [
     'refused: has a newer log',
     'bad',
-    (c) => `${c.to} refuses: the log of ${c.from} (${askedLast(c)}) is behind its own (${ownLast(c)}) (§5.4.1).`,
+    (c) => `${c.to} refuses: the log of ${c.from} (${candidateLast(c)}) is behind its own (${receiverLast(c)}) (§5.4.1).`,
   ],
   'storage-stalled': [
     'refused: disk is stuck',
@@ -78,7 +78,7 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   'log-mismatch': [
     'rejected: logs differ',
     'bad',
-    (c) => `${c.to} rejects it: its log has no entry ${previous(c)}; it ends at ${ownLast(c)} (§5.3).`,
+    (c) => `${c.to} rejects it: its log has no entry ${previous(c)}; it ends at ${receiverLast(c)} (§5.3).`,
   ],
   'log-matches': ['matches', 'plain', (c) => `${c.to} accepts it: its log has entry ${previous(c)}. Nothing is new.`],
   appended: [
@@ -89,7 +89,7 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   replaced: [
     'replaced',
     'good',
-    (c) => `${c.to} deletes its conflicting entries up to ${ownLast(c)}, and appends those of ${c.from} (§5.3).`,
+    (c) => `${c.to} deletes its conflicting entries up to ${receiverLast(c)}, and appends those of ${c.from} (§5.3).`,
   ],
   'has-snapshot': ['not needed', 'plain', (c) => `${c.to} already has all entries of this snapshot.`],
   'not-a-member': ['ignored', 'bad', (c) => `${c.to} ignores it: ${c.from} is not a member.`],

@@ -138,7 +138,7 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
   const since = findNewestRaftEvent(context, 'role', (event) => event.node === node.id && event.raft.role === 'follower');
   const from = since === null ? '' : `, since ${formatClockTime(since.time)}`;
   const follows = `${node.id} follows ${leader.id} in term ${status.term}${from}.`;
-  // The leader tells no progress if it cannot be asked, or is a member of etcd without pages.
+  // The leader reports no progress if it cannot be asked, or is a member of etcd without pages.
   if (!leader.status?.peers.length) return [follows];
   const lag = countLaggingEntries(node, cluster);
   if (lag <= 0)

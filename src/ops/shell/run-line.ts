@@ -35,9 +35,9 @@ export function parseShellLineToCommand(
   try {
     const words = splitCommandLine(line);
     const [first] = words;
-    if (first === undefined || first.text.startsWith('#')) return inert({ lines: [], json: null, exit: 0 });
+    if (first === undefined || first.text.startsWith('#')) return fixedLine({ lines: [], json: null, exit: 0 });
     const among = listAvailableCommands(surface, context.driver.capabilities);
-    if (first.text === 'help' || first.text === '?') return inert(help(words, among));
+    if (first.text === 'help' || first.text === '?') return fixedLine(helpResult(words, among));
     const typed = extractOutputFormatFlag(words, context);
     form = typed.form;
     return { ok: true, line: prepareWords(typed, among, context, surface) };
@@ -57,7 +57,7 @@ function prepareWords(
   const typed = repeated?.rest ?? words;
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, among), among);
   const spec = findCommand(name.text, among);
-  if (spec === null) throw missing([name, ...rest], surface, given);
+  if (spec === null) throw unavailableError([name, ...rest], surface, given);
   const emit = createResultEmitter(given.emit, form);
   const context = { ...given, ...(emit === undefined ? {} : { emit }) };
   const once = prepareCommand(spec, parseCommandArguments(spec, rest), { ...context, commands: COMMAND_REGISTRY });
@@ -98,7 +98,7 @@ function withoutGroup(
   return [second, ...words.slice(2)];
 }
 
-function missing(
+function unavailableError(
   words: readonly [CommandLineWord, ...CommandLineWord[]],
   surface: CommandSurface,
   { driver, readOnly, wall }: CommandContext,
@@ -123,7 +123,7 @@ function missing(
   return unknownCommandError(text, listAvailableCommands(surface, driver.capabilities), start, REDIS_ETCD_COMMAND_NAMES);
 }
 
-function help(words: readonly CommandLineWord[], among: readonly CommandSpec[]): CommandResult {
+function helpResult(words: readonly CommandLineWord[], among: readonly CommandSpec[]): CommandResult {
   const about = words[1];
   if (about === undefined)
     return { lines: formatCommandList(among), json: { help: formatCommandList(among) }, exit: 0, prose: true };
@@ -135,7 +135,7 @@ function help(words: readonly CommandLineWord[], among: readonly CommandSpec[]):
   return { lines: formatCommandHelp(spec), json: { help: formatCommandHelp(spec) }, exit: 0, prose: true };
 }
 
-function inert(result: CommandResult): CommandPreparationResult {
+function fixedLine(result: CommandResult): CommandPreparationResult {
   return { ok: true, line: fixedResult(result) };
 }
 

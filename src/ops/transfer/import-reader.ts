@@ -20,7 +20,7 @@ import type { ImportByteSource } from './import-source.ts';
 
 type Batches = AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
 
-/** Null stands for what is detected. */
+/** Null means that it is detected. */
 export interface ReadOptions extends TableOptions {
   readonly format: ImportFormat | null;
   readonly encoding: string | null;

@@ -35,7 +35,7 @@ export type NodeFaultOption =
 export interface NodeFaultDescriptor {
   readonly summary: string;
   readonly examples: readonly string[];
-  /** Error message if the fault's command is typed without any option. `advice` tells what to type next. */
+  /** Error message if the fault's command is typed without any option. `advice` says what to type next. */
   readonly question: string;
   readonly advice: string;
   readonly options: Readonly<Record<string, NodeFaultOption>>;
@@ -46,7 +46,7 @@ export interface NodeFaultDescriptor {
 const YEAR_MS = 366 * 86_400_000;
 const HOUR_MS = 3_600_000;
 
-const joined = (nodes: readonly NodeId[]): string => nodes.join(', ');
+const joinNodes = (nodes: readonly NodeId[]): string => nodes.join(', ');
 
 export const NODE_FAULTS = {
   disk: {
@@ -61,14 +61,14 @@ export const NODE_FAULTS = {
         flag: 'slow',
         summary: 'random extra time before each write and sync: 20ms..80ms',
         inPlan: '[least, most] ms before each change or sync',
-        describe: ([min, max], { nodes }) => `each write on ${joined(nodes)} takes ${min} to ${max} ms longer`,
+        describe: ([min, max], { nodes }) => `each write on ${joinNodes(nodes)} takes ${min} to ${max} ms longer`,
       },
       hang: {
         type: 'switch',
         flag: 'hang',
         summary: 'writes block until the fault is healed',
         inPlan: 'true: operations never complete',
-        describe: (_, { nodes }) => `writes on ${joined(nodes)} hang`,
+        describe: (_, { nodes }) => `writes on ${joinNodes(nodes)} hang`,
         stops: 'writes',
       },
       full: {
@@ -76,7 +76,7 @@ export const NODE_FAULTS = {
         flag: 'full',
         summary: 'writes that need more space fail with ENOSPC',
         inPlan: 'true: ENOSPC',
-        describe: (_, { nodes }) => `${joined(nodes)} ${nodes.length === 1 ? 'has a full disk' : 'have full disks'}`,
+        describe: (_, { nodes }) => `${joinNodes(nodes)} ${nodes.length === 1 ? 'has a full disk' : 'have full disks'}`,
         stops: 'writes',
       },
       fail: {
@@ -85,7 +85,7 @@ export const NODE_FAULTS = {
         flag: 'fail',
         summary: 'the next write or sync gets EIO',
         inPlan: '"write", "sync" or null: EIO',
-        describe: (operation, { nodes }) => `the next ${operation} on ${joined(nodes)} fails: the node stops`,
+        describe: (operation, { nodes }) => `the next ${operation} on ${joinNodes(nodes)} fails: the node stops`,
         stops: 'process',
       },
     },
@@ -118,7 +118,7 @@ export const NODE_FAULTS = {
         summary: 'how far the wall clock is ahead, or behind: 1h, -30s',
         inPlan: 'ms for the wall clock',
         describe: (ms, { nodes }) =>
-          `the wall clock of ${joined(nodes)} is ${formatDuration(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}: safety does not depend on it`,
+          `the wall clock of ${joinNodes(nodes)} is ${formatDuration(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}: safety does not depend on it`,
       },
     },
     torture: {
@@ -145,7 +145,9 @@ export type NodeFaultEffect<Kind extends NodeFaultKind> = {
 
 function describeClockRate(rate: number, { leader, nodes }: FaultedNodes): string {
   const isOne = nodes.length === 1;
-  const parts = [`${isOne ? 'the clock' : 'the clocks'} of ${joined(nodes)} run${isOne ? 's' : ''} at ${rate} times the speed`];
+  const parts = [
+    `${isOne ? 'the clock' : 'the clocks'} of ${joinNodes(nodes)} run${isOne ? 's' : ''} at ${rate} times the speed`,
+  ];
   if (rate > 1 && (leader === null || nodes.some((node) => node !== leader))) parts.push('election timeouts end sooner');
   if (rate < 1 && leader !== null && nodes.includes(leader)) parts.push(`${leader} leads: its heartbeats come later`);
   return parts.join(', ');

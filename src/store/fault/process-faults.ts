@@ -17,7 +17,7 @@ export interface PowerLossFaultAction {
   readonly forMs: number | null;
 }
 
-/** Fault action: blocks the event loops of nodes once, for `stallMs` milliseconds. It ends by itself. */
+/** Fault action: blocks the event loops of nodes once, for `stallMs` milliseconds. It needs no healing. */
 export interface EventLoopStallFaultAction {
   readonly type: 'stall';
   readonly nodes: readonly NodeId[];

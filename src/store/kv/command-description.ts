@@ -4,7 +4,7 @@ import { smallestKeyAfter } from './key-order.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 
 /**
- * Describes a command in a log entry for people, for example `put user:42 "ann"`. The text is not escaped. It has at most `max`
+ * Describes a command in a log entry for display, for example `put user:42 "ann"`. The text is not escaped. It has at most `max`
  * UTF-16 units, including an ellipsis if it was cut.
  */
 export function describeKvCommand(text: string, max: number, command: KvCommand | null = decodeKvCommand(text)): string {
@@ -32,7 +32,7 @@ export function describeKvCommand(text: string, max: number, command: KvCommand 
   }
 }
 
-/** Describes a transaction for people, for example `if a.version = 0 then put a "1" else get a`. Empty parts are omitted. */
+/** Describes a transaction for display, for example `if a.version = 0 then put a "1" else get a`. Empty parts are omitted. */
 function describeTransaction({ compares, success, failure }: EtcdTransaction, max: number): string {
   const conditions = compares.map((comparison) => describeComparison(comparison, max >>> 2)).join(' and ');
   const then = success.map((operation) => describeOperation(operation, max)).join(', ');

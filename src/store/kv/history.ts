@@ -236,7 +236,7 @@ export class RevisionHistory {
     for (const change of changes) this.#count(change);
     while (this.#units > this.#limits.units) this.#raiseFloor();
     if (this.#floor < this.#newest) for (const change of changes) this.#note(change);
-    this.#forgetCompacted();
+    this.#pruneCompacted();
     const { loose = LIMITS.looseChanges } = this.#limits;
     // Changes that are only held are soon dropped, so they are not packed.
     if (this.#looseChanges > 2 * loose && this.#looseAt(this.#floor) === undefined) this.#packAllBut(loose);
@@ -245,13 +245,13 @@ export class RevisionHistory {
   /** Adds a change of the next revision from a history file, whatever the limits are. It must precede all calls of `add`. */
   restore(change: PackedChange, hasMore: boolean): void {
     const packed = this.#packed;
-    const place = packed.length;
+    const position = packed.length;
     const revision = asRevision(this.#newest + 1);
     packed.pushPacked(change);
-    this.#units += packed.unitsAt(place);
+    this.#units += packed.unitsAt(position);
     this.#changes += 1;
-    if (packed.isDelete(place)) this.#noteDeleted(packed.keyAt(place), revision);
-    else if (this.#deletions.size > 0 && packed.isCreate(place)) this.#deletions.delete(packed.keyAt(place));
+    if (packed.isDelete(position)) this.#noteDeleted(packed.keyAt(position), revision);
+    else if (this.#deletions.size > 0 && packed.isCreate(position)) this.#deletions.delete(packed.keyAt(position));
     this.#partlyPacked += 1;
     if (hasMore) return;
     if (this.#partlyPacked > 1) this.#packedMulti.add(revision, this.#partlyPacked);
@@ -282,7 +282,7 @@ export class RevisionHistory {
     if (at <= this.#compacted) return;
     assert(at <= this.#newest, 'compaction does not pass the newest revision', () => [at, this.#newest]);
     this.#compacted = at;
-    this.#forgetCompacted();
+    this.#pruneCompacted();
   }
 
   /** The version of `key` at `at`, which must not be below `compactedBelow`. `now` is its present version. */
@@ -302,7 +302,7 @@ export class RevisionHistory {
     let kv = later === null ? now : later.previous;
     let at = later === null ? (now?.modRevision ?? this.deletionOf(key)) : earlierOf(later);
     while (at !== null && (before === null || at < before)) {
-      const change = at <= this.compactedBelow ? null : this.changeOf(at, this.#whichOf(at, key));
+      const change = at <= this.compactedBelow ? null : this.changeOf(at, this.#keyIndex(at, key));
       if (change === null) {
         if (kv !== null) yield { type: 'put', revision: at, kv, origin: null };
         return;
@@ -339,7 +339,7 @@ export class RevisionHistory {
     for (;;) {
       const found = scan?.found.get(key);
       if (found !== undefined) return this.changeOf(...found, keysOnly);
-      const which = this.#whichOf(at, key);
+      const which = this.#keyIndex(at, key);
       const earlier = this.#earlierOf(at, which);
       if (earlier === null || earlier <= after) return this.changeOf(at, which, keysOnly);
       at = earlier;
@@ -362,9 +362,9 @@ export class RevisionHistory {
 
   /** Undefined if the changes of revision `at` are packed, or not in memory. */
   #looseAt(at: number): LooseRevision | undefined {
-    const place = at - this.#newest + this.#loose.length - 1;
+    const position = at - this.#newest + this.#loose.length - 1;
     // A negative index is not looked up, because V8 would convert it to a string first.
-    return place < 0 ? undefined : this.#loose[place];
+    return position < 0 ? undefined : this.#loose[position];
   }
 
   /** Returns the index of the first key change of revision `at` among the packed changes. */
@@ -373,7 +373,7 @@ export class RevisionHistory {
   }
 
   /** The index of the change of `key`, which revision `at` must have. */
-  #whichOf(at: number, key: string): number {
+  #keyIndex(at: number, key: string): number {
     const count = this.#countOf(at);
     if (count > MAX_UNINDEXED) return this.#indexOf(at).which.get(key) ?? 0;
     let which = 0;
@@ -421,8 +421,8 @@ export class RevisionHistory {
     const earlier = new KeyLog();
     for (let revision = at + 1; revision <= this.#unlistedTo; revision += 1) {
       const end = this.#packedPlaceOf(revision + 1);
-      for (let place = this.#packedPlaceOf(revision); place < end; place += 1)
-        if (this.#packed.isCreate(place)) earlier.add(this.#packed.keyAt(place), revision);
+      for (let position = this.#packedPlaceOf(revision); position < end; position += 1)
+        if (this.#packed.isCreate(position)) earlier.add(this.#packed.keyAt(position), revision);
     }
     this.#created.prepend(earlier);
     this.#unlistedTo = at;
@@ -451,7 +451,7 @@ export class RevisionHistory {
     return true;
   }
 
-  #forgetCompacted(): void {
+  #pruneCompacted(): void {
     const end = Math.min(this.#compacted, this.#floor + FORGOTTEN_AT_ONCE);
     while (this.#floor < end) this.#raiseFloor();
     this.#release();
@@ -460,10 +460,11 @@ export class RevisionHistory {
   #raiseFloor(): void {
     const at = asRevision(this.#floor + 1);
     const count = this.#countOf(at);
-    const place = this.#looseAt(at) === undefined ? this.#packedPlaceOf(at) : null;
+    const position = this.#looseAt(at) === undefined ? this.#packedPlaceOf(at) : null;
     if (at === this.#newest) this.#units = 0;
     for (let which = 0; which < count && this.#units > 0; which += 1) {
-      this.#units -= place === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(place + which);
+      this.#units -=
+        position === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(position + which);
     }
     this.#changes -= count;
     this.#floor = at;
@@ -473,38 +474,38 @@ export class RevisionHistory {
 
   #release(): void {
     const end = this.#heldUnits > MAX_HELD_UNITS ? this.#floor : Math.min(this.#floor, this.#hold);
-    while (this.#base < end) this.#forgetOldest();
+    while (this.#base < end) this.#pruneOldest();
     if (this.#base === this.#floor) this.#heldUnits = 0;
   }
 
-  #forgetOldest(): void {
+  #pruneOldest(): void {
     const oldest = asRevision(this.#base + 1);
     assert(oldest <= this.#newest, 'the history has a revision to compact', () => [oldest, this.#newest]);
-    if (this.#packed.length === this.#partlyPacked) this.#forgetLoose(oldest);
-    else this.#forgetPacked(oldest);
+    if (this.#packed.length === this.#partlyPacked) this.#pruneLoose(oldest);
+    else this.#prunePacked(oldest);
     if (this.#indexes.size > 0) this.#indexes.delete(oldest);
     this.#base = oldest;
   }
 
-  #forgetLoose(oldest: Revision): void {
+  #pruneLoose(oldest: Revision): void {
     const loose = this.#loose.shift();
     const changes = loose === undefined || isSeveral(loose) ? (loose ?? []) : [loose];
     this.#looseChanges -= changes.length;
     for (; this.#partlyPacked > 0; this.#partlyPacked -= 1) this.#packed.dropFirst();
     for (const change of changes) {
-      if (change.type === 'delete') this.#forgetDeletion(change.key, oldest);
+      if (change.type === 'delete') this.#pruneDeletion(change.key, oldest);
     }
   }
 
-  #forgetPacked(oldest: Revision): void {
+  #prunePacked(oldest: Revision): void {
     for (let left = this.#packedPlaceOf(oldest + 1); left > 0; left -= 1) {
-      if (this.#packed.isDelete(0)) this.#forgetDeletion(this.#packed.keyAt(0), oldest);
+      if (this.#packed.isDelete(0)) this.#pruneDeletion(this.#packed.keyAt(0), oldest);
       this.#packed.dropFirst();
     }
     this.#packedMulti.remove(oldest);
   }
 
-  #forgetDeletion(key: string, revision: Revision): void {
+  #pruneDeletion(key: string, revision: Revision): void {
     if (this.#deletions.size > 0 && this.#deletions.get(key) === revision) this.#deletions.delete(key);
   }
 }

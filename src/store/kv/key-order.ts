@@ -65,7 +65,7 @@ export function prefixRangeEnd(prefix: string): string | null {
   const points = [...prefix];
   for (let last = points.pop(); last !== undefined; last = points.pop()) {
     const code = last.codePointAt(0) ?? 0;
-    // 0xdcff stands for the byte 0xff in a key of etcd (base/byte-text.ts).
+    // 0xdcff represents the byte 0xff in a key of etcd (base/byte-text.ts).
     if (code === 0x10ffff || code === 0xdcff) continue;
     const next = code === FIRST_DISPUTED_UNIT - 1 ? FIRST_AFTER_SURROGATES : code + 1;
     return points.join('') + String.fromCodePoint(next);

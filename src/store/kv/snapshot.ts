@@ -89,7 +89,7 @@ class PinnedCut implements SnapshotChunkSource {
     }
     while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) {
       this.#takeSession();
-      // A large reply is encoded in turns of its own, and framed in the next.
+      // A large reply is encoded in its own turns, and framed in the next.
       if (this.#writer.size > LIMITS.turnBytes) return NOT_YET;
     }
     while (this.#writer.size < this.#chunkBytes && this.#from !== null) {

@@ -79,7 +79,7 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
       const end = (): void => {
         request.destroy();
         settled();
-        reject(refusedBy(url, status, response.headers[LIMIT_HEADER]?.toString()));
+        reject(refusalError(url, status, response.headers[LIMIT_HEADER]?.toString()));
       };
       if (onRefused === undefined || status !== FORBIDDEN) end();
       else
@@ -92,7 +92,7 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
       settled();
       // If the error comes after the connection has opened, this has no effect: the promise is already resolved, and the socket's
       // new owner listens for errors.
-      reject(status === 0 ? unreachableNode(url, describeConnectError(url, error)) : refusedBy(url, status));
+      reject(status === 0 ? unreachableNode(url, describeConnectError(url, error)) : refusalError(url, status));
     });
     socket.once('open', () => {
       settled();
@@ -126,7 +126,7 @@ const REASON_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [503, 'it cannot accept more connections'],
 ]);
 
-function refusedBy(url: string, status: number, limit?: string): RpcError {
+function refusalError(url: string, status: number, limit?: string): RpcError {
   const kind = KIND_BY_STATUS.get(status) ?? 'NO_QUORUM';
   const reason = limit?.slice(0, MAX_REASON_LENGTH) ?? REASON_BY_STATUS.get(status);
   const detail = `${url} refused the connection (HTTP ${status})${reason === undefined ? '' : `: ${reason}`}`;

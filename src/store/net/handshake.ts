@@ -109,12 +109,12 @@ export class HandshakeAuthenticator {
   }
 
   judge(request: IncomingMessage): HandshakeAuthResult {
-    const refusal = this.#misuse(request);
+    const refusal = this.#checkMisuse(request);
     if (refusal !== null) return refusal;
     const token = this.#tokenOf(request.headers.authorization);
     if (token === null) return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
     const { role, name } = token;
-    return role === 'peer' ? this.#judgePeer(request) : { ok: true, identity: { role, name } };
+    return role === 'peer' ? this.#checkPeer(request) : { ok: true, identity: { role, name } };
   }
 
   /** Decides whether to answer a plain HTTP request. `role` is null without a valid token. */
@@ -136,7 +136,7 @@ export class HandshakeAuthenticator {
   }
 
   /** Rejects handshakes that no client of this store sends, such as those of web pages or of programs with a wrong port. */
-  #misuse({ headers, method, url, rawHeaders }: IncomingMessage): HandshakeAuthResult | null {
+  #checkMisuse({ headers, method, url, rawHeaders }: IncomingMessage): HandshakeAuthResult | null {
     if (rawHeaders.length > 2 * MAX_HEADERS) return refuse(431, 'too many headers');
     // Rejects requests that call this node by an unknown host name: an attacker can make a domain point to this machine (DNS
     // rebinding).
@@ -161,7 +161,7 @@ export class HandshakeAuthenticator {
     return found;
   }
 
-  #judgePeer({ headers, socket }: IncomingMessage): HandshakeAuthResult {
+  #checkPeer({ headers, socket }: IncomingMessage): HandshakeAuthResult {
     const { self, clusterId, leases = false, memberList, decidesAlone, peerCertificates } = this.#rules;
     const members = this.#members;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) return refuse(403, 'a peer of another cluster');

@@ -55,7 +55,7 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   /** The port on which this node listens; 0 chooses a free one. */
   readonly port: number;
   readonly tls: TlsCredentials | null;
-  /** Default: a table of its own. */
+  /** Default: a new table. */
   readonly connections?: ConnectionTable | undefined;
   readonly handshakeMs?: number | undefined;
   readonly onAccept?: () => void;
@@ -66,7 +66,7 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
   readonly pages?: HttpPageHandler;
-  /** Must add its listeners to the socket before it returns, because frames may arrive at once. */
+  /** Must add its listeners to the socket before it returns, because frames may arrive immediately. */
   readonly onConnection: (socket: WebSocket, identity: AuthenticatedCaller) => void;
 }
 
@@ -197,12 +197,12 @@ export class NodeWebSocketServer {
       headersTimeout: handshakeMs,
       requestTimeout: handshakeMs,
       connectionsCheckingInterval: Math.min(1_000, handshakeMs),
-      // The handshake judges the Host header, and admits health probes without one.
+      // The handshake checks the Host header, and admits health probes without one.
       requireHostHeader: false,
       keepAlive: true,
       noDelay: true,
     };
-    const answer = (request: IncomingMessage, response: ServerResponse) => void this.#answerPlain(request, response);
+    const answer = (request: IncomingMessage, response: ServerResponse) => void this.#serveHttp(request, response);
     const http =
       tls === null
         ? createServer(httpOptions, answer)
@@ -212,13 +212,13 @@ export class NodeWebSocketServer {
               { ...httpOptions, ...tls, minVersion: 'TLSv1.3', requestCert: true, rejectUnauthorized: false },
               answer,
             );
-    http.on('connection', (socket: Socket) => this.#arrived(socket));
+    http.on('connection', (socket: Socket) => this.#onSocket(socket));
     http.on('upgrade', (request, socket, head) => this.#upgrade(request, socket, head));
     http.on('clientError', (_error, socket) => socket.destroy());
     return http;
   }
 
-  #arrived(socket: Socket): void {
+  #onSocket(socket: Socket): void {
     // Errors of an unauthenticated socket are ignored: the other end has reset the connection.
     socket.on('error', noteClientWork);
     if (this.#closing) {
@@ -232,7 +232,7 @@ export class NodeWebSocketServer {
     this.#connections.add(socket, this.#handshakeMs);
   }
 
-  async #answerPlain(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #serveHttp(request: IncomingMessage, response: ServerResponse): Promise<void> {
     noteClientWork();
     const access = this.#handshake.judgePage(request);
     if (!access.ok) return sendHttpPage(response, createTextHttpPage(access.status, `${access.hint}\n`));

@@ -14,7 +14,7 @@ import { systemClock } from './real-clock.ts';
 
 /** Descriptors that clients never get: those of Node itself, the disk and the other members. */
 const OWN_FILES = 128;
-/** What the costliest idle connection (HTTP/2 over TLS) and watch (with its own gRPC stream) take, with a margin. */
+/** The memory of the costliest idle connection (HTTP/2 over TLS) and watch (with its own gRPC stream), with a margin. */
 const CONNECTION_COST = { bytes: 64 * 1_024, heapBytes: 16 * 1_024 };
 const WATCH_COST = { bytes: 8 * 1_024, heapBytes: 6 * 1_024 };
 /** Connections may take this share of the memory, and so may watches. */

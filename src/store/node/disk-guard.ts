@@ -108,7 +108,7 @@ export class DiskGuard implements DiskGate {
     const { opened, transport } = this.#options;
     this.#logHalt(halt);
     transport().disconnect();
-    // What is at the place of lost files is not this node's to change.
+    // This node must not change the files that have replaced its own.
     if (!hasLostFiles(halt)) opened.ownDiskFile.set(encodeOwnDisk(this.#place, { history: opened.ownDisk.history, halt }));
   }
 
@@ -172,7 +172,7 @@ export class DiskGuard implements DiskGate {
     };
   }
 
-  /** Whether no process of `peer` is connected, and each majority includes a connected voter whose disk is whole. */
+  /** Whether no process of `peer` is connected, and each majority includes a connected voter whose disk is intact. */
   #canSpare(peer: NodeId): boolean {
     const { disk, states } = this.#replica;
     if (this.isHalted || states.isStopped || disk.state !== 'whole' || this.peers.stateOf(peer) !== null) return false;

@@ -14,7 +14,7 @@ interface ProcessLimit {
   readonly baseBytes: number;
 }
 
-/** Those limits in /proc/self/limits at which allocations fail, which kills the process. */
+/** The limits in /proc/self/limits at which allocations fail, which kills the process. */
 const PROCESS_LIMITS = [
   { name: 'Max address space', counter: 'VmSize', limit: 'the address space of the process (ulimit -v)' },
   { name: 'Max data size', counter: 'VmData', limit: 'the data size of the process (ulimit -d)' },

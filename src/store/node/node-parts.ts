@@ -100,7 +100,7 @@ export class NodeParts {
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
   readonly #membership: PeerMembership;
   readonly #addresses: AddressKeeper;
-  /** What both protocols share. */
+  /** The parts that both protocols share. */
   readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder'> & {
     readonly admin: ReplicaService;
     readonly watches: KeyWatchRegistry;

@@ -48,7 +48,7 @@ export class NodeEventPublisher {
     this.#watchers.set(listener, new Set(topics));
     for (const event of this.#past) if (topics.includes(event.topic)) listener(event);
     if (topics.includes('status')) listener(this.#statusEvent(this.#status()));
-    // What changed while there was no watcher is not news.
+    // Changes from the time without a watcher are not sent.
     if (this.#timer === null) this.#lastPrint = fingerprintOf(this.#status());
     this.#timer ??= setInterval(() => this.#publishStatus(), STATUS_EVERY_MS);
     return () => {

@@ -11,7 +11,7 @@ let hasReadAgain = false;
 /** Each stage of a large write takes tens of milliseconds. After one, timers and sockets are served before the next. */
 function runDue(): void {
   const now = performance.now();
-  // What peers sent during a long turn may be unread. The replica must see it before it checks its timeouts.
+  // Messages that came during a long turn may be unread. The replica must see them before it checks its timeouts.
   hasReadAgain = !hasReadAgain && now - lastRunAt > LIMITS.heartbeatMs;
   if (hasReadAgain) {
     setImmediate(runDue);
@@ -31,7 +31,7 @@ function runDue(): void {
   }
 }
 
-/** The machine's own clock and timers: monotonic time for the node's decisions, wall-clock time for people. */
+/** The machine's own clock and timers: monotonic time for the node's decisions, wall-clock time for display. */
 export const systemClock: ReplicaClock = {
   now: () => asMillis(performance.now()),
   wallTime: () => asWallClockTime(Date.now()),

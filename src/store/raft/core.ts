@@ -142,7 +142,7 @@ export class RaftCore {
       case 'peer-opened':
         this.#state.hellos.onPeerOpened(input.peer);
         break;
-      case 'members-told':
+      case 'peer-members':
         this.#state.toldLists.set(input.peer, input.list);
         if (input.list === null) this.#state.hellos.onSilentMember(input.peer);
         this.#role.tick();
@@ -367,13 +367,13 @@ export class RaftCore {
       return;
     }
     state.restore(snapshot);
-    state.outbox.tell({ type: 'snapshot', index: last.index, state: 'installed', peer: state.leaderHint });
+    state.outbox.emit({ type: 'snapshot', index: last.index, state: 'installed', peer: state.leaderHint });
     this.#role.confirmInstalled();
   }
 
   #compact(snapshot: StoredSnapshot, upTo: LogIndex): void {
     this.#state.compact(snapshot, this.#role.release(upTo));
-    this.#state.outbox.tell({ type: 'snapshot', index: snapshot.last.index, state: 'taken', peer: null });
+    this.#state.outbox.emit({ type: 'snapshot', index: snapshot.last.index, state: 'taken', peer: null });
   }
 
   #withdraw(input: Extract<RaftCoreInput, { readonly type: 'state-diverged' | 'halted' }>): void {
@@ -403,7 +403,7 @@ export class RaftCore {
       this.#role = new RaftFollowerRoleHandler(state);
     }
     if (term > state.term) state.adoptTerm(term);
-    if (changes) state.tellRole('follower', reason);
+    if (changes) state.emitRole('follower', reason);
   }
 
   #campaign(stage: ElectionStage, reason: string): void {
@@ -422,7 +422,7 @@ export class RaftCore {
     this.#role.leave();
     this.#role = leader;
     leader.start();
-    state.tellRole('leader', reason);
+    state.emitRole('leader', reason);
   }
 }
 

@@ -13,7 +13,7 @@ export function isFitToLead(state: RaftState): boolean {
   );
 }
 
-/** Whether this node may start an election by itself: it could lead, and no leader's lease relies on its vote. */
+/** Whether this node may start an election unprompted: it could lead, and no leader's lease relies on its vote. */
 export function mayStandForElection(state: RaftState): boolean {
   return isFitToLead(state) && state.boundMs === 0;
 }

@@ -29,7 +29,7 @@ export interface EmptyDiskMemberState {
   adoptTerm(newer: Term): void;
   sendTerm(to: NodeId): void;
   beginRepair(highest: Term): void;
-  tellRole(role: 'follower', reason: string): void;
+  emitRole(role: 'follower', reason: string): void;
 }
 
 /** Nodes that the answers name, with their URLs. The node's own configuration may be too old to have them. */
@@ -240,6 +240,6 @@ export class EmptyDiskVoteRecovery {
     const { reason } = this;
     if (reason === null || reason === this.#lastReason) return;
     this.#lastReason = reason;
-    this.#state.tellRole('follower', reason);
+    this.#state.emitRole('follower', reason);
   }
 }

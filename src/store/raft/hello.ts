@@ -186,7 +186,7 @@ export class MemberHelloExchange {
     this.#noteFeatures(from, features);
     this.#silent.delete(from);
     if (answers?.incarnation === this.#incarnation) this.#answered.set(from, hello);
-    // The hello comes from a new process of the member, so the answers of its former process are void.
+    // The hello comes from a new process of the member, so the answers of its former process are invalid.
     else if (this.#answered.get(from)?.incarnation !== incarnation) this.#forget(from);
     if (asks) this.#send(from);
   }

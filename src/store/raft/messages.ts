@@ -187,7 +187,7 @@ export type RaftCoreInput =
    * The list of voters in the handshake of `peer`; null if it sent none. The peer's Raft messages come later, or never
    * (store/raft/member-list.ts).
    */
-  | { readonly type: 'members-told'; readonly peer: NodeId; readonly list: VoterList | null }
+  | { readonly type: 'peer-members'; readonly peer: NodeId; readonly list: VoterList | null }
   /** The hard state of Ready `seq` is durable, but the full disk lacks its entries. In order with 'persisted'. */
   | { readonly type: 'no-room'; readonly seq: number }
   /** The full disk may have free space again, so the log entries that were held back can be written. */

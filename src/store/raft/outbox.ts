@@ -58,7 +58,7 @@ export class RaftOutputBuffer {
     this.#contents.truncated.push(id);
   }
 
-  tell(event: RaftEvent): void {
+  emit(event: RaftEvent): void {
     this.#contents.events.push(event);
   }
 

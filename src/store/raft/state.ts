@@ -52,7 +52,7 @@ export class RaftState {
   now: Millis;
   /** Whether this node's state machine differs from that of the majority. Its log may differ too, so it must not vote. */
   hasDiverged = false;
-  /** What became of the newest message. A rule that may end its handling sets this first. */
+  /** The outcome of the newest message. A rule that may end its handling sets this first. */
   verdict: MessageVerdict = 'accepted';
   /** Features that the replicated state needs. No member without them is given a vote. */
   readonly requiredFeatures = new Set<string>();
@@ -110,7 +110,7 @@ export class RaftState {
     // taken for answers to this one.
     this.#lastRead = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
     this.#repairFrom = hardState.repairFrom;
-    if (this.#repairFrom !== null) this.outbox.tell({ type: 'repair', since: this.#repairFrom, state: 'begun' });
+    if (this.#repairFrom !== null) this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
     this.emptyDisk = new EmptyDiskVoteRecovery(this, isConfirmed);
     assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [hardState, this.log.last]);
     assert(this.log.offset.index <= last.index, 'the log goes on where the snapshot ends, or before', () => [
@@ -339,8 +339,8 @@ export class RaftState {
     return since === 0 && this.disk !== 'whole' ? (newestConfiguration(this.hellos.answers) ?? current) : current;
   }
 
-  tellRole(role: Exclude<RaftRole, 'learner'>, reason: string): void {
-    this.outbox.tell({ type: 'role', role: this.roleName(role), term: this.#term, leader: this.leaderHint, reason });
+  emitRole(role: Exclude<RaftRole, 'learner'>, reason: string): void {
+    this.outbox.emit({ type: 'role', role: this.roleName(role), term: this.#term, leader: this.leaderHint, reason });
   }
 
   append(entry: LogEntry): void {
@@ -411,14 +411,14 @@ export class RaftState {
     this.adoptTerm(highest);
     this.castVote(this.id);
     this.#repairFrom = nextTerm(highest);
-    this.outbox.tell({ type: 'repair', since: this.#repairFrom, state: 'begun' });
+    this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
   }
 
   checkRepaired(): void {
     const since = this.#repairFrom;
     if (since === null || !hasRecoveredCommittedEntries(this, since)) return;
     this.#repairFrom = null;
-    this.outbox.tell({ type: 'repair', since, state: 'done' });
+    this.outbox.emit({ type: 'repair', since, state: 'done' });
   }
 }
 

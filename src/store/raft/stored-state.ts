@@ -1,4 +1,4 @@
-/** What a member keeps on its disk: log entries, the vote, and snapshots with their configurations of members. */
+/** The data on a member's disk: log entries, the vote, and snapshots with their configurations of members. */
 import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
 
 /** Identifies a log entry for ever: two logs that both contain the entry are equal up to it (Log Matching, Raft §5.3). */

@@ -39,7 +39,7 @@ const KEPT = 64;
 const SECOND_MS = 1_000;
 /**
  * Replicas compare their states at each multiple of this log index, besides once a second of log time: after a leader whose clock
- * was ahead, the time of new entries stands still.
+ * was ahead, the time of new entries does not advance.
  */
 const COMPARE_EVERY = 4_096;
 const NO_VOTERS: ReadonlySet<NodeId> = new Set();

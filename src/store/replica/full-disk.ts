@@ -112,7 +112,7 @@ export class FullDiskHandler {
     this.#waitingAt = role === 'leader' && lastIndex > commitIndex ? commitIndex : null;
     if (role !== 'leader') return;
     this.lead();
-    // A write that was accepted before the disks were known to be full holds up all deletes behind it. A majority that
+    // A write that was accepted before the disks were known to be full blocks all later deletes. A majority that
     // could not even store the first entry of a new leader keeps this one, which still answers reads.
     const blocked = new Set([...this.#fullPeers].filter(([, room]) => room === 'deletes-only').map(([id]) => id));
     if (isStalled && tallyVotes(configuration, blocked, new Set()) === 'won') {

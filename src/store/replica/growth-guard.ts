@@ -1,6 +1,6 @@
 /**
- * Refuses writes before the data takes so much memory that the process ends. All nodes hold the same data, so a memory
- * limit that ends one would end them all. Reads and deletes continue. Only the leader checks this, before it appends a
+ * Refuses writes before the data takes so much memory that the process dies. All nodes hold the same data, so a memory
+ * limit that kills one would kill them all. Reads and deletes continue. Only the leader checks this, before it appends a
  * write to its log; entries in the log are applied everywhere.
  */
 
@@ -8,9 +8,9 @@ import { formatByteSize } from '../../base/text/byte-size.ts';
 import type { StorageLimitWarning } from './status.ts';
 
 /** Share of a memory limit above which writes are refused. The rest is for reads, deletes and snapshots. */
-const REFUSED_SHARE = 0.85;
+const REFUSE_RATIO = 0.85;
 /** Share of the amount at which writes are refused. Once the data has reached it, the node warns. */
-const WARNED_SHARE = 0.8;
+const WARN_RATIO = 0.8;
 /** Milliseconds for which a measurement of the process's memory is used before a new one is made. */
 const MAX_AGE_MS = 100;
 
@@ -51,8 +51,8 @@ export class StorageGrowthGuard {
 
   /** Returns whether the stored data has nearly or completely used up the quota or the memory; null if neither is the case. */
   shortage(dataBytes: number): StorageLimitWarning | null {
-    const quota = this.#ofQuota(dataBytes);
-    const shortage = quota?.refusesWrites === true ? quota : this.#ofMemory(dataBytes, quota);
+    const quota = this.#checkQuota(dataBytes);
+    const shortage = quota?.refusesWrites === true ? quota : this.#checkMemory(dataBytes, quota);
     const state = shortage === null ? '' : String(shortage.refusesWrites);
     if (state !== this.#reported) {
       this.#reported = state;
@@ -61,9 +61,9 @@ export class StorageGrowthGuard {
     return shortage;
   }
 
-  #ofQuota(dataBytes: number): StorageLimitWarning | null {
+  #checkQuota(dataBytes: number): StorageLimitWarning | null {
     const { id, quotaBytes } = this.#options;
-    if (quotaBytes === null || dataBytes < WARNED_SHARE * quotaBytes) return null;
+    if (quotaBytes === null || dataBytes < WARN_RATIO * quotaBytes) return null;
     const refusesWrites = dataBytes >= quotaBytes;
     return {
       refusesWrites,
@@ -75,21 +75,21 @@ export class StorageGrowthGuard {
    * Returns the shortage of memory if it is so severe that writes are refused. Else returns `otherwise` (the shortage of the
    * quota), or the milder shortage of memory if `otherwise` is null.
    */
-  #ofMemory(dataBytes: number, otherwise: StorageLimitWarning | null): StorageLimitWarning | null {
+  #checkMemory(dataBytes: number, otherwise: StorageLimitWarning | null): StorageLimitWarning | null {
     const now = this.#options.now();
     if (now - this.#readAt >= MAX_AGE_MS) {
       this.#readAt = now;
-      this.#memory = this.#measured(dataBytes);
+      this.#memory = this.#measureMemory(dataBytes);
     }
     return this.#memory?.refusesWrites === true ? this.#memory : (otherwise ?? this.#memory);
   }
 
-  #measured(dataBytes: number): StorageLimitWarning | null {
+  #measureMemory(dataBytes: number): StorageLimitWarning | null {
     const shareOf = ({ usedBytes, limitBytes }: MemoryLimitUsage): number => usedBytes / Math.max(1, limitBytes);
     const [worst] = this.#options.readMemory(dataBytes).toSorted((a, b) => shareOf(b) - shareOf(a));
-    if (worst === undefined || shareOf(worst) < WARNED_SHARE * REFUSED_SHARE) return null;
+    if (worst === undefined || shareOf(worst) < WARN_RATIO * REFUSE_RATIO) return null;
     const { limit, limitBytes, usedBytes } = worst;
     const detail = `${this.#options.id} uses ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
-    return { refusesWrites: shareOf(worst) >= REFUSED_SHARE, detail };
+    return { refusesWrites: shareOf(worst) >= REFUSE_RATIO, detail };
   }
 }

@@ -1,6 +1,6 @@
 import { describeKvCommand } from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
-import { parseMembershipConfiguration } from '../raft/log/membership.ts';
+import { decodeConfiguration } from '../raft/log/membership.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
 import type { LogRow } from './status.ts';
 
@@ -10,7 +10,7 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
   if (kind !== 'command') {
     // The text stays `config`: consoles compare it between nodes of different releases.
     const row = { index, term, kind, time, text: kind, request: null };
-    const found = kind === 'config' ? parseMembershipConfiguration(data) : null;
+    const found = kind === 'config' ? decodeConfiguration(data) : null;
     return found === null
       ? row
       : { ...row, members: { voters: [...found.voters], outgoing: [...found.outgoing], learners: [...found.learners] } };

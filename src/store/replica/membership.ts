@@ -4,7 +4,7 @@
 import type { Millis, NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { RaftCore } from '../raft/core.ts';
-import { parseMembershipConfiguration } from '../raft/log/membership.ts';
+import { decodeConfiguration } from '../raft/log/membership.ts';
 import type { MembershipChange, MembershipRefusal } from '../raft/members/change.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 
@@ -90,7 +90,7 @@ export class ReplicaMembershipChanger {
   /** Called after a log entry was applied. An entry of kind 'config' may complete a membership change. */
   applied(entry: LogEntry): void {
     if (entry.kind !== 'config') return;
-    const configuration = parseMembershipConfiguration(entry.data);
+    const configuration = decodeConfiguration(entry.data);
     if (configuration === null) return;
     const isComplete = configuration.outgoing.length === 0;
     this.#settle((call) => {

@@ -243,7 +243,7 @@ export class KvReplica {
   /** Called with the voter list that `peer` has sent in its handshake, before its first message. */
   onPeerMembers(peer: NodeId, list: VoterList | null): void {
     if (list !== null && this.#core.isOutgrownBy(peer, list)) this.states.forkedFrom(peer);
-    this.#accept({ type: 'members-told', peer, list });
+    this.#accept({ type: 'peer-members', peer, list });
   }
 
   /** Called when the connection with `peer` has closed unexpectedly, so the peer may have stopped. */

@@ -39,7 +39,7 @@ export interface StorageLimitWarning {
 export interface LimitUsage {
   readonly used: number;
   readonly limit: number;
-  /** What sets the limit: node.json, the file descriptors or the memory. */
+  /** The source of the limit: node.json, the file descriptors or the memory. */
   readonly source: 'setting' | 'files' | 'memory';
   /** Since the start. */
   readonly refused: number;

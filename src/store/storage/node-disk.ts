@@ -119,7 +119,7 @@ function makeDir(path: string, done: ErrorFirstCallback): void {
 function syncParents(path: string, first: string, done: ErrorFirstCallback): void {
   const parent = dirname(path);
   syncDir(parent, (error) => {
-    // Whether the sync of the parent directory failed. It is no error if this user may not open that directory.
+    // Whether the sync of the parent directory failed. It is not an error if this user may not open that directory.
     const refused = error !== null && !['EACCES', 'EPERM'].includes(systemErrorCodeOf(error) ?? '');
     if (refused || path.length <= first.length || parent === path) return done(refused ? error : null);
     syncParents(parent, first, done);

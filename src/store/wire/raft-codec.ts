@@ -6,7 +6,7 @@ import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asMillis, asTerm, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { bytesToText } from '../../base/byte-text.ts';
 import { RpcError } from '../../base/errors.ts';
-import { validateMembershipConfiguration } from '../raft/log/membership.ts';
+import { validateConfiguration } from '../raft/log/membership.ts';
 import type { AppendRequest, InstallSnapshot, MemberHello, RaftMessage } from '../raft/messages.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
 import type { SentSnapshot } from '../replica/ports.ts';
@@ -117,10 +117,10 @@ export type RaftMessageDecodeResult =
  */
 export function decodeRaftMessage(method: string, params: unknown, from: NodeId, to: NodeId): RaftMessageDecodeResult {
   try {
-    demand(isRaftMethodName(method), 'is not a message between peers');
+    ensure(isRaftMethodName(method), 'is not a message between peers');
     const message = decode(method, params);
-    demand(message.from === from, '`from` is not the node of this connection');
-    demand(message.to === to, '`to` is not this node');
+    ensure(message.from === from, '`from` is not the node of this connection');
+    ensure(message.to === to, '`to` is not this node');
     return { ok: true, message };
   } catch (error) {
     if (error instanceof RpcError) return { ok: false, problem: `${method.slice(0, 32)}: ${error.message}` };
@@ -128,7 +128,7 @@ export function decodeRaftMessage(method: string, params: unknown, from: NodeId,
   }
 }
 
-function demand(isValid: boolean, detail: string): asserts isValid {
+function ensure(isValid: boolean, detail: string): asserts isValid {
   if (!isValid) throw new RpcError('INVALID_PARAMS', { detail });
 }
 
@@ -139,7 +139,7 @@ function decode<M extends RaftMethodName>(method: M, params: unknown): RaftMessa
 const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) => RaftMessage } = {
   'raft.hello': decodeHello,
   'raft.requestVote': ({ lastLogIndex, lastLogTerm, ...fields }) => {
-    demand(lastLogTerm <= fields.term, 'the log is ahead of the term');
+    ensure(lastLogTerm <= fields.term, 'the log is ahead of the term');
     return { type: 'vote-request', last: { index: lastLogIndex, term: lastLogTerm }, ...fields };
   },
   'raft.requestVoteReply': ({ voteGranted, ...fields }) => ({ type: 'vote-reply', granted: voteGranted, ...fields }),
@@ -154,9 +154,9 @@ const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) =
   'raft.readIndexReply': (fields) => ({ type: 'read-index-reply', ...fields }),
   'raft.timeoutNow': (fields) => ({ type: 'timeout-now', ...fields }),
   'raft.installSnapshot': ({ lastIncludedIndex, lastIncludedTerm, sizeBytes, historyBytes, hash, ...fields }) => {
-    demand(lastIncludedTerm <= fields.term, 'the snapshot is ahead of the term');
-    demand(fields.offset < sizeBytes, 'a piece begins beyond the snapshot');
-    demand((historyBytes ?? 0) < sizeBytes, 'the history leaves no room for the snapshot');
+    ensure(lastIncludedTerm <= fields.term, 'the snapshot is ahead of the term');
+    ensure(fields.offset < sizeBytes, 'a piece begins beyond the snapshot');
+    ensure((historyBytes ?? 0) < sizeBytes, 'the history leaves no room for the snapshot');
     const last = { index: lastIncludedIndex, term: lastIncludedTerm };
     const snapshot: SentSnapshot = { last, sizeBytes, hash, ...(historyBytes !== undefined && { historyBytes }) };
     return { type: 'install-snapshot', snapshot, ...fields };
@@ -171,9 +171,9 @@ const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) =
 function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
   const { from, to, term, incarnation, round, asks, disk, lastIndex, lastTerm, leads, features, version, isFirstStart } = params;
   const { answers, answeredRound, members, membersSince } = params;
-  const configuration = members && validateMembershipConfiguration(members);
-  demand(members === null || configuration !== null, '`members` is not a valid configuration');
-  demand((members === null) === (membersSince === 0), '`members` and `membersSince` contradict each other');
+  const configuration = members && validateConfiguration(members);
+  ensure(members === null || configuration !== null, '`members` is not a valid configuration');
+  ensure((members === null) === (membersSince === 0), '`members` and `membersSince` contradict each other');
   return {
     type: 'hello',
     from,
@@ -197,14 +197,14 @@ function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
 
 function decodeAppend(params: RpcMethodParams<'raft.appendEntries'>): AppendRequest {
   const { from, to, term, prevLogIndex, prevLogTerm, leaderCommit, readRound } = params;
-  demand(Number.isSafeInteger(prevLogIndex + params.entries.length), 'the last index must be a safe integer');
+  ensure(Number.isSafeInteger(prevLogIndex + params.entries.length), 'the last index must be a safe integer');
   const entries = params.entries.map((entry, i) => decodeLogEntry(entry, prevLogIndex + 1 + i));
   let newest = prevLogTerm;
   for (const entry of entries) {
-    demand(entry.term >= newest, 'terms go back within the entries');
+    ensure(entry.term >= newest, 'terms go back within the entries');
     newest = entry.term;
   }
-  demand(newest <= term, 'an entry is ahead of the term');
+  ensure(newest <= term, 'an entry is ahead of the term');
   const previous = { index: prevLogIndex, term: prevLogTerm };
   return { type: 'append-request', from, to, term, previous, entries, commit: leaderCommit, readRound };
 }
@@ -212,7 +212,7 @@ function decodeAppend(params: RpcMethodParams<'raft.appendEntries'>): AppendRequ
 function decodeLogEntry([term, time, data, kind]: EncodedLogEntry, index: number): LogEntry {
   if (kind === 'base64') {
     const text = bytesToText(Buffer.from(data, 'base64'));
-    demand(text.isWellFormed(), 'an entry is not UTF-8');
+    ensure(text.isWellFormed(), 'an entry is not UTF-8');
     return decodeLogEntry([term, time, text], index);
   }
   return {

@@ -110,7 +110,7 @@ describe('a node with an empty disk', () => {
       ['n3', 3],
       ['n8', 8],
     ] as const)
-      cluster.step(N1, { type: 'members-told', peer: asNodeId(peer), list: list(since) });
+      cluster.step(N1, { type: 'peer-members', peer: asNodeId(peer), list: list(since) });
     const members = { since: 5, configuration: { ...voters('n1', 'n2', 'n4'), addresses: { n1: 'ws://moved' } } };
     for (const id of ['n2', 'n3']) answer(id, { members });
     expect([cluster.core(N1).memberList, cluster.core(N1).recordedUrl(N1)]).toEqual([list(4), 'ws://moved']);

@@ -47,7 +47,7 @@ describe('member lists', () => {
 describe('a core that knows of a rival', () => {
   const cluster = () => new CoreCluster({ ids: ['n1', 'n2', 'n3'] }).startAll();
   const tell = (all: CoreCluster, to: NodeId, peer: string, voters: string | null) =>
-    all.step(to, { type: 'members-told', peer: asNodeId(peer), list: voters === null ? null : list(voters) });
+    all.step(to, { type: 'peer-members', peer: asNodeId(peer), list: voters === null ? null : list(voters) });
   const run = (all: CoreCluster, ms: number) => {
     for (let passed = 0; passed < ms; passed += 10) {
       all.advance(10);

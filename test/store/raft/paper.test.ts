@@ -4,7 +4,7 @@ import { InvariantViolation } from '../../../src/base/assert.ts';
 import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { RaftCore, type RaftCoreLimits, type RaftCoreOptions } from '../../../src/store/raft/core.ts';
-import { serializeMembershipConfiguration } from '../../../src/store/raft/log/membership.ts';
+import { encodeConfiguration } from '../../../src/store/raft/log/membership.ts';
 import type {
   AppendReply,
   AppendRequest,
@@ -631,7 +631,7 @@ describe('proposals that left their leader’s log (Raft figure 8)', () => {
 describe('the configuration is the newest in the log (Raft §6)', () => {
   it('and the one before when that leaves the log', () => {
     const one = new One(3);
-    const alone = serializeMembershipConfiguration({ voters: [asNodeId('n2')], outgoing: [], learners: [asNodeId('n1')] });
+    const alone = encodeConfiguration({ voters: [asNodeId('n2')], outgoing: [], learners: [asNodeId('n1')] });
     one.append('n2', 1, [0, 0], [{ ...entry(1, 1, alone), kind: 'config' }]);
     // Until its removal is committed it may be needed as a leader (dissertation §4.2.2).
     expect(one.status.role).toBe('learner');

@@ -111,7 +111,7 @@ function renderCoverage({ from, to, behind, skipped }: ComparedLogRange): Row {
   return [span(`entries ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...late, ...gone];
 }
 
-/** The meanings are shown whole or not at all, and the report has them all. A violation is always shown. */
+/** The meanings are shown in full or not at all, and the report has them all. A violation is always shown. */
 const columnsOf = (shown: readonly InvariantCheckResult[], width: number, glyphs: Glyphs): Columns<InvariantCheckResult> => [
   column('   INVARIANT', 100, ({ id, state }) => [
     span(` ${glyphOf(state, glyphs)} `, STYLES[state]),

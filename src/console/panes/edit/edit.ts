@@ -73,11 +73,11 @@ function openEditor(state: State, edit: KeyEdit): State {
   return startTask(atStage(state, edit, 'busy', 'Waiting for the editor.'), {
     name: 'editor',
     run: (context) => context.openEditor(edit.line.text),
-    done: edited,
+    done: onEdited,
   });
 }
 
-function edited(state: State, outcome: EditorOutcome): State {
+function onEdited(state: State, outcome: EditorOutcome): State {
   const edit = ownState(state, valueEditor);
   if (edit === null) return state;
   if ('text' in outcome) return submit(state, { ...edit, stage: 'typing', line: replaceEditorText(edit.line, outcome.text) });
@@ -94,11 +94,11 @@ function submit(state: State, edit: KeyEdit): State {
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {
     name: 'save-value',
     run: ({ driver }) => saveValue(driver.kv, key, base, line.text),
-    done: (later, outcome) => saved(later, edit, outcome),
+    done: (later, outcome) => onSaved(later, edit, outcome),
   });
 }
 
-function saved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
+function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
   const name = quoteWordIfNeeded(edit.key);
   const open = ownState(state, valueEditor);
   const isOpen = open?.key === edit.key && open.stage === 'busy';

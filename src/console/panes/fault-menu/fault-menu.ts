@@ -115,7 +115,7 @@ function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, heigh
   };
   const groups = [...Map.groupBy(items, ({ group }) => group)];
   const hint = 'press a letter, or use the arrow keys and Enter';
-  // The prediction of the selected item has its own rows where it is not shown whole beside it.
+  // The prediction of the selected item has its own rows where it is not shown in full beside it.
   const preview = escapeForTerminal(items[faultMenuCursor(items, selected)]?.preview ?? '');
   const words = wrapTextByWord(preview, width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, 'dim'));
   // The nodes stay visible above the list.

@@ -14,7 +14,7 @@ import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } fr
 /** An operation of a simulated client in progress; `action` is null while the client opens a session. */
 export interface PendingOperation {
   readonly action: EdgeRequest | null;
-  /** What a node proposes for the operation; null for a read. */
+  /** The command that a node proposes for the operation; null for a read. */
   readonly proposal: Proposal | null;
   readonly ticket: WriteTicket | null;
   readonly callMs: number;

@@ -36,7 +36,7 @@ export type SimClientRequest =
       readonly compares: readonly TransactionKeyComparison[];
       readonly success: readonly TransactionOperation[];
       readonly failure: readonly TransactionOperation[];
-      /** What is proposed instead, with the same meaning (etcd-use.ts). */
+      /** The command that is proposed instead, with the same meaning (etcd-use.ts). */
       readonly etcd?: EtcdTransaction;
     }
   | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly alias?: string }

@@ -15,7 +15,7 @@ export interface TransactionLoad {
   readonly keepAlives: number;
   /** Probability that a value written by a simulated client contains bytes that are not valid UTF-8. */
   readonly byteValues: number;
-  /** Whether most of these operations are commands of etcd's API. No seed draws this by itself. */
+  /** Whether most of these operations are commands of etcd's API. No seed selects this by default. */
   readonly etcdApi?: boolean;
 }
 
@@ -55,7 +55,7 @@ export interface OperationOptions {
   readonly known: SimClientObservations;
 }
 
-export function randomTransactionalOperation(draw: OperationOptions, random: RandomSource): SimClientRequest {
+export function randomStoreOperation(draw: OperationOptions, random: RandomSource): SimClientRequest {
   const kind = random.next();
   if (kind < 0.5) return drawTransaction(draw, random);
   if (kind < 0.9) return drawLeaseUse(draw, random);

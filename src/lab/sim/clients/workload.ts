@@ -10,7 +10,7 @@ import { SharedSession } from './shared-sessions.ts';
 import {
   createTransactionAction,
   randomKeepAlive,
-  randomTransactionalOperation,
+  randomStoreOperation,
   type SimClientObservations,
   valueEquals,
 } from './store-use.ts';
@@ -62,7 +62,7 @@ export class SimClientWorkload {
         // leader.
         if (i === 0 && useRandom.next() < use.keepAlives) return randomKeepAlive(use, known, useRandom);
         if (useRandom.next() >= use.share) return withBytes(action);
-        const drawn = randomTransactionalOperation({ keys, use, name: `${name}.${index}`, known }, useRandom);
+        const drawn = randomStoreOperation({ keys, use, name: `${name}.${index}`, known }, useRandom);
         return use.etcdApi === true ? inEtcdForm(drawn, known, index * options.clients + i, useRandom) : drawn;
       };
       return new SimClient(name, {

@@ -1,4 +1,4 @@
-/** Windows: states of a node that are so short or rare that a fault at a random time seldom meets them. */
+/** Windows: states of a node that are so short or rare that a fault at a random time seldom hits them. */
 import type { RaftStatus } from '../../../store/raft/messages.ts';
 import type { KvReplica } from '../../../store/replica/replica.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';

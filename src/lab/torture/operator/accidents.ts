@@ -1,4 +1,4 @@
-/** What happens to machines by accident: folders are cloned, reverted and deleted. Each ends with three running voters. */
+/** Accidents on machines: folders are cloned, reverted and deleted. Each ends with three running voters. */
 import type { Operator } from './operator.ts';
 import { createCluster, electsLeader, lastNumber } from './steps.ts';
 
@@ -32,7 +32,7 @@ export async function clone(op: Operator): Promise<void> {
   op.site.start(leader);
 }
 
-/** A machine is reverted to an earlier disk, and first meets a node that lags but has seen the newer one. */
+/** A machine is reverted to an earlier disk, and first connects to a node that lags but has seen the newer one. */
 export async function revert(op: Operator): Promise<void> {
   const [id, lagging, whole] = op.draw();
   await saveDisk(op, id);

@@ -46,7 +46,7 @@ async function restart(op: Operator): Promise<void> {
   op.site.start(absent);
 }
 
-/** A machine is set up again, and first meets a node that lacks the newest writes. */
+/** A machine is set up again, and first connects to a node that lacks the newest writes. */
 async function reinstall(op: Operator): Promise<void> {
   const [lost, lagging, whole] = op.draw();
   await op.stop(lagging);

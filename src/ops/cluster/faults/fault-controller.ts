@@ -72,7 +72,7 @@ export class FaultController {
   }
 
   set(action: LastingFaultAction): Promise<ClusterActionResult> {
-    return this.#changing(async (ledger) => {
+    return this.#withLock(async (ledger) => {
       if (!this.#host.isLenient && ledger.faults.length >= MAX_ACTIVE_FAULTS)
         throw new ClusterError(`${MAX_ACTIVE_FAULTS} faults are active: heal some first.`);
       switch (action.type) {
@@ -90,7 +90,7 @@ export class FaultController {
 
   /** Starts nodes that are down, and restarts the others. Ends their kill, power-loss and pause faults. */
   restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
-    return this.#changing(async (ledger) => {
+    return this.#withLock(async (ledger) => {
       await this.#host.assertCanStart?.();
       await this.#host.write(removeNodesFromLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
       const pids = await Promise.all(
@@ -104,7 +104,7 @@ export class FaultController {
   }
 
   resume(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
-    return this.#changing(async (ledger) => {
+    return this.#withLock(async (ledger) => {
       const states = await this.#states(nodes);
       const paused = nodes.filter((node) => this.#host.isLenient || states.get(node) === 'paused');
       if (paused.length === 0) throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
@@ -117,7 +117,7 @@ export class FaultController {
   }
 
   heal(id: number | null): Promise<ClusterActionResult> {
-    return this.#changing(async (ledger) => {
+    return this.#withLock(async (ledger) => {
       if (id !== null && !ledger.faults.some((fault) => fault.id === id)) {
         const active = ledger.faults.map((fault) => fault.id).join(', ');
         throw new ClusterError(`There is no active fault ${id}${active === '' ? '' : `; active faults: ${active}`}.`);
@@ -128,7 +128,7 @@ export class FaultController {
 
   /** Heals the newest fault of the cluster, or restores its previous setting if it is a changed link fault. */
   undo(): Promise<ClusterActionResult> {
-    return this.#changing(async (ledger) => {
+    return this.#withLock(async (ledger) => {
       const newest = ledger.faults.at(-1);
       if (newest === undefined) throw new ClusterError('No fault is active: there is nothing to undo.');
       return (await this.#takeBack(ledger, newest)) ?? this.#end(ledger, (fault) => fault === newest);
@@ -146,17 +146,17 @@ export class FaultController {
   }
 
   endOwner(owner: string): Promise<ClusterActionResult> {
-    return this.#changing((ledger) => this.#end(ledger, (fault) => fault.owner === owner));
+    return this.#withLock((ledger) => this.#end(ledger, (fault) => fault.owner === owner));
   }
 
   /** `now` is wall-clock time. If no fault has expired, this only reads the ledger. */
   async expire(now: number): Promise<ClusterActionResult | null> {
     const due = (fault: LedgerEntry): boolean => fault.until !== null && fault.until <= now;
     const { faults } = await this.#host.read();
-    return faults.some(due) ? this.#changing((ledger) => this.#end(ledger, due)) : null;
+    return faults.some(due) ? this.#withLock((ledger) => this.#end(ledger, due)) : null;
   }
 
-  async #changing<T>(work: (ledger: FaultLedger) => Promise<T>): Promise<T> {
+  async #withLock<T>(work: (ledger: FaultLedger) => Promise<T>): Promise<T> {
     return this.#host.lock(async () => {
       this.#nodes = await this.#host.members();
       return work(await this.#host.read());
@@ -189,7 +189,7 @@ export class FaultController {
 
   /** Flips bits in the nodes' logs and restarts them. No command heals this fault; the cluster may repair the logs. */
   rot(action: LogCorruptionFaultAction): Promise<ClusterActionResult> {
-    return this.#changing(async (ledger) => {
+    return this.#withLock(async (ledger) => {
       await this.#host.assertCanStart?.();
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
       if (!this.#host.isLenient) refuseMajority(rotten, this.#nodes.length, action.force);

@@ -164,9 +164,9 @@ export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: re
   }
   const members = file.nodes.map(({ id, url }) => ({ id, url }));
   const { basePort: _, operationLog, etcdApi: _etcdApi, ...timing } = file.options;
-  const chosen = file.nodes.filter(({ id }) => ids.includes(id));
+  const selected = file.nodes.filter(({ id }) => ids.includes(id));
   await Promise.all(
-    chosen.map(async ({ id, joins, port }) => {
+    selected.map(async ({ id, joins, port }) => {
       const path = clusterFilePaths.config(dir, id);
       const before = await readPrivateFile(path, FILE_BYTES).catch(() => null);
       const config: NodeConfig = {

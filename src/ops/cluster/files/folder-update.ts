@@ -43,7 +43,7 @@ type Write = () => Promise<void>;
 
 export interface FolderUpdate {
   readonly access: ConnectionConfig;
-  /** What the operator should know about the settings and tokens, in sentences. */
+  /** Notes for the operator about the settings and tokens. */
   readonly notes: readonly string[];
   readonly write: Write;
 }

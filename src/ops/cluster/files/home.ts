@@ -19,7 +19,7 @@ export function isClusterName(name: string): boolean {
   return NAME.test(name);
 }
 
-/** Tells an operator's folder, like `./prod`, from a cluster's name, which never contains these characters. */
+/** Distinguishes an operator's folder, like `./prod`, from a cluster's name, which never contains these characters. */
 export const isPath = (text: string): boolean => /[/\\.~]/.test(text);
 
 /** A sentence for a name that was probably meant as a folder of the working directory; empty if there is no such folder. */

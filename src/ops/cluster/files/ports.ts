@@ -30,7 +30,7 @@ function leaveInTimeWait(server: Server): Promise<void> {
   );
 }
 
-/** Below the ports that the system hands out by itself. */
+/** Below the ports that the system assigns automatically. */
 const BLOCKS = { first: 20_000, count: 1_000, size: LIMITS.maxNodes + 1 } as const;
 
 /**

@@ -155,10 +155,10 @@ export async function readNodeStatuses(
   { nodes }: ClusterConfig,
   deadlineMs: number,
 ): Promise<readonly MemberStatus[]> {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     nodes.map(({ id }) => client.status(asNodeId(id), { deadlineMs, retry: false }).catch(() => null)),
   );
-  return answers.filter((status) => status !== null);
+  return responses.filter((status) => status !== null);
 }
 
 /**

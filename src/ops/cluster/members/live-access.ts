@@ -33,7 +33,7 @@ export interface LiveAccess {
   readonly statuses: readonly MemberStatus[];
 }
 
-interface Answer extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
+interface NodeResponse extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
   readonly url: string;
   readonly status: MemberStatus;
 }
@@ -47,57 +47,61 @@ export async function readLiveAccess(dir: string, from: Contact | null = null): 
   const access = await readConnectionConfig(dir);
   const listed = access.members.map(({ url }) => url);
   const urls = [...(from?.url == null ? [] : [from.url]), ...listed];
-  let answers: readonly Answer[] = [];
-  const findLeader = async (): Promise<Answer | null> => {
-    answers = selectCluster(dir, await survey(dir, urls, access), from);
-    const [leader] = answers.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term);
-    return leader === undefined ? null : { ...leader, members: locateMembers(leader, answers, from?.isOwnUrl ? urls : listed) };
+  let responses: readonly NodeResponse[] = [];
+  const findLeader = async (): Promise<NodeResponse | null> => {
+    responses = selectCluster(dir, await survey(dir, urls, access), from);
+    const [leader] = responses.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term);
+    return leader === undefined ? null : { ...leader, members: locateMembers(leader, responses, from?.isOwnUrl ? urls : listed) };
   };
   const leader = await poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
-  if (leader === null) throw new ClusterError(explainNoLeader(answers));
+  if (leader === null) throw new ClusterError(explainNoLeader(responses));
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, leader)));
-  const statuses = answers.map(({ status }) => status);
+  const statuses = responses.map(({ status }) => status);
   return { access: { ...access, clusterId: leader.clusterId, members: leader.members }, statuses };
 }
 
-export function explainNoLeader(answers: readonly Pick<Answer, 'members' | 'status'>[]): string {
-  const [named] = answers.flatMap(({ members, status }) => members.filter(({ id }) => id === status.leader));
+export function explainNoLeader(responses: readonly Pick<NodeResponse, 'members' | 'status'>[]): string {
+  const [named] = responses.flatMap(({ members, status }) => members.filter(({ id }) => id === status.leader));
   if (named === undefined) return 'There is no leader, so nothing was changed. See status.';
   return `The leader ${named.id} does not answer at ${named.url}, so nothing was changed. If it has not moved there yet, stop it first.`;
 }
 
 /** Peers correct a wrong address in the log. A sole member has none, so it keeps the one of `urls` at which it answers. */
-function locateMembers({ members }: Answer, answers: readonly Answer[], urls: readonly string[]): Answer['members'] {
+function locateMembers(
+  { members }: NodeResponse,
+  responses: readonly NodeResponse[],
+  urls: readonly string[],
+): NodeResponse['members'] {
   if (members.length > 1) return members;
   return members.map(({ id, url }) => {
-    const reached = answers.filter(({ status }) => status.id === id).map((answer) => answer.url);
+    const reached = responses.filter(({ status }) => status.id === id).map((response) => response.url);
     return { id, url: [url, ...urls].find((each) => reached.includes(each)) ?? url };
   });
 }
 
 /** Asks the nodes at `urls`, and the members that they report. */
-async function survey(dir: string, urls: readonly string[], access: ConnectionConfig): Promise<readonly Answer[]> {
+async function survey(dir: string, urls: readonly string[], access: ConnectionConfig): Promise<readonly NodeResponse[]> {
   const asked = new Set<string>();
   const problems: string[] = [];
-  const visit = async (url: string): Promise<readonly Answer[]> => {
+  const visit = async (url: string): Promise<readonly NodeResponse[]> => {
     if (asked.has(url)) return [];
     asked.add(url);
     try {
-      const answer = await ask(dir, url, access);
-      const others = answer.members.filter((member) => isSafeTokenDestination(member.url, url));
-      return [answer, ...(await Promise.all(others.map((member) => visit(member.url)))).flat()];
+      const response = await ask(dir, url, access);
+      const others = response.members.filter((member) => isSafeTokenDestination(member.url, url));
+      return [response, ...(await Promise.all(others.map((member) => visit(member.url)))).flat()];
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       problems.push(errorMessageOf(error));
       return [];
     }
   };
-  const answers = (await Promise.all(urls.map(visit))).flat();
-  if (answers.length === 0) throw new ClusterError(`No node of ${dir} answers, so nothing was changed: ${problems.join('; ')}`);
-  return answers;
+  const responses = (await Promise.all(urls.map(visit))).flat();
+  if (responses.length === 0) throw new ClusterError(`No node of ${dir} answers, so nothing was changed: ${problems.join('; ')}`);
+  return responses;
 }
 
-async function ask(dir: string, url: string, access: ConnectionConfig): Promise<Answer> {
+async function ask(dir: string, url: string, access: ConnectionConfig): Promise<NodeResponse> {
   const connection = await dial(dir, 'admin', url);
   try {
     const status = parseRpcResult('node.status', await connection.request('node.status', {}, ASK_MS));
@@ -110,10 +114,10 @@ async function ask(dir: string, url: string, access: ConnectionConfig): Promise<
   }
 }
 
-function selectCluster(dir: string, answers: readonly Answer[], from: Contact | null): readonly Answer[] {
+function selectCluster(dir: string, responses: readonly NodeResponse[], from: Contact | null): readonly NodeResponse[] {
   const node = from?.id;
-  const isContact = ({ status, url }: Answer): boolean => status.id === node && url === (from?.url ?? url);
-  const clusters = [...Map.groupBy(answers, ({ clusterId }) => clusterId).values()];
+  const isContact = ({ status, url }: NodeResponse): boolean => status.id === node && url === (from?.url ?? url);
+  const clusters = [...Map.groupBy(responses, ({ clusterId }) => clusterId).values()];
   const [only, ...others] = clusters.filter((nodes) => from === null || nodes.some(isContact));
   if (only === undefined)
     throw new ClusterError(
@@ -127,7 +131,7 @@ function selectCluster(dir: string, answers: readonly Answer[], from: Contact | 
   );
 }
 
-async function assertAccepted(dir: string, role: AccessTokenRole, { status, url }: Answer): Promise<void> {
+async function assertAccepted(dir: string, role: AccessTokenRole, { status, url }: NodeResponse): Promise<void> {
   try {
     (await dial(dir, role, url)).close();
   } catch (error) {

@@ -40,12 +40,12 @@ export async function requestMembershipChange(
   method: MembershipRpcMethod,
   params: { readonly id: string; readonly url?: string; readonly learner?: boolean; readonly force: boolean },
 ): Promise<void> {
-  const giveUpAt = performance.now() + timeoutMs;
+  const deadline = performance.now() + timeoutMs;
   let wasDone: boolean | null = null;
   let mayBeDone = false;
   for (;;) {
     const leader = await findLeader(admin, nodes());
-    const isLast = performance.now() > giveUpAt;
+    const isLast = performance.now() > deadline;
     if (leader === null) {
       if (isLast && mayBeDone) throw unknownOutcome();
       if (isLast) throw new ClusterError('There is no leader, so nothing was changed. See status.');
@@ -88,9 +88,9 @@ function isChangeDone(method: MembershipRpcMethod, id: string, { configuration }
 }
 
 async function findLeader(admin: ChangeRequestOptions['admin'], nodes: readonly NodeId[]): Promise<MemberStatus | null> {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     nodes.map((node) => admin.status(node, { deadlineMs: ASK_MS, retry: false }).catch(() => null)),
   );
-  const leaders = answers.flatMap((status) => (status?.role === 'leader' ? [status] : []));
+  const leaders = responses.flatMap((status) => (status?.role === 'leader' ? [status] : []));
   return leaders.toSorted((one, other) => other.term - one.term)[0] ?? null;
 }

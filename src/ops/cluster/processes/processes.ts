@@ -126,7 +126,7 @@ export async function stopNode(dir: string, id: string): Promise<boolean> {
   return true;
 }
 
-/** Marks the node as stopped on purpose. A node that is down but still has its `pid.json` crashed or was killed. */
+/** Marks the node as stopped deliberately. A node that is down but still has its `pid.json` crashed or was killed. */
 export async function removeNodeProcessRecord(dir: string, id: string): Promise<void> {
   await rm(clusterFilePaths.process(dir, id), { force: true });
 }

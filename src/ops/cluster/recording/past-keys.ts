@@ -1,5 +1,5 @@
 /**
- * Reads keys as they were at a recorded moment. The nodes keep old revisions, and the recording tells which revision
+ * Reads keys as they were at a recorded moment. The nodes keep old revisions, and the recording shows which revision
  * was the newest then.
  */
 import { asRevision } from '../../../base/brand.ts';

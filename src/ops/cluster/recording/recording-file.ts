@@ -57,7 +57,7 @@ export async function loadClusterRecording(file: string, onStatus: OnStatus = ()
 /** Throws an InvalidRecordingError that names the line. Ignores an incomplete last line, as after a full disk. */
 export function parseClusterRecording(text: string, onStatus: OnStatus = () => {}): ClusterRecording {
   const [first = '', ...lines] = text.split('\n');
-  if (!header().safeParse(parsedJson(first)).success) throw new InvalidRecordingError('line 1 is not the header of a recording');
+  if (!header().safeParse(parseJson(first)).success) throw new InvalidRecordingError('line 1 is not the header of a recording');
   const torn = lines.pop() ?? '';
   const recording = new ClusterRecording(LIMITS.recordingFileBytes);
   for (const [i, line] of lines.entries()) readLine(recording, line, i + 2, onStatus);
@@ -83,7 +83,7 @@ function describeError(error: unknown): string {
   return issue === undefined ? 'invalid format' : `${issue.path.join('.')}: ${issue.message}`.slice(0, 200);
 }
 
-function parsedJson(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

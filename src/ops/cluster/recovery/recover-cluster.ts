@@ -28,7 +28,7 @@ import {
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
 import { type ClusterRecoveryPlan, planRecovery, replayWholeLog } from './survivors.ts';
 
-/** What a recovery has decided. It is stored until the recovery is complete. */
+/** The plan of a recovery. It is stored until the recovery is complete. */
 interface Journal extends Pick<ClusterRecoveryPlan, 'losesNothing' | 'nodes'> {
   readonly from: string;
   readonly lastIndex: number;

@@ -1,4 +1,4 @@
-/** What the console and the commands can ask of a cluster in virtual time. */
+/** The interface of a cluster in virtual time. */
 import type { NodeId } from '../../../base/brand.ts';
 import type { LogRow } from '../../../store/replica/status.ts';
 import type { TracedMessage } from '../../../store/replica/trace.ts';
@@ -45,7 +45,7 @@ export interface DebuggerStatus {
   readonly step: number;
   /** The same, including undone steps and the remaining steps of a scenario. */
   readonly lastStep: number;
-  /** Counts the moves back in time. What was read before one is void. */
+  /** Counts the moves back in time. Data that were read before such a move are invalid. */
   readonly rewinds: number;
   readonly isRunning: boolean;
   readonly speed: number;

@@ -84,8 +84,8 @@ export class ClusterMonitor {
     };
     for (const id of ids) {
       if (this.#nodes.has(id)) continue;
-      const onConnected = (connected: boolean): void => this.#connection(id, connected);
-      const onEvent = (event: NodeEvent): void => this.#received(event);
+      const onConnected = (connected: boolean): void => this.#onConnection(id, connected);
+      const onEvent = (event: NodeEvent): void => this.#onEvent(event);
       const onFailure = (error: unknown): void => this.noteFailure(id, error);
       const onLate = (): void => this.#noteSilence(id, NO_ANSWER);
       this.#nodes.set(id, new NodeWatch({ client, node: id, onEvent, onConnected, onFailure, onLate, onOtherCluster }));
@@ -193,7 +193,7 @@ export class ClusterMonitor {
     this.#lookedOnce = true;
     const active = faults.map(toActiveFault);
     if (!first) this.#reportFaults(keeper.status.faults, active);
-    // The cluster status is updated with faults before processes: faults tell why a process has ended.
+    // The cluster status is updated with faults before processes: faults explain why a process has ended.
     keeper.updateFaults(active);
     for (const { id, state, pid, isStopped = false } of found) {
       const old = keeper.node(id);
@@ -244,7 +244,7 @@ export class ClusterMonitor {
     this.#emit(id, 'process', 'error', `ended (pid ${pid})${last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`}`);
   }
 
-  #connection(id: NodeId, connected: boolean): void {
+  #onConnection(id: NodeId, connected: boolean): void {
     if (!connected) this.#options.checks.lost(id);
     if (this.#options.dir !== null) {
       if (!connected) void this.poll();
@@ -261,7 +261,7 @@ export class ClusterMonitor {
     });
   }
 
-  #received(event: NodeEvent): void {
+  #onEvent(event: NodeEvent): void {
     const { keeper, dir } = this.#options;
     switch (event.topic) {
       case 'status':

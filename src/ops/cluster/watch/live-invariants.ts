@@ -50,7 +50,7 @@ interface Verdict {
 
 export class LiveInvariantMonitor {
   readonly #options: InvariantCallbacks;
-  readonly #checker = new ClusterInvariantChecker((broken) => this.#broken(broken));
+  readonly #checker = new ClusterInvariantChecker((broken) => this.#onViolation(broken));
   readonly #writes = new WriteCounter(({ from, to, writes }) => {
     const grown = to.revision - from.revision;
     const holds = grown >= 0 && grown <= writes;
@@ -97,7 +97,7 @@ export class LiveInvariantMonitor {
 
   status(status: MemberStatus): void {
     const { id, commitIndex, appliedIndex, revision } = status;
-    if (status.waitsFor !== undefined) this.#diskLost(id);
+    if (status.waitsFor !== undefined) this.#onDiskLost(id);
     const vote = this.#lost.get(id) ?? null;
     if (this.#lost.delete(id)) this.#checker.restarted(id);
     if (vote !== null) this.#checkKept(vote, status);
@@ -107,7 +107,7 @@ export class LiveInvariantMonitor {
     this.#reader(id).update(status);
     this.#newestCommit = Math.max(this.#newestCommit, commitIndex);
     this.#newestTerm = Math.max(this.#newestTerm, status.term);
-    this.#forget();
+    this.#prune();
     this.#count();
   }
 
@@ -115,9 +115,9 @@ export class LiveInvariantMonitor {
   event(node: NodeId, event: RaftEvent): void {
     if (event.type === 'role' && event.role === 'leader') this.#checker.leads(node, event.term);
     else if (event.type === 'vote-received' && event.granted && !event.preVote) {
-      this.#voted(event.from, { term: event.term, candidate: node });
-      this.#voted(node, { term: event.term, candidate: node });
-    } else if (event.type === 'repair' && event.state === 'begun') this.#diskLost(node);
+      this.#onVote(event.from, { term: event.term, candidate: node });
+      this.#onVote(node, { term: event.term, candidate: node });
+    } else if (event.type === 'repair' && event.state === 'begun') this.#onDiskLost(node);
     else return;
     this.#count();
   }
@@ -139,13 +139,13 @@ export class LiveInvariantMonitor {
   }
 
   /** A node that has lost all or part of its disk has lost the state it reported (docs/decisions/0005-repair.md). */
-  #diskLost(id: NodeId): void {
+  #onDiskLost(id: NodeId): void {
     this.#checker.diskLost(id);
     this.#votes.delete(id);
     if (this.#lost.has(id)) this.#lost.set(id, null);
   }
 
-  #voted(voter: NodeId, vote: Vote): void {
+  #onVote(voter: NodeId, vote: Vote): void {
     this.#checker.voted(voter, vote.term, vote.candidate);
     if (vote.term > (this.#votes.get(voter)?.term ?? 0)) this.#votes.set(voter, vote);
   }
@@ -188,7 +188,7 @@ export class LiveInvariantMonitor {
     this.#count();
   }
 
-  #forget(): void {
+  #prune(): void {
     const upTo = this.#newestCommit - KEPT_ENTRIES;
     if (upTo < this.#forgotten + FORGET_STEP) return;
     this.#forgotten = upTo;
@@ -205,7 +205,7 @@ export class LiveInvariantMonitor {
     }
   }
 
-  #broken({ promise: invariant, message }: ClusterInvariantViolation): void {
+  #onViolation({ promise: invariant, message }: ClusterInvariantViolation): void {
     const verdict = this.#verdicts.get(invariant);
     if (verdict === undefined || verdict.detail !== null) return;
     verdict.detail = message;

@@ -17,7 +17,7 @@ const MAX_WAITING = 4_096;
 const PAUSE_MS = 200;
 /** Steady traffic never pauses, and its verdict must not wait for a full slice. */
 const MAX_WAIT_MS = 3_000;
-/** Longer values are shortened, and told apart by a checksum. */
+/** Longer values are shortened, and distinguished by a checksum. */
 const SHORT_VALUE = 48;
 /** Maximum number of rows of a range response that are recorded for the linearizability check. Further rows are left out. */
 const MAX_ROWS = 64;
@@ -67,12 +67,12 @@ export class LinearizabilityMonitor {
 
   called(request: RecordedOperationRequest): InFlightKvOperation {
     const slot = this.#freeSlots.pop() ?? this.#slots++;
-    const id = this.#recorder.call(`c${slot + 1}`, now(), shortened(request));
+    const id = this.#recorder.call(`c${slot + 1}`, now(), shortRequest(request));
     return { id, slot, floor: this.#floor };
   }
 
   answered(call: InFlightKvOperation, answer: RecordedOperationResponse): void {
-    this.#recorder.ok(call.id, now(), shortAnswer(answer));
+    this.#recorder.ok(call.id, now(), shortResponse(answer));
     this.#freeSlots.push(call.slot);
     const { revision } = answer;
     if (revision === undefined) return;
@@ -101,23 +101,23 @@ export class LinearizabilityMonitor {
     this.#newest = operation;
     if (operation.outcome !== 'ok') return;
     if (this.#waiting.length >= MAX_WAITING) {
-      this.#leaveOut(this.#waiting.length - SLICE);
+      this.#omit(this.#waiting.length - SLICE);
       this.#waiting = this.#waiting.slice(-SLICE);
     }
     this.#waiting.push(operation);
     if (this.#judging) return;
-    if (this.#waiting.length >= SLICE) this.#judge();
+    if (this.#waiting.length >= SLICE) this.#runCheck();
     else if (this.#timer === null) this.#wait();
     else if (performance.now() - this.#waitingSince < MAX_WAIT_MS) this.#timer.refresh();
   }
 
   #wait(): void {
     this.#waitingSince = performance.now();
-    this.#timer = setTimeout(() => this.#judge(), PAUSE_MS);
+    this.#timer = setTimeout(() => this.#runCheck(), PAUSE_MS);
     this.#timer.unref();
   }
 
-  #judge(): void {
+  #runCheck(): void {
     this.stop();
     if (this.#waiting.length === 0) return;
     const slice = this.#waiting;
@@ -125,17 +125,17 @@ export class LinearizabilityMonitor {
     this.#judging = true;
     void this.#options.judge(slice).then((verdict) => {
       this.#judging = false;
-      if (verdict === null) this.#leaveOut(slice.length);
-      else this.#judged(verdict);
+      if (verdict === null) this.#omit(slice.length);
+      else this.#onVerdict(verdict);
       if (this.#waiting.length > 0 && this.#timer === null) this.#wait();
     });
   }
 
-  #judged({ linearizable, gaveUp, culprit }: WindowedVerdict): void {
-    this.#leaveOut(gaveUp);
+  #onVerdict({ linearizable, gaveUp, culprit }: WindowedVerdict): void {
+    this.#omit(gaveUp);
     const checked = this.#status.checked + linearizable;
     this.#status = { ...this.#status, checked, lastAt: asWallClockTime(Date.now()) };
-    if (culprit !== null) this.#breach(culprit.violations[0]?.text ?? 'no order explains the answers', culprit);
+    if (culprit !== null) this.#reportViolation(culprit.violations[0]?.text ?? 'no order explains the answers', culprit);
     else if (this.#status.verdict !== 'not-linearizable') {
       this.#status = { ...this.#status, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
     }
@@ -144,16 +144,16 @@ export class LinearizabilityMonitor {
 
   #tooOld(floor: number): void {
     const words = this.#newest === null ? '' : describeOperation(this.#newest);
-    this.#breach(`${words}: an earlier response had already reported revision ${floor}`, null);
+    this.#reportViolation(`${words}: an earlier response had already reported revision ${floor}`, null);
     this.#options.onVerdict();
   }
 
-  #breach(detail: string, culprit: LinearizabilityStatus['culprit']): void {
+  #reportViolation(detail: string, culprit: LinearizabilityStatus['culprit']): void {
     if (this.#status.verdict === 'not-linearizable') return;
     this.#status = { ...this.#status, verdict: 'not-linearizable', lastAt: asWallClockTime(Date.now()), detail, culprit };
   }
 
-  #leaveOut(operations: number): void {
+  #omit(operations: number): void {
     this.#status = { ...this.#status, leftOut: this.#status.leftOut + operations };
   }
 }
@@ -163,7 +163,7 @@ function now(): number {
   return Math.floor(performance.now() * 1_000);
 }
 
-function shortened(request: RecordedOperationRequest): RecordedOperationRequest {
+function shortRequest(request: RecordedOperationRequest): RecordedOperationRequest {
   switch (request.op) {
     case 'put':
       return { ...request, value: shortenValue(request.value) };
@@ -178,7 +178,7 @@ function shortened(request: RecordedOperationRequest): RecordedOperationRequest 
   }
 }
 
-function shortAnswer({ value, current, range, ...rest }: RecordedOperationResponse): RecordedOperationResponse {
+function shortResponse({ value, current, range, ...rest }: RecordedOperationResponse): RecordedOperationResponse {
   const orNull = (text: string | null): string | null => (text === null ? null : shortenValue(text));
   return {
     ...rest,

@@ -132,10 +132,10 @@ function ownLines(
 }
 
 function keyLine({ key, value, revision, leader }: DivergentKey, name: string): string {
-  const there = leader === null ? `not on ${name}` : `on ${name} ${short(leader.value)}, revision ${leader.revision}`;
-  return `${short(key)} = ${short(value)}  revision ${revision}; ${there}`;
+  const there = leader === null ? `not on ${name}` : `on ${name} ${excerpt(leader.value)}, revision ${leader.revision}`;
+  return `${excerpt(key)} = ${excerpt(value)}  revision ${revision}; ${there}`;
 }
 
-function short(text: string): string {
+function excerpt(text: string): string {
   return JSON.stringify(text.length > MAX_UNITS ? `${text.slice(0, MAX_UNITS)}…` : text);
 }

@@ -90,7 +90,7 @@ async function deleteKey(context: CommandContext, args: Args, key: string): Prom
     raw: deleted ? '1\n' : '0\n',
     json: { deleted, revision },
     exit: deleted ? 0 : 3,
-    trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${since(started)}`,
+    trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${elapsedSince(started)}`,
   };
 }
 
@@ -104,7 +104,7 @@ async function deleteUnchangedKey(context: CommandContext, args: Args, key: stri
     revision: answer.revision,
     ...(changedAt === null ? {} : { modRevision: changedAt }),
   };
-  const trailer = `rev ${answer.revision}  ${since(started)}`;
+  const trailer = `rev ${answer.revision}  ${elapsedSince(started)}`;
   if (changedAt === null) return { lines: ['(integer) 1'], raw: '1\n', json, exit: 0, trailer };
   const why = changedAt === 0 ? 'there is no such key' : `the key was changed at rev ${changedAt}`;
   return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
@@ -122,7 +122,7 @@ async function deleteRange(context: CommandContext, args: Args, range: KeyRange)
     raw: `${deleted}\n`,
     json: { deleted, revision },
     exit: deleted > 0 ? 0 : 3,
-    trailer: `rev ${revision}  ${since(started)}`,
+    trailer: `rev ${revision}  ${elapsedSince(started)}`,
   };
 }
 
@@ -158,6 +158,6 @@ async function deleteInBatches(
   }
 }
 
-function since(started: number): string {
+function elapsedSince(started: number): string {
   return formatElapsedTime(performance.now() - started);
 }

@@ -63,7 +63,7 @@ const put = defineCommand({
         ...(lease === null ? {} : { lease: lease.id }),
       },
       exit: 0,
-      trailer: `rev ${written.revision}${written.index === 0 ? '' : `  index ${written.index}`}  T${written.term}${ending}  ${since(started)}`,
+      trailer: `rev ${written.revision}${written.index === 0 ? '' : `  index ${written.index}`}  T${written.term}${ending}  ${elapsedSince(started)}`,
     };
   },
 });
@@ -82,7 +82,7 @@ async function putWithLease(
 ): Promise<PutResult> {
   const options = callOptions(context, args);
   const { ttl: ttlMs } = args.flags;
-  // As in etcdctl, 0 is no lease.
+  // As in etcdctl, 0 means no lease.
   const id = args.flags.lease === null || args.flags.lease === '0' ? null : parseLeaseId(args.flags.lease, context.driver.kv);
   if (ttlMs === null) {
     if (id === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
@@ -116,9 +116,9 @@ const get = defineCommand({
     const { kv, revision } = await context.driver.kv.get(key, readOptions(context, args));
     if (kv === null) {
       const json = { key, value: null, createRevision: 0, modRevision: 0, version: 0 };
-      return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no such key at rev ${revision}  ${since(started)}` };
+      return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no such key at rev ${revision}  ${elapsedSince(started)}` };
     }
-    const trailer = `${historyOf(kv)}  ${since(started)}`;
+    const trailer = `${historyOf(kv)}  ${elapsedSince(started)}`;
     return {
       lines: [formatStoredValue(kv.value)],
       raw: kv.value,
@@ -165,7 +165,7 @@ const cas = defineCommand({
         revision: answer.revision,
       },
       exit: answer.swapped ? 0 : 3,
-      trailer: `rev ${answer.revision}  ${since(started)}`,
+      trailer: `rev ${answer.revision}  ${elapsedSince(started)}`,
     };
   },
 });
@@ -199,7 +199,7 @@ const retry = defineCommand({
       lines: [`${name}${done.key === '' ? '' : ` ${quoteConsoleShellWord(done.key)}`} ${outcome}`],
       json,
       exit: 0,
-      trailer: `rev ${done.revision}  ${since(started)}`,
+      trailer: `rev ${done.revision}  ${elapsedSince(started)}`,
     };
   },
 });
@@ -225,6 +225,6 @@ function historyOf(kv: KeyValue): string {
   return `rev ${kv.modRevision}  version ${kv.version}  created at rev ${kv.createRevision}${lease}`;
 }
 
-function since(started: number): string {
+function elapsedSince(started: number): string {
   return formatElapsedTime(performance.now() - started);
 }

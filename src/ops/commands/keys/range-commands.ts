@@ -96,7 +96,7 @@ async function listRange(
   const query = { ...rest, limit: limit ?? DEFAULT_ROWS };
   const { kvs, count, more, revision } = await retryReadWhenCompacted(() => rowsOf(driver.kv, query, options));
   const json = { kvs: kvs.map(keyValueToJson), count, more: query.countOnly === true ? false : more, revision };
-  const trailer = `rev ${revision}  ${since(started)}`;
+  const trailer = `rev ${revision}  ${elapsedSince(started)}`;
   if (query.countOnly === true) return { lines: [`(integer) ${count}`], raw: `${count}\n`, json, exit: 0, trailer };
   const raw = kvs.map((kv) => `${formatTsvRow(fieldsOf(kv, columns))}\n`).join('');
   const left = more ? `${count - kvs.length} more: raise --limit, or start at the last key` : '';
@@ -146,6 +146,6 @@ export function formatRangeLines(kvs: readonly KeyValue[], columns: RangeColumns
   return kvs.map((kv, i) => `${String(i + 1).padStart(digits)}) ${fieldsOf(kv, columns).map(formatStoredValue).join(' ')}`);
 }
 
-function since(started: number): string {
+function elapsedSince(started: number): string {
   return formatElapsedTime(performance.now() - started);
 }

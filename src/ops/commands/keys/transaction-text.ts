@@ -103,7 +103,7 @@ export function parseTransactionStatements(statements: readonly string[], store:
   return { compare, success, failure };
 }
 
-/** Parses a comparison of the `txn` command, such as `version(lock) = 0`; null for a text that is no comparison. */
+/** Parses a comparison of the `txn` command, such as `version(lock) = 0`; null for a text that is not a comparison. */
 function parseComparison(statement: string, store: Store): Comparison | null {
   const [, name = '', keyText = '', operator = '', operandText = ''] = COMPARISON.exec(statement) ?? [];
   if (name === '') return null;

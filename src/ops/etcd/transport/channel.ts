@@ -1,4 +1,4 @@
-/** What gRPC and the JSON gateway have in common: etcd's methods on one address. */
+/** The common interface of gRPC and the JSON gateway: etcd's methods on one address. */
 import type { Init } from '../../../store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../../store/etcd-proto/services.ts';
 

@@ -2,7 +2,7 @@
  * Calls etcd at an address, over gRPC or the JSON gateway. The user's endpoints define the cluster, and only they get the
  * password. Any other address gets a call only after it has shown the ids of this cluster and of the expected member.
  *
- * Newer releases tell these ids only with a token. Such an address gets the token if its pages show the expected member's id,
+ * Newer releases report these ids only with a token. Such an address gets the token if its pages show the expected member's id,
  * and must then show both ids.
  */
 import { ClientCallDeadline, TIMED_OUT } from '../../../client/deadline.ts';
@@ -68,7 +68,7 @@ export class EtcdTransport {
   readonly #opening = new Map<string, Promise<Connection>>();
   readonly #pageIds = new Map<string, Promise<string | null>>();
   readonly #logins = new Map<string, Promise<string | null>>();
-  /** The first endpoint that told its cluster. */
+  /** The first endpoint that reported its cluster. */
   #origin: { readonly url: string; readonly clusterId: Int64 } | null = null;
   /** Null while authentication is off; undefined before a login. */
   #token: string | null | undefined;
@@ -120,7 +120,7 @@ export class EtcdTransport {
         return response;
       } catch (error) {
         if (!isRefusal(error)) connection.answeredAt = Number.NEGATIVE_INFINITY;
-        // A call that lacked a valid token was not carried out.
+        // A call that lacked a valid token was not executed.
         if (isRetry || !this.#dropToken(error, token)) throw error;
       }
     }
@@ -199,10 +199,11 @@ export class EtcdTransport {
   async #connect(address: Address, timing: Timing): Promise<Connection> {
     const { url } = address;
     const known = this.#connections.get(url);
-    const connection = known?.channel.isOpen === true ? known : await shared(this.#opening, url, timing, () => this.#open(url));
+    const connection =
+      known?.channel.isOpen === true ? known : await shareAttempt(this.#opening, url, timing, () => this.#open(url));
     if (connection.header === null && !this.endpoints.includes(url)) {
       const read = () => readMemberId(url, this.#http, { timeoutMs: CONNECT_MS, signal: this.#closed.signal });
-      connection.pageId ??= await shared(this.#pageIds, url, timing, read);
+      connection.pageId ??= await shareAttempt(this.#pageIds, url, timing, read);
     }
     this.#verifyIdentity(address, connection);
     return connection;
@@ -250,9 +251,9 @@ export class EtcdTransport {
   async #tokenFor({ url }: Address, timing: Timing): Promise<string | null> {
     if (this.#login === null) return null;
     if (this.#token !== undefined) return this.#token;
-    // All members accept the token of one. Each endpoint has a login of its own, so that a silent one delays no other.
+    // All members accept the token of one. Each endpoint has its own login, so that a silent one delays no other.
     const logIn = (at: string): Promise<string | null> =>
-      shared(this.#logins, at, timing, () => this.#logIn(at)).catch((error: unknown) => {
+      shareAttempt(this.#logins, at, timing, () => this.#logIn(at)).catch((error: unknown) => {
         if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') throw error;
         throw new EtcdCallError(`${error.message} to the login, which needs a quorum`, error);
       });
@@ -282,7 +283,12 @@ export class EtcdTransport {
 }
 
 /** Lets concurrent callers share the work for one URL. Each waits only as long as its own timing allows. */
-async function shared<T>(running: Map<string, Promise<T>>, url: string, timing: Timing, start: () => Promise<T>): Promise<T> {
+async function shareAttempt<T>(
+  running: Map<string, Promise<T>>,
+  url: string,
+  timing: Timing,
+  start: () => Promise<T>,
+): Promise<T> {
   const work = running.get(url) ?? start().finally(() => running.delete(url));
   running.set(url, work);
   const result = await new ClientCallDeadline(timing.timeoutMs, timing.signal).within(work);

@@ -100,7 +100,7 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
   return { ...HALTED, nodes: [id], text, evidence, remedy: hasWholeMajority(cluster) ? start : recoverFromLostDisks(cluster) };
 }
 
-/** Clones have the same URL, so the address from which each one connected tells them apart. */
+/** Clones have the same URL, so the address from which each one connected distinguishes them. */
 function locate(one: RefusedCopy['copy'], other: RefusedCopy['copy']): string {
   return one.ip === other.ip ? hostOf(one.url) : `${hostOf(one.url)} (from ${one.ip})`;
 }

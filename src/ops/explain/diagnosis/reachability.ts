@@ -20,10 +20,10 @@ const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1
 export function findUnreachableNodes(cluster: ClusterStatus, explained: readonly string[]): readonly Finding[] {
   if (cluster.nodes.every(({ isStopped }) => isStopped === true)) return [];
   const nodes = cluster.nodes.filter(({ id }) => !explained.includes(id));
-  return [...nodes.flatMap((node) => judgeNode(cluster, node) ?? []), ...findBrokenLinks(cluster, nodes)];
+  return [...nodes.flatMap((node) => diagnoseNode(cluster, node) ?? []), ...findBrokenLinks(cluster, nodes)];
 }
 
-function judgeNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
+function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, exitReason, silence, state, status, unknown } = node;
   if (isReporting(node)) return null;
   const evidence = cluster.nodes.flatMap((other) => describeLink(other, node));

@@ -65,7 +65,7 @@ export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]
   return [renew, replaceFiles(cluster, ids, CERTIFICATE_FILES)];
 }
 
-/** What is left when a majority of the logs is lost: continuing from the node with the newest log. */
+/** The last resort when a majority of the logs is lost: continuing from the node with the newest log. */
 export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedyStep[] {
   if (isEtcd(cluster)) return [byHand('restore a snapshot with etcdutl snapshot restore')];
   if (isLocal(cluster)) return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];

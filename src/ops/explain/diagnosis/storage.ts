@@ -137,7 +137,7 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
   const { leader } = cluster;
   const nodes = all.filter((node) => !isDetached(node));
   const finding = { kind: 'repairing', severity: 'warn', evidence: [], remedy: [] } as const;
-  // Without a leader, the outage tells what a node with an empty disk waits for.
+  // Without a leader, the outage says what a node with an empty disk waits for.
   const waiting = nodes
     .filter(({ status }) => status.waitsFor !== undefined && leader !== null)
     .map((node) => ({ ...finding, nodes: [node.id], text: `${node.status.waitsFor}.`, remedy: reachAwaited(cluster, node) }));

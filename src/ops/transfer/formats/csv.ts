@@ -123,15 +123,15 @@ class RowReader {
 
   async push(text: string): Promise<readonly Item[]> {
     if (!this.#failed) await new Promise<void>((resolve) => this.#parser.write(text, () => resolve()));
-    return this.#taken();
+    return this.#takeItems();
   }
 
   async end(): Promise<readonly Item[]> {
     if (!this.#failed) await new Promise<void>((resolve) => this.#parser.once('close', resolve).end());
-    return this.#taken();
+    return this.#takeItems();
   }
 
-  #taken(): readonly Item[] {
+  #takeItems(): readonly Item[] {
     const items = this.#items;
     this.#items = [];
     return items;

@@ -1,4 +1,4 @@
-/** What the readers of all formats yield: records, problems and notes, each with its place in the file. */
+/** The items that the readers of all formats yield: records, problems and notes, each with its position in the file. */
 import { isUtf8 } from 'node:buffer';
 import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';

@@ -16,9 +16,9 @@
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asRevision, asWallClockTime, type Revision } from '../../../base/brand.ts';
 import {
-  byteLengthFromPackedTextSize,
   type PackedRecordLocation,
   PackedRecordQueue,
+  packedByteLength,
   packTextSizeAndEncoding,
   readPackedRecordText,
   writeTextToPackedRecord,
@@ -77,11 +77,7 @@ export class PackedKeyChanges {
     const valueSize = packTextSizeAndEncoding(value);
     const formerSize = packTextSizeAndEncoding(former);
     const [lease, formerLease] = [kv?.lease ?? 0, previous?.lease ?? 0];
-    const leasesAt =
-      TEXTS_AT +
-      byteLengthFromPackedTextSize(keySize) +
-      byteLengthFromPackedTextSize(valueSize) +
-      byteLengthFromPackedTextSize(formerSize);
+    const leasesAt = TEXTS_AT + packedByteLength(keySize) + packedByteLength(valueSize) + packedByteLength(formerSize);
     const isLeased = lease !== 0 || formerLease !== 0;
     const spot = this.#rows.push(leasesAt + (isLeased ? LEASES_BYTES : 0));
     const { view, at } = spot;
@@ -104,10 +100,10 @@ export class PackedKeyChanges {
     view.setUint32(at + KEY_SIZE_AT, keySize, true);
     view.setUint32(at + VALUE_SIZE_AT, valueSize, true);
     view.setUint32(at + FORMER_SIZE_AT, formerSize, true);
-    const valueAt = at + TEXTS_AT + byteLengthFromPackedTextSize(keySize);
+    const valueAt = at + TEXTS_AT + packedByteLength(keySize);
     writeTextToPackedRecord(spot, at + TEXTS_AT, key, keySize);
     writeTextToPackedRecord(spot, valueAt, value, valueSize);
-    writeTextToPackedRecord(spot, valueAt + byteLengthFromPackedTextSize(valueSize), former, formerSize);
+    writeTextToPackedRecord(spot, valueAt + packedByteLength(valueSize), former, formerSize);
   }
 
   /** Appends a copy of the record. */
@@ -198,7 +194,7 @@ function hasLeases({ view, at }: PackedRecordLocation): boolean {
 
 /** The offset in the page at which the texts of a record end. */
 function leasesAtOf({ view, at }: PackedRecordLocation): number {
-  const bytesAt = (sizeAt: number): number => byteLengthFromPackedTextSize(view.getUint32(at + sizeAt, true));
+  const bytesAt = (sizeAt: number): number => packedByteLength(view.getUint32(at + sizeAt, true));
   return at + TEXTS_AT + bytesAt(KEY_SIZE_AT) + bytesAt(VALUE_SIZE_AT) + bytesAt(FORMER_SIZE_AT);
 }
 
@@ -208,15 +204,14 @@ function keyOf(spot: PackedRecordLocation): string {
 
 function readValue(spot: PackedRecordLocation): string {
   const { view, at } = spot;
-  const keyBytes = byteLengthFromPackedTextSize(view.getUint32(at + KEY_SIZE_AT, true));
+  const keyBytes = packedByteLength(view.getUint32(at + KEY_SIZE_AT, true));
   return readPackedRecordText(spot, at + TEXTS_AT + keyBytes, view.getUint32(at + VALUE_SIZE_AT, true));
 }
 
 function formerOf(spot: PackedRecordLocation): string {
   const { view, at } = spot;
   const before =
-    byteLengthFromPackedTextSize(view.getUint32(at + KEY_SIZE_AT, true)) +
-    byteLengthFromPackedTextSize(view.getUint32(at + VALUE_SIZE_AT, true));
+    packedByteLength(view.getUint32(at + KEY_SIZE_AT, true)) + packedByteLength(view.getUint32(at + VALUE_SIZE_AT, true));
   return readPackedRecordText(spot, at + TEXTS_AT + before, view.getUint32(at + FORMER_SIZE_AT, true));
 }
 

@@ -127,7 +127,7 @@ function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError 
       });
     case 'lease-exists':
     case 'key-not-found':
-      // Only commands of etcd's API are refused so, and that API has errors of its own.
+      // Only commands of etcd's API are refused this way, and that API has its own errors.
       return new RpcError('INVALID_PARAMS', { detail: reason });
     case 'duplicate-key':
       return new RpcError('INVALID_PARAMS', { detail: 'a transaction may change each key only once' });

@@ -12,14 +12,14 @@ import type { PaceRead } from './read-pacer.ts';
 import type { NodeKvService } from './service.ts';
 
 type Connection = Pick<RpcSocket, 'whenClosed' | 'bufferedBytes' | 'isOpen'>;
-type Handlers = {
+type ViewHandlers = {
   readonly [M in keyof typeof VIEW_METHOD_SPECS]: (
     params: RpcMethodParams<M>,
     connection: Connection,
   ) => Promise<RpcMethodResult<M>>;
 };
 
-export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'read' | 'store'>, pace: PaceRead): Handlers {
+export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'read' | 'store'>, pace: PaceRead): ViewHandlers {
   const views = new Map<Connection, RevisionView>();
   const close = (connection: Connection): void => {
     views.get(connection)?.[Symbol.dispose]();

@@ -114,7 +114,7 @@ export class KeyWatchRegistry {
     const takesOneEvent = isOlderClient(connection, params);
     // A watching client of an older release that would lose events of the first revision is refused at once. If its watch ended
     // later, the client would open it again forever.
-    if (takesOneEvent && history.select(next, range).length > 1) throw lostEvents(next);
+    if (takesOneEvent && history.select(next, range).length > 1) throw lostEventsError(next);
     this.#add({ ...range, id, connection, receiver: connection, takesOneEvent }, next, prevKv);
     return { watch: id, revision: history.newest };
   }
@@ -136,7 +136,7 @@ export class KeyWatchRegistry {
   #checkStart(next: number, { compactedBelow }: ReadonlyRevisionHistory): void {
     const servingError = this.#service.servingError();
     if (servingError !== null) throw servingError;
-    if (next <= compactedBelow) throw compacted(next, compactedBelow);
+    if (next <= compactedBelow) throw compactedError(next, compactedBelow);
   }
 
   #add(fixed: Omit<Watch, 'cursor' | 'notifiedUpTo' | 'heldSince' | 'wantsProgress'>, next: number, prevKv: boolean): Watch {
@@ -151,7 +151,7 @@ export class KeyWatchRegistry {
     this.#limit.used += 1;
     // The first events of a new key watch are sent in a later turn of the event loop, so that the client gets the response with
     // the watch's id first.
-    this.#soon();
+    this.#scheduleFeed();
     return watch;
   }
 
@@ -183,7 +183,7 @@ export class KeyWatchRegistry {
     history.hold(history.newest);
     this.#progress = { time: performance.now(), revision: history.newest };
     this.#leaderSeenAt = performance.now();
-    this.#stopListening = this.#service.onChange(() => this.#changed());
+    this.#stopListening = this.#service.onChange(() => this.#onChange());
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
@@ -195,13 +195,13 @@ export class KeyWatchRegistry {
     this.#timer = null;
   }
 
-  #changed(): void {
+  #onChange(): void {
     const history = this.#service.changes();
-    if (history.countOf(history.newest) > MAX_CHANGES_FED_AT_ONCE) this.#soon();
+    if (history.countOf(history.newest) > MAX_CHANGES_FED_AT_ONCE) this.#scheduleFeed();
     else this.#feedAll();
   }
 
-  #soon(): void {
+  #scheduleFeed(): void {
     if (this.#again) return;
     this.#again = true;
     setImmediate(() => {
@@ -291,7 +291,7 @@ export class KeyWatchRegistry {
     let needed = this.#indexed + 1;
     for (const { cursor } of [...this.#ready, ...this.#blocked]) needed = Math.min(needed, cursor.next(this.#indexed));
     history.hold(needed - 1);
-    if (this.#ready.size > 0 || this.#indexed < history.newest) this.#soon();
+    if (this.#ready.size > 0 || this.#indexed < history.newest) this.#scheduleFeed();
   }
 
   /** Notes each new revision in the watches that it concerns. */
@@ -330,16 +330,16 @@ export class KeyWatchRegistry {
     const { events, next } = batch;
     const lost = watch.takesOneEvent ? firstSharedRevision(events) : null;
     if (lost !== null) return this.#endBefore(watch, lost, events);
-    const isNews = events.length > 0 || (watch.wantsProgress && next - 1 > watch.notifiedUpTo);
-    const twins = events.length > 0 && watch.receiver.sharesNotices ? this.#twinsOf(watch) : [];
-    if (isNews && !this.#notify(watch, events, next - 1, twins)) return false;
+    const isNew = events.length > 0 || (watch.wantsProgress && next - 1 > watch.notifiedUpTo);
+    const twins = events.length > 0 && watch.receiver.sharesNotices ? this.#equalWatches(watch) : [];
+    if (isNew && !this.#notify(watch, events, next - 1, twins)) return false;
     for (const twin of twins) this.#ready.delete(twin);
     for (const each of [watch, ...twins]) this.#advance(each, batch, history);
     return true;
   }
 
   /** The other watches of the connection that wait for the same events. */
-  #twinsOf(watch: Watch): readonly Watch[] {
+  #equalWatches(watch: Watch): readonly Watch[] {
     const twins: Watch[] = [];
     for (const other of this.#watches.get(watch.connection)?.values() ?? [])
       if (other !== watch && other.cursor.isLike(watch.cursor, this.#indexed)) twins.push(other);
@@ -361,7 +361,7 @@ export class KeyWatchRegistry {
   }
 
   #endCompacted(watch: Watch, { compactedBelow }: ReadonlyRevisionHistory): void {
-    const { message: detail } = compacted(watch.cursor.next(this.#indexed), compactedBelow);
+    const { message: detail } = compactedError(watch.cursor.next(this.#indexed), compactedBelow);
     this.#end(watch, { kind: 'COMPACTED', detail, compactedBelow });
   }
 
@@ -369,7 +369,7 @@ export class KeyWatchRegistry {
   #endBefore(watch: Watch, at: number, events: readonly WatchEvent[]): boolean {
     const before = events.filter(({ revision }) => revision < at);
     if (before.length > 0 && !this.#notify(watch, before, at - 1)) return false;
-    this.#end(watch, { kind: 'COMPACTED', detail: lostEvents(at).message, compactedBelow: at }, at);
+    this.#end(watch, { kind: 'COMPACTED', detail: lostEventsError(at).message, compactedBelow: at }, at);
     return true;
   }
 
@@ -405,14 +405,14 @@ function freeId(taken: ReadonlyMap<number, unknown>): number {
   return id;
 }
 
-function compacted(at: number, compactedBelow: Revision): RpcError {
+function compactedError(at: number, compactedBelow: Revision): RpcError {
   return new RpcError('COMPACTED', {
     compactedBelow,
     detail: `revision ${at} is compacted; changes after ${compactedBelow} are available`,
   });
 }
 
-function lostEvents(at: number): RpcError {
+function lostEventsError(at: number): RpcError {
   return new RpcError('COMPACTED', {
     compactedBelow: at,
     detail:

@@ -37,7 +37,7 @@ export interface Call {
   readonly connection: EtcdConnection;
   readonly caller: Caller;
   readonly deadlineMs: number;
-  /** etcd's `hasleader`: fail at once without a leader, and end a stream when it is lost. */
+  /** etcd's `hasleader`: fail immediately without a leader, and end a stream when it is lost. */
   readonly needsLeader: boolean;
 }
 
@@ -126,7 +126,7 @@ export class EtcdApi {
   }
 
   /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
-  async #becomesReady(timeoutMs: number): Promise<boolean> {
+  async #waitUntilReady(timeoutMs: number): Promise<boolean> {
     return (await poll(() => this.#hasCaughtUp && this.#service.servingError() === null, { timeoutMs })) !== null;
   }
 
@@ -142,7 +142,7 @@ export class EtcdApi {
     );
   }
 
-  /** What the client is told of an error. A bug is logged, and the client gets only the id of the incident. */
+  /** Converts an error for the client. A bug is logged, and the client gets only the id of the incident. */
   explain(error: unknown): EtcdError {
     const known = toEtcdError(error);
     if (known !== null) return known;
@@ -153,9 +153,9 @@ export class EtcdApi {
   }
 
   async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
-    if (call.needsLeader && !this.#hasCaughtUp) await this.#becomesReady(call.deadlineMs);
+    if (call.needsLeader && !this.#hasCaughtUp) await this.#waitUntilReady(call.deadlineMs);
     this.#count(method, call);
-    const answered = this.#answer(method, request as never, call);
+    const answered = this.#respond(method, request as never, call);
     this.#options.measure(`etcd.${method}`, answered);
     const response = await answered;
     return { ...response, header: this.header(response.header?.revision) } as Init<ResponseOf<M>>;
@@ -185,7 +185,7 @@ export class EtcdApi {
     if (needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
   }
 
-  async #answer(method: MethodName, request: never, call: Call): Promise<Response> {
+  async #respond(method: MethodName, request: never, call: Call): Promise<Response> {
     switch (method) {
       case 'Range':
         return this.#range(request, call);
@@ -307,11 +307,11 @@ export class EtcdApi {
 
   /**
    * Resolves when the stream is to end without an error. etcd serves nothing until it has caught up, so a client that reconnects
-   * is never told "no leader", which ends its watches, and a new watch gets no old events. Here the stream waits for a while,
+   * never gets "no leader", which ends its watches, and a new watch gets no old events. Here the stream waits for a while,
    * and then fails with an error after which clients try again, also on other nodes.
    */
   async stream(method: StreamMethod, stream: Stream<StreamMethod>, call: Call): Promise<void> {
-    if (!(await this.#becomesReady(LEADERLESS_MS)))
+    if (!(await this.#waitUntilReady(LEADERLESS_MS)))
       throw ownError(
         'unavailable',
         this.#service.servingError()?.message ?? 'this node is starting, and has not caught up with a leader',

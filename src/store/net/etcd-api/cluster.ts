@@ -12,9 +12,9 @@ import type { ClusterMember, NodeAdminService, NodeKvService } from '../api/serv
 import { etcdError, ownError } from './errors.ts';
 import { meaningOf } from './requests.ts';
 
-/** The version that clients are told. Kubernetes sends requests for progress from this one on. */
+/** The version that is reported to clients. Kubernetes sends requests for progress from this one on. */
 export const ETCD_VERSION = '3.5.13';
-/** How long another member may take to tell its status. */
+/** How long another member may take to report its status. */
 const ASK_MS = 500;
 const LEARN_EVERY_MS = 500;
 const POLL_MS = 10;
@@ -31,7 +31,7 @@ type Report = Pick<MemberStatus, 'etcdApi' | 'fullDisk' | 'shortage' | 'divergen
 
 export class EtcdCluster {
   readonly #options: EtcdClusterOptions;
-  /** What each member told last, so that one that is down keeps its URL. */
+  /** The last report of each member, so that a member that is down keeps its URL. */
   readonly #reports = new Map<NodeId, Report>();
   readonly ids: Pick<etcd.ResponseHeader, 'cluster_id' | 'member_id'>;
 
@@ -77,7 +77,7 @@ export class EtcdCluster {
           : parseRpcResult('node.status', await forwarder.call(member, 'node.status', {}, timeoutMs));
       this.#reports.set(member.id, status);
     } catch {
-      // The last report stands.
+      // The last report stays valid.
     }
   }
 

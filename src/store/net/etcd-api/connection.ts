@@ -36,7 +36,7 @@ export class EtcdConnection {
   readonly #tokens = new Map<string, Caller>();
   #certified: Caller | null = null;
   #bytes = 0;
-  /** Those of `#waiting` that are not messages of streams. */
+  /** The items of `#waiting` that are not messages of streams. */
   #waitingCalls = 0;
   /** Whether it has a place among the node's connections. */
   isAdmitted = false;

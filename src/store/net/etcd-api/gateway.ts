@@ -61,7 +61,7 @@ export async function serveGateway(
     if (response.headersSent) response.end(`${JSON.stringify({ error: { grpc_code: code, http_code: status, message } })}\n`);
     else send(status, { error: message, message, code });
   }
-  // What is left of the body is dropped, so that the client can finish sending and read the response.
+  // The rest of the body is dropped, so that the client can finish sending and read the response.
   request.resume();
 }
 

@@ -168,7 +168,7 @@ export class OutboundPeerLink {
     let haltReason: string | null = null;
     const onRefused = (reason: string, answered: IncomingHttpHeaders): void => {
       if (disks?.refusedBy(peer.id, answered) === 'halted') haltReason = reason;
-      else if (!wasHalted) this.#refused(reason, answered);
+      else if (!wasHalted) this.#onRefused(reason, answered);
     };
     try {
       await dialWebSocket(
@@ -183,7 +183,7 @@ export class OutboundPeerLink {
             log,
             isCut: this.#options.isCut,
             onRoundTrip: this.#options.onRoundTrip,
-            onClose: (why) => this.#lost(why),
+            onClose: (why) => this.#onLost(why),
           });
         },
       );
@@ -214,12 +214,12 @@ export class OutboundPeerLink {
 
   /** A new reason becomes a warning only after several retries, because the peer may still be starting. */
   #reportFailure(problem: string): void {
-    const isNews = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= LAST_RETRY_MS;
-    if (isNews) this.#lastProblem = problem;
-    this.#options.log(isNews ? 'warn' : 'debug', 'cannot reach a peer', { peer: this.#options.peer.id, problem });
+    const isNew = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= LAST_RETRY_MS;
+    if (isNew) this.#lastProblem = problem;
+    this.#options.log(isNew ? 'warn' : 'debug', 'cannot reach a peer', { peer: this.#options.peer.id, problem });
   }
 
-  #refused(reason: string, headers: IncomingHttpHeaders): void {
+  #onRefused(reason: string, headers: IncomingHttpHeaders): void {
     const { log, onPeerMembers, peer } = this.#options;
     if (reason !== this.#refusal) log('warn', 'a peer refuses this node', { peer: peer.id, reason });
     this.#refusal = reason;
@@ -227,7 +227,7 @@ export class OutboundPeerLink {
     if (list !== null) onPeerMembers?.(peer.id, list);
   }
 
-  #lost(why: string): void {
+  #onLost(why: string): void {
     this.#failure = why;
     this.#socket = null;
     if (this.#stop.signal.aborted) return;

@@ -102,7 +102,7 @@ export class PeerTransport implements RaftTransport {
     }
   }
 
-  /** Connects this node to all peers. Call it once this node accepts connections, because the peers connect back at once. */
+  /** Connects this node to all peers. Call it once this node accepts connections, because the peers connect back immediately. */
   start(): void {
     this.#started = true;
     if (this.#options.disks !== undefined) this.#reportTimer = setInterval(() => this.#report(), REPORT_MS).unref();
@@ -125,7 +125,7 @@ export class PeerTransport implements RaftTransport {
       peer.isGuest = false;
       peer.link.url = url;
     }
-    for (const [id, peer] of this.#peers) if (!members.has(id)) this.#dismiss(id, peer);
+    for (const [id, peer] of this.#peers) if (!members.has(id)) this.#disconnect(id, peer);
   }
 
   /** The URL at which this node is connected to a peer; null if it is not. */
@@ -181,8 +181,8 @@ export class PeerTransport implements RaftTransport {
         if (admitted) disks?.peers.closed(id, admitted);
         if (peer.incoming !== incoming) return;
         peer.incoming = null;
-        if (peer.isGuest) this.#dismiss(id, peer);
-        this.#lost(id, peer);
+        if (peer.isGuest) this.#disconnect(id, peer);
+        this.#onLost(id, peer);
       },
     });
     peer.incoming = incoming;
@@ -252,7 +252,7 @@ export class PeerTransport implements RaftTransport {
     return peer;
   }
 
-  #dismiss(id: NodeId, peer: Peer): void {
+  #disconnect(id: NodeId, peer: Peer): void {
     peer.farewell ??= setTimeout(() => this.#removePeer(id, peer), this.#options.farewellMs ?? LIMITS.farewellMs).unref();
   }
 
@@ -294,7 +294,7 @@ export class PeerTransport implements RaftTransport {
       },
       onLost: () => {
         const entry = this.#peers.get(peer.id);
-        if (entry !== undefined) this.#lost(peer.id, entry);
+        if (entry !== undefined) this.#onLost(peer.id, entry);
       },
     });
   }
@@ -317,7 +317,7 @@ export class PeerTransport implements RaftTransport {
     this.#options.onReached?.([...this.#peers.values()].filter(isReached).length);
   }
 
-  #lost(id: NodeId, peer: Peer): void {
+  #onLost(id: NodeId, peer: Peer): void {
     if (this.#closed || peer.lossReported) return;
     peer.lossReported = true;
     this.#options.onPeerClosed?.(id);

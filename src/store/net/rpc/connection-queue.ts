@@ -29,7 +29,7 @@ export class ConnectionQueue {
   #next = 0;
   #calls = 0;
   #closed = false;
-  /** Since when unread data may be in system buffers, which counts as waiting; null if they are known to be empty. */
+  /** The time since which unread data may be in system buffers, which counts as waiting; null if they are known to be empty. */
   #unreadSince: number | null = null;
   #pauses = 0;
 

@@ -43,7 +43,7 @@ export class ConnectionLivenessMonitor {
     this.#socket = socket;
     this.#options = options;
     socket.on('pong', () => this.#pong());
-    socket.on('ping', () => this.#pinged());
+    socket.on('ping', () => this.#onPing());
     this.#arm();
     this.#ping();
   }
@@ -115,7 +115,7 @@ export class ConnectionLivenessMonitor {
     this.#rttMs = this.#rttMs === null ? took : this.#rttMs + WEIGHT * (took - this.#rttMs);
   }
 
-  #pinged(): void {
+  #onPing(): void {
     this.#heard = true;
     this.#pings += 1;
     if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('too many pings');

@@ -15,7 +15,7 @@ export class FaultyClock implements ReplicaClock {
   readonly #timers = new Set<Timer>();
   #rate = 1;
   #offsetMs = 0;
-  /** What this clock showed when the machine's showed `#since`. It never runs backwards, even if its rate changes. */
+  /** The time of this clock when the machine's showed `#since`. It never runs backwards, even if its rate changes. */
   #base: number;
   #since: number;
 

@@ -53,16 +53,16 @@ export class PublishedFaults implements NodeFaultController {
 
   /** Applies the plan file, which has the faults that were set or healed while this node was down or paused. */
   readPlan(file: string): void {
-    const text = existing(() => readFileSync(file, 'utf8'));
+    const text = nullIfMissing(() => readFileSync(file, 'utf8'));
     // After a power failure the file may be empty or incomplete.
-    const plan: unknown = text === null ? NO_ACTIVE_FAULT_RULES : existing(() => JSON.parse(text));
+    const plan: unknown = text === null ? NO_ACTIVE_FAULT_RULES : nullIfMissing(() => JSON.parse(text));
     const checked = RPC_METHODS['fault.set'].params.safeParse({ plan });
     if (!checked.success) this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
     else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) this.set(checked.data.plan);
   }
 }
 
-function existing<T>(read: () => T): T | null {
+function nullIfMissing<T>(read: () => T): T | null {
   try {
     return read();
   } catch {

@@ -8,10 +8,10 @@ import { LogEntryTerms } from '../log/term-log.ts';
 import type { RaftMessage, RaftStatus } from '../messages.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
 import { type ClusterInvariantId, ClusterInvariantViolation } from './invariant-list.ts';
-import type { LogEntryForInvariantCheck, MemberStateForInvariantCheck } from './observed-member.ts';
-import { ObservedVotesForInvariantCheck } from './vote-record.ts';
+import type { LogEntryForInvariantCheck, ObservedMember } from './observed-member.ts';
+import { VoteRecord } from './vote-record.ts';
 
-interface Seen {
+interface NodeState {
   readonly status: RaftStatus;
   readonly log: LogEntryTerms;
   /** Index up to which this member's committed entries were compared with those of the others. */
@@ -20,36 +20,36 @@ interface Seen {
   readonly completeUpTo: number;
 }
 
-interface Committed {
+interface CommittedEntry {
   readonly term: Term;
   /** The lowest term in which a member was seen to regard this entry as committed. */
   readonly seenIn: Term;
 }
 
 /** A log entry that the invariant checker has seen, with its content. `next` is another entry with the same index. */
-interface Known {
+interface KnownEntry {
   readonly term: Term;
   previous: Term | null;
   kind: LogEntry['kind'] | null;
   data: string | null;
-  readonly next: Known | null;
+  readonly next: KnownEntry | null;
 }
 
 const CHUNK = 64;
 /**
  * Number of `forget` calls after which all stored entries are searched for old ones. The other calls look only at new indexes:
- * only a member that is far behind still reports entries that were forgotten before.
+ * only a member that is far behind still reports entries that were pruned before.
  */
 const WALK_EVERY = 8;
 
 export class ClusterInvariantChecker {
   readonly #onBroken: (broken: ClusterInvariantViolation) => void;
   readonly #checked = new Map<ClusterInvariantId, number>();
-  readonly #seen = new Map<NodeId, Seen>();
+  readonly #seen = new Map<NodeId, NodeState>();
   readonly #leaders = new Map<Term, NodeId>();
-  readonly #votes = new ObservedVotesForInvariantCheck();
-  readonly #entries = new Map<number, Known>();
-  readonly #committed = new Map<number, Committed>();
+  readonly #votes = new VoteRecord();
+  readonly #entries = new Map<number, KnownEntry>();
+  readonly #committed = new Map<number, CommittedEntry>();
   readonly #acknowledged = new Map<number, Term>();
   readonly #states = new Map<number, { readonly hash: number; readonly by: string }>();
   /** By `leader/follower`, the term in which the follower's disk was lost. Its match index may decrease once. */
@@ -80,7 +80,7 @@ export class ClusterInvariantChecker {
     return this.#committed.get(id.index)?.term === id.term;
   }
 
-  observe(member: MemberStateForInvariantCheck): void {
+  observe(member: ObservedMember): void {
     const { status } = member;
     const before = this.#seen.get(status.id) ?? null;
     this.#checkShape(status);
@@ -185,7 +185,7 @@ export class ClusterInvariantChecker {
     this.#votes.forgetBefore(term);
   }
 
-  #passed(promise: ClusterInvariantId): void {
+  #countCheck(promise: ClusterInvariantId): void {
     this.#checked.set(promise, this.checked(promise) + 1);
   }
 
@@ -198,7 +198,7 @@ export class ClusterInvariantChecker {
    * Reads a member's log and checks Log Matching: entries with the same index and term are equal and, step by step, have the same
    * prefix (Raft §5.3).
    */
-  #readLog({ status, entries, known }: MemberStateForInvariantCheck, before: Seen | null): LogEntryTerms {
+  #readLog({ status, entries, known }: ObservedMember, before: NodeState | null): LogEntryTerms {
     const first = Math.max(known?.first ?? status.compactedIndex + 1, this.#forgotten + 1);
     const last = known?.last ?? status.lastIndex;
     let log = before === null || before.log.last < first - 1 ? new LogEntryTerms(asLogIndex(first - 1)) : before.log;
@@ -240,7 +240,7 @@ export class ClusterInvariantChecker {
       return;
     }
     const same = isSame(known.previous, previous) && isSame(known.kind, kind) && isSame(known.data, data);
-    if (same) this.#passed('log-matching');
+    if (same) this.#countCheck('log-matching');
     else {
       const detail = { index, known: { ...known, next: undefined }, here: { term, previous, kind, data } };
       this.#check('log-matching', false, 'the same index and term is the same entry after the same prefix', () => detail);
@@ -257,7 +257,7 @@ export class ClusterInvariantChecker {
     const known = this.#committed.get(index);
     if (known !== undefined) {
       const detail = known.term === at ? null : { id: by, index, committed: known.term, here: at };
-      if (detail === null) this.#passed('state-machine-safety');
+      if (detail === null) this.#countCheck('state-machine-safety');
       else this.#check('state-machine-safety', false, 'all commit the same entry', () => detail);
       if (known.seenIn <= seenIn) return;
     }
@@ -367,7 +367,7 @@ function isSame(a: string | number | null, b: string | number | null): boolean {
  * Returns the last index at which a member's log, as seen before, still agrees with its entries from `first` to `last`. All
  * entries before it then agree too. Without such an index, returns the one before the known part of the log.
  */
-function commonLength(log: LogEntryTerms, first: number, last: number, entries: MemberStateForInvariantCheck['entries']): number {
+function commonLength(log: LogEntryTerms, first: number, last: number, entries: ObservedMember['entries']): number {
   const least = Math.max(first, log.base + 1);
   const newest = Math.min(log.last, last);
   // Usually no entry was replaced, so a comparison of the last one is enough.

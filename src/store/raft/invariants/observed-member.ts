@@ -9,7 +9,7 @@ export interface LogEntryForInvariantCheck extends LogEntryId {
   readonly data: string | null;
 }
 
-export interface MemberStateForInvariantCheck {
+export interface ObservedMember {
   readonly status: RaftStatus;
   entries(from: LogIndex, limit: number): readonly LogEntryForInvariantCheck[];
   /** The part of the member's log that is known. Absent: `entries` returns the whole log. */

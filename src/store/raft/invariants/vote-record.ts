@@ -11,7 +11,7 @@ interface Vote {
   readonly lost: Set<NodeId>;
 }
 
-export class ObservedVotesForInvariantCheck {
+export class VoteRecord {
   readonly #votes = new Map<string, Vote>();
 
   /** Records a vote, and returns the candidate for which `voter` voted first in this term. */

@@ -107,7 +107,7 @@ export class MembershipHistory {
 
   append(entry: LogEntry): void {
     if (entry.kind !== 'config') return;
-    const configuration = parseMembershipConfiguration(entry.data);
+    const configuration = decodeConfiguration(entry.data);
     // Every member reads the same text of the log entry, so all of them ignore the same invalid configurations.
     if (configuration === null) return;
     this.#history.push({ from: entry.index, since: entry.index, configuration });
@@ -138,16 +138,16 @@ export class MembershipHistory {
 }
 
 /** Parses the data of a 'config' log entry; null if it is not a valid configuration. Never throws. */
-export function parseMembershipConfiguration(text: string): MembershipConfiguration | null {
+export function decodeConfiguration(text: string): MembershipConfiguration | null {
   try {
-    return validateMembershipConfiguration(JSON.parse(text));
+    return validateConfiguration(JSON.parse(text));
   } catch {
     return null;
   }
 }
 
 /** Validates a member configuration from parsed JSON; null if it is invalid. */
-export function validateMembershipConfiguration(value: unknown): MembershipConfiguration | null {
+export function validateConfiguration(value: unknown): MembershipConfiguration | null {
   if (typeof value !== 'object' || value === null) return null;
   const voters = namesIn(value, 'voters');
   const outgoing = namesIn(value, 'outgoing');
@@ -168,7 +168,7 @@ export function validateMembershipConfiguration(value: unknown): MembershipConfi
 }
 
 /** Release 0.1.0 reads the first three fields and ignores the others. */
-export function serializeMembershipConfiguration({
+export function encodeConfiguration({
   voters,
   outgoing,
   learners,

@@ -8,10 +8,10 @@ import { isAscii } from '../../../base/ascii.ts';
 import { asTerm, asWallClockTime, type LogIndex, type Term } from '../../../base/brand.ts';
 import {
   type BufferWithView,
-  byteLengthFromPackedTextSize,
   type PackedRecordLocation,
   PackedRecordQueue,
-  packAsciiTextSizeAndEncoding,
+  packAsciiSize,
+  packedByteLength,
   packTextSizeAndEncoding,
   readPackedRecordText,
   writeTextToPackedRecord,
@@ -50,7 +50,7 @@ export class PackedLogEntries {
       this.push({ ...head, data: bytes.toString('utf8', from, to) });
       return;
     }
-    const spot = this.#begin(head, to - from, packAsciiTextSizeAndEncoding(to - from));
+    const spot = this.#begin(head, to - from, packAsciiSize(to - from));
     bytes.copy(spot.bytes, spot.at + TEXT_AT, from, to);
   }
 
@@ -92,7 +92,7 @@ export class PackedLogEntries {
   }
 
   #begin({ time, term: inTerm, kind }: Omit<LogEntry, 'index' | 'data'>, units: number, size: number): PackedRecordLocation {
-    const spot = this.#rows.push(TEXT_AT + byteLengthFromPackedTextSize(size));
+    const spot = this.#rows.push(TEXT_AT + packedByteLength(size));
     const { view, at } = spot;
     view.setFloat64(at, time, true);
     view.setFloat64(at + TERM_AT, inTerm, true);

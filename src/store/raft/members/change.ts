@@ -65,7 +65,7 @@ export function computeNextMembership(
 }
 
 /** Returns the configuration that follows a joint one: the majority of the former voters is no longer needed. */
-export function computeConfigurationAfterJoint(joint: MembershipConfiguration): MembershipConfiguration {
+export function leaveJoint(joint: MembershipConfiguration): MembershipConfiguration {
   const leaving = joint.outgoing.filter((id) => !joint.voters.includes(id));
   return withoutNames({ ...joint, outgoing: [] }, leaving);
 }

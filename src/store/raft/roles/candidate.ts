@@ -45,8 +45,8 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
     }
     const preVote = this.role === 'pre-candidate';
     const asked = preVote ? nextTerm(state.term) : state.term;
-    state.outbox.tell({ type: 'election', term: asked, preVote, reason });
-    state.tellRole(this.role, reason);
+    state.outbox.emit({ type: 'election', term: asked, preVote, reason });
+    state.emitRole(this.role, reason);
     for (const to of state.membership.members) {
       if (to === state.id || !state.membership.isVoter(to)) continue;
       const { index, term } = state.log.last;
@@ -65,7 +65,7 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
       else state.outbox.promise(request);
     }
     // The candidate's own vote counts like any other: in an election only once it is on disk (see `onPersisted`), in a pre-vote
-    // at once.
+    // immediately.
     if (preVote) this.#count(state.id, true);
   }
 
@@ -91,7 +91,7 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
     const wanted = reply.preVote ? nextTerm(term) : term;
     if (reply.granted && reply.term !== wanted) return;
     const { from, preVote, granted, refusal } = reply;
-    outbox.tell({ type: 'vote-received', from, term: wanted, preVote, granted, refusal });
+    outbox.emit({ type: 'vote-received', from, term: wanted, preVote, granted, refusal });
     this.#count(from, granted);
   }
 

@@ -65,7 +65,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
     if (peer !== state.leaderHint) return;
     state.suspectLeader();
     state.timer.hurry(state.now, state.boundMs);
-    state.tellRole('follower', `the connection to ${peer} closed`);
+    state.emitRole('follower', `the connection to ${peer} closed`);
   }
 
   override onTimeoutNow(message: TimeoutNow): void {
@@ -142,7 +142,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
     state.acknowledgeLeader(leader);
     state.isNeededLearner = false;
     state.timer.restart(state.now);
-    if (isNew) state.tellRole('follower', `${leader} leads term ${state.term}`);
+    if (isNew) state.emitRole('follower', `${leader} leads term ${state.term}`);
   }
 
   #contradictsCommitted({ previous, entries }: AppendRequest): boolean {
@@ -167,7 +167,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
     if (conflict <= lastIndex) {
       state.verdict = 'replaced';
       state.truncate(conflict);
-      state.outbox.tell({ type: 'truncated', from: conflict, to: lastIndex, leader: from });
+      state.outbox.emit({ type: 'truncated', from: conflict, to: lastIndex, leader: from });
     }
     for (let place = firstNew; place < entries.length; place += 1) {
       const entry = entries[place];

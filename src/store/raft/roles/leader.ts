@@ -130,7 +130,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
   }
 
   /**
-   * Whether the leader may answer reads by itself, because it holds a lease. The lease was confirmed after an entry of this term
+   * Whether the leader may answer reads locally, because it holds a lease. The lease was confirmed after an entry of this term
    * was committed, so the leader knows all acknowledged entries. A leader that is being removed holds none: a voter that is left
    * alone campaigns immediately, and a node with an empty disk may not tell this leader that it has forgotten its promise.
    */

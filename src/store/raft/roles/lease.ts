@@ -1,5 +1,5 @@
 /**
- * A leader's lease (dissertation §6.4.1): the leader may serve reads by itself after a majority has promised to withhold its
+ * A leader's lease (dissertation §6.4.1): the leader may serve reads locally after a majority has promised to withhold its
  * votes. Each promise says for how long, since `electionMs` may differ between members and between two processes of one member
  * (docs/decisions/0008-leases.md).
  */
@@ -74,7 +74,7 @@ export class LeaderLease {
   }
 }
 
-/** A voter's side of a lease: it withholds its vote, since a leader to which it responded may still serve reads by itself. */
+/** A voter's side of a lease: it withholds its vote, since a leader to which it responded may still serve reads locally. */
 export class LeaderLeaseVoteRestriction {
   readonly #electionMs: number;
   /** Time until which promises of earlier processes of this node to withhold its vote may hold. */

@@ -3,10 +3,10 @@
  * Any leader completes a change that another one began. docs/decisions/0012-membership.md has the rules and their proof.
  */
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
-import { serializeMembershipConfiguration } from '../log/membership.ts';
+import { encodeConfiguration } from '../log/membership.ts';
 import {
-  computeConfigurationAfterJoint,
   computeNextMembership,
+  leaveJoint,
   listAddresses,
   type MembershipChange,
   type MembershipChangeStartResult,
@@ -133,7 +133,7 @@ export class MembershipChanger {
     if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;
     const { current } = membership;
     if (current.outgoing.length > 0) {
-      if (current.voters.includes(id) || !this.#handsOver()) this.#append(computeConfigurationAfterJoint(current));
+      if (current.voters.includes(id) || !this.#handsOver()) this.#append(leaveJoint(current));
       return false;
     }
     if (!current.voters.includes(id)) return !this.#handsOver();
@@ -158,7 +158,7 @@ export class MembershipChanger {
   }
 
   #append(next: MembershipConfiguration): LogEntryId {
-    return this.#ports.append(serializeMembershipConfiguration(next));
+    return this.#ports.append(encodeConfiguration(next));
   }
 
   /** Adds the members' addresses to the configuration. Before the first change, only the nodes' configuration files have them. */

@@ -30,7 +30,7 @@ interface Inflight {
 /**
  * A leader's replication state for one peer:
  * - probe: it is unknown where the two logs meet. Only one append request is sent at a time, and only answers change `nextIndex`.
- * - replicate: the logs meet. Append requests are sent without waiting, and `nextIndex` runs ahead (dissertation §10.2.2).
+ * - replicate: the logs match. Append requests are sent without waiting, and `nextIndex` runs ahead (dissertation §10.2.2).
  * - snapshot: the peer needs entries that the leader has compacted. It gets pieces of a snapshot, but no entries.
  */
 export class PeerReplicationTracker {

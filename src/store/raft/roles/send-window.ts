@@ -43,7 +43,7 @@ export function sendSnapshotPieces(state: RaftState, progress: PeerReplicationTr
   if (now - progress.heardAt > electionMs) return;
   if (progress.state !== 'snapshot' && progress.nextIndex <= log.offset.index && newest !== null) {
     progress.becomeSnapshot(newest, now);
-    outbox.tell({ type: 'snapshot', index: newest.last.index, state: 'sending', peer: progress.id });
+    outbox.emit({ type: 'snapshot', index: newest.last.index, state: 'sending', peer: progress.id });
   }
   const { snapshot } = progress;
   if (snapshot === null) return;

@@ -78,6 +78,6 @@ export class LeadershipTransfer {
   }
 
   #emit(state: 'started' | 'sent' | 'aborted'): void {
-    if (this.#target !== null) this.#state.outbox.tell({ type: 'transfer', to: this.#target, state });
+    if (this.#target !== null) this.#state.outbox.emit({ type: 'transfer', to: this.#target, state });
   }
 }

@@ -31,7 +31,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
   if (refusal === 'log-behind') considerCampaign(state);
   const { id, outbox } = state;
   const { from, preVote } = request;
-  outbox.tell({ type: 'vote-cast', to: from, term: request.term, preVote, granted, refusal });
+  outbox.emit({ type: 'vote-cast', to: from, term: request.term, preVote, granted, refusal });
   const reply = {
     type: 'vote-reply',
     from: id,

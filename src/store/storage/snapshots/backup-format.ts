@@ -45,7 +45,7 @@ export class BackupEncoder {
 
   begin(quotaBytes?: number, mayBeStale = false): Buffer {
     this.#chunk.state(this.#revision);
-    return this.#hashed(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER, quotaBytes, mayBeStale));
+    return this.#addToHash(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER, quotaBytes, mayBeStale));
   }
 
   /** Adds keys to the backup. Returns the frames that are complete, which may be none. */
@@ -87,10 +87,10 @@ export class BackupEncoder {
   }
 
   #frame(): Buffer {
-    return this.#hashed(encodeSnapshotFrame(this.#chunk.take(), this.#chain));
+    return this.#addToHash(encodeSnapshotFrame(this.#chunk.take(), this.#chain));
   }
 
-  #hashed({ bytes, chain }: EncodedSnapshotFrame): Buffer {
+  #addToHash({ bytes, chain }: EncodedSnapshotFrame): Buffer {
     this.#chain = chain;
     this.#hash.update(bytes);
     return bytes;

@@ -1,7 +1,7 @@
 /**
  * The format of a snapshot file: a header of 64 bytes, frames, and a footer, which is a frame too. Every member that
  * takes or receives the same snapshot of the same cluster writes the same bytes. Numbers are little-endian; each field
- * stands after its byte offset.
+ * is listed after its byte offset.
  *
  *    header   0 magic u32   4 checksum over bytes 8..63   8 version u32   12 in a backup, 1 if it may be stale u32
  *             16 index   24 term   32 time   40 cluster id, 16 bytes   56 in a backup, the cluster's quota u64, or 0
@@ -163,7 +163,7 @@ export class SnapshotParser {
     while (this.#restBytes > 0 && at < bytes.length) {
       // Number of bytes that the incomplete frame of the snapshot still needs. Completing it may take two steps, since its size
       // is known only once its header is complete.
-      const needed = Math.max(1, this.#wanted(this.#rest.subarray(0, this.#restBytes)) - this.#restBytes);
+      const needed = Math.max(1, this.#bytesNeeded(this.#rest.subarray(0, this.#restBytes)) - this.#restBytes);
       const end = Math.min(bytes.length, at + needed);
       this.#keep(bytes.subarray(at, end));
       at = end;
@@ -191,7 +191,7 @@ export class SnapshotParser {
   }
 
   /** Returns the size of the snapshot's next header or frame, as far as it is known from the bytes read so far. */
-  #wanted(bytes: Buffer): number {
+  #bytesNeeded(bytes: Buffer): number {
     if (this.#chain === null) return SNAPSHOT_HEADER_BYTES;
     return FRAME_HEADER_BYTES + (bytes.length < FRAME_HEADER_BYTES ? 0 : this.#bodyBytes(bytes));
   }
@@ -244,12 +244,12 @@ export class SnapshotParser {
       this.#takeFooter(body);
     } else {
       if (this.#checksHash) this.#hash.update(bytes.subarray(0, end));
-      this.#give(body);
+      this.#emit(body);
     }
     return true;
   }
 
-  #give(chunk: Buffer): void {
+  #emit(chunk: Buffer): void {
     try {
       this.#onChunk(chunk);
     } catch (error) {

@@ -1,11 +1,5 @@
 import type { RaftPersistBatch } from '../../raft/messages.ts';
-import {
-  encodeLogRecordIntoBuffer,
-  FIRST_IN_BATCH,
-  LAST_IN_BATCH,
-  logRecordByteLength,
-  readLogRecordHeaderChecksum,
-} from './record.ts';
+import { encodeLogRecord, FIRST_IN_BATCH, LAST_IN_BATCH, logRecordByteLength, readLogRecordHeaderChecksum } from './record.ts';
 
 const KEPT_BYTES = 8 * 1_024 * 1_024;
 const FIRST_BYTES = 64 * 1_024;
@@ -56,7 +50,7 @@ export class GroupCommitEncoder {
       for (const entry of entries) {
         left -= 1;
         if (left === 0) flags |= LAST_IN_BATCH;
-        const end = encodeLogRecordIntoBuffer(
+        const end = encodeLogRecord(
           this.#bytes,
           at,
           entry,

@@ -63,13 +63,7 @@ export const logRecordByteLength = (entry: LogEntry): number =>
  * `logRecordByteLength(entry)`. `seed` is the segment's checksum. `readLogRecordHeaderChecksum` returns the checksum of the
  * written header.
  */
-export function encodeLogRecordIntoBuffer(
-  target: Buffer,
-  at: number,
-  entry: LogEntry,
-  metadata: LogRecordMetadata,
-  seed: number,
-): number {
+export function encodeLogRecord(target: Buffer, at: number, entry: LogEntry, metadata: LogRecordMetadata, seed: number): number {
   const { data } = entry;
   assert(data.isWellFormed(), 'the text of an entry is well-formed, or the disk would change it');
   const bodyAt = at + LOG_RECORD_HEADER_BYTES;

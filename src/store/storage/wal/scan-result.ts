@@ -1,4 +1,4 @@
-/** What is read from a node's log: its segments, the entries in them, and how the log ends. */
+/** The contents of a node's log: its segments, the entries in them, and how the log ends. */
 import type { LogIndex } from '../../../base/brand.ts';
 import type { PackedLogEntrySequence } from '../../raft/log/packed-row.ts';
 import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
@@ -16,7 +16,7 @@ export interface LogSegmentHighestIndex {
   readonly highest: LogIndex;
 }
 
-/** What is known from other files than the log segments about which batches are durable. */
+/** Evidence from outside the log segments of which batches are durable. */
 export interface DurableBatchEvidence {
   readonly durableBatch: number;
   /**

@@ -2,17 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../../../src/store/raft/invariants/invariant-list.ts';
 import { ClusterInvariantChecker } from '../../../../src/store/raft/invariants/invariants.ts';
-import type { MemberStateForInvariantCheck } from '../../../../src/store/raft/invariants/observed-member.ts';
+import type { ObservedMember } from '../../../../src/store/raft/invariants/observed-member.ts';
 import type { RaftStatus } from '../../../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
 /** A member as it might be seen, with a log of these terms. */
-function member(
-  id: string,
-  terms: readonly number[],
-  status: Partial<RaftStatus> = {},
-  data = 'x',
-): MemberStateForInvariantCheck {
+function member(id: string, terms: readonly number[], status: Partial<RaftStatus> = {}, data = 'x'): ObservedMember {
   const entries = terms.map(
     (at, place): LogEntry => ({
       index: asLogIndex(place + 1),
@@ -49,7 +44,7 @@ function member(
 
 const leads = (at: number): Partial<RaftStatus> => ({ role: 'leader', term: asTerm(at) });
 const committed = (index: number): Partial<RaftStatus> => ({ commitIndex: asLogIndex(index) });
-const observe = (...members: MemberStateForInvariantCheck[]) => {
+const observe = (...members: ObservedMember[]) => {
   const checker = new ClusterInvariantChecker();
   return () => {
     for (const each of members) checker.observe(each);

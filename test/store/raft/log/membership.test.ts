@@ -1,11 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
-import {
-  MembershipHistory,
-  parseMembershipConfiguration,
-  serializeMembershipConfiguration,
-} from '../../../../src/store/raft/log/membership.ts';
+import { decodeConfiguration, encodeConfiguration, MembershipHistory } from '../../../../src/store/raft/log/membership.ts';
 import type { LogEntry, MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
 
 const configuration = (...voters: string[]): MembershipConfiguration => ({
@@ -23,10 +19,8 @@ const entry = (index: number, data: string): LogEntry => ({
 
 describe('membership', () => {
   it('is the newest configuration in the log, and the one before when that is truncated (Raft §6)', () => {
-    const membership = new MembershipHistory(configuration('a'), [
-      entry(3, serializeMembershipConfiguration(configuration('a', 'b'))),
-    ]);
-    membership.append(entry(5, serializeMembershipConfiguration(configuration('a', 'b', 'c'))));
+    const membership = new MembershipHistory(configuration('a'), [entry(3, encodeConfiguration(configuration('a', 'b')))]);
+    membership.append(entry(5, encodeConfiguration(configuration('a', 'b', 'c'))));
     expect(membership.members).toEqual(['a', 'b', 'c']);
     membership.truncate(asLogIndex(4));
     expect(membership.members).toEqual(['a', 'b']);
@@ -36,7 +30,7 @@ describe('membership', () => {
 
   it('reads back what it writes', () => {
     const joint = { voters: [asNodeId('a')], outgoing: [asNodeId('b')], learners: [asNodeId('c')] };
-    expect(parseMembershipConfiguration(serializeMembershipConfiguration(joint))).toEqual(joint);
+    expect(decodeConfiguration(encodeConfiguration(joint))).toEqual(joint);
   });
 
   it.each([
@@ -58,7 +52,7 @@ describe('membership', () => {
   });
 
   it('never throws on what a log may hold', () => {
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => void parseMembershipConfiguration(text)));
+    fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => void decodeConfiguration(text)));
   });
 });
 

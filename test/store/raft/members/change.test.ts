@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import { computeConfigurationAfterJoint, computeNextMembership } from '../../../../src/store/raft/members/change.ts';
+import { computeNextMembership, leaveJoint } from '../../../../src/store/raft/members/change.ts';
 import { ids, membersOf } from '../../../support/configurations.ts';
 
 const [A, X, Z] = [asNodeId('a'), asNodeId('x'), asNodeId('z')];
@@ -32,6 +32,6 @@ describe('the next configuration', () => {
 
   it('remembers the last 1,000 names that left', () => {
     const removed = Array.from({ length: 1_000 }, (_, i) => asNodeId(`n${i}`));
-    expect(computeConfigurationAfterJoint({ ...membersOf('b', 'ab'), removed }).removed).toEqual([...removed.slice(1), 'a']);
+    expect(leaveJoint({ ...membersOf('b', 'ab'), removed }).removed).toEqual([...removed.slice(1), 'a']);
   });
 });

@@ -70,7 +70,7 @@ describe('a feature', () => {
 
   it('is lacking in a member of release c33900a, which opens a connection and tells nothing', () => {
     const mixed = new MixedCluster(null);
-    mixed.cluster.step(N1, { type: 'members-told', peer: N3, list: null });
+    mixed.cluster.step(N1, { type: 'peer-members', peer: N3, list: null });
     expect(mixed.lacking).toEqual({ id: N3, isOlder: true });
     mixed.cluster.crash(N3);
     mixed.cluster.step(N1, { type: 'peer-closed', peer: N3 });
@@ -83,7 +83,7 @@ describe('a feature', () => {
 
   it('is forgotten for a member that has gone back to release 0.1.0', () => {
     const mixed = new MixedCluster([TRANSACTIONS_RAFT_FEATURE]);
-    mixed.cluster.step(N1, { type: 'members-told', peer: N3, list: null });
+    mixed.cluster.step(N1, { type: 'peer-members', peer: N3, list: null });
     expect([...mixed.cluster.core(N1).knownFeatures.keys()]).toEqual([N2]);
   });
 

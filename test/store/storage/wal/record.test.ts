@@ -7,7 +7,7 @@ import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../../../../src/store/storage/bytes.ts';
 import {
   appendRecordTo,
-  encodeLogRecordIntoBuffer,
+  encodeLogRecord,
   FIRST_IN_BATCH,
   LAST_IN_BATCH,
   logRecordByteLength,
@@ -47,7 +47,7 @@ const entryOf = (data: string): LogEntry => ({
 function encode(entry: LogEntry, at = 0): Buffer {
   // Not zeroed: what was in the buffer before must not show.
   const bytes = Buffer.alloc(at + logRecordByteLength(entry), 0xa5);
-  expect(encodeLogRecordIntoBuffer(bytes, at, entry, PLACE, SEED)).toBe(bytes.length);
+  expect(encodeLogRecord(bytes, at, entry, PLACE, SEED)).toBe(bytes.length);
   return bytes;
 }
 
@@ -111,7 +111,7 @@ describe('a record', () => {
   it('shows nothing of what the buffer held before', () => {
     const entry = entryOf('hello');
     const clean = Buffer.alloc(logRecordByteLength(entry));
-    encodeLogRecordIntoBuffer(clean, 0, entry, PLACE, SEED);
+    encodeLogRecord(clean, 0, entry, PLACE, SEED);
     expect(encode(entry).equals(clean)).toBe(true);
   });
 
