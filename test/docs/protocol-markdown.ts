@@ -6,13 +6,13 @@ import { COMMON_RPC_ERRORS, zodToJsonSchema } from '../../src/store/wire/openrpc
 type Schema = Readonly<Record<string, unknown>>;
 
 const SECTIONS: readonly (readonly [role: RpcMethodCallerRole, title: string, intro: string])[] = [
-  ['client', 'Methods for clients', 'With the client token or the admin token.'],
-  ['admin', 'Methods for admins', 'With the admin token only; others are answered FORBIDDEN.'],
+  ['client', 'Methods for clients', 'These methods accept the client token or the admin token.'],
+  ['admin', 'Methods for admins', 'These methods need the admin token. Other callers get FORBIDDEN.'],
   ['server', 'Notifications from a node', 'A node sends these after `node.subscribe` and `kv.watch`.'],
   [
     'peer',
     'Messages between nodes',
-    'Notifications with the peer token, each node dialling each other node. An invalid message closes the connection.',
+    'Each node connects to every other node with the peer token, and sends these notifications. An invalid message closes the connection.',
   ],
 ];
 
@@ -28,7 +28,7 @@ export function renderProtocolMarkdown(): string {
   return `${[...sections, errorsMarkdown()].join('\n\n')}\n`;
 }
 
-const COMMON = 'Members of several methods';
+const COMMON = 'Fields of several methods';
 /** A field that this many methods of a section share is described once, in a common table. */
 const SEVERAL = 2;
 
@@ -129,7 +129,7 @@ function errorsMarkdown(): string {
     return `| ${code} | ${kind} | ${outcome} | ${cell(message)} | ${common} |`;
   });
   return [
-    '## Errors\n`data` of an error holds `kind` and `outcome`, and where they apply `leader`, `url`, `retryAfterMs` and `detail`.',
+    '## Errors\nThe `data` of every error has `kind` and `outcome`. Some errors add `leader`, `url`, `retryAfterMs` or `detail`.',
     ['| code | kind | outcome | meaning | |', '|---|---|---|---|---|', ...rows].join('\n'),
   ].join('\n\n');
 }
