@@ -17,7 +17,9 @@ const ALWAYS_NEEDED = [
 ];
 
 const MODULES = {
-  '\0main': `export * from '${DIST}cli/run-process.js';${ALWAYS_NEEDED.map((name) => `import '${DIST}${name}.js';`).join('')}`,
+  // Code that zod generates at run time is in no cache. The setting must precede the first schema.
+  '\0jitless': "import { config } from 'zod'; config({ jitless: true });",
+  '\0main': `import '\0jitless'; export * from '${DIST}cli/run-process.js';${ALWAYS_NEEDED.map((name) => `import '${DIST}${name}.js';`).join('')}`,
   // The commands with a process of their own stay outside. Loading one passes the command line to the whole program.
   [`${DIST}cli/loaders.js`]: 'export const LOADERS = new Proxy({}, { get: () => runWholeProgram });',
 };

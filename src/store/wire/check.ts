@@ -6,21 +6,31 @@ import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodRe
 
 const DETAIL_LENGTH = 240;
 
-/** Validators for the parameters and results of RPC methods. zod compiles each from its schema on first use. */
-const compiled = { params: new Map<RpcMethodName, z.ZodType>(), result: new Map<RpcMethodName, z.ZodType>() } as const;
+/** Compiling a schema takes about a millisecond, which a one-shot command would not earn back. */
+const USES_BEFORE_COMPILING = 16;
 
-function compiledSchema(method: RpcMethodName, part: 'params' | 'result'): z.ZodType {
-  const known = compiled[part].get(method);
-  if (known !== undefined) return known;
-  // A notification has no result, so `z.never()` refuses any.
-  const made = z.compile(RPC_METHODS[method][part] ?? z.never());
-  compiled[part].set(method, made);
-  return made;
+interface Validator {
+  schema: z.ZodType;
+  uses: number;
+}
+
+const validators = { params: new Map<RpcMethodName, Validator>(), result: new Map<RpcMethodName, Validator>() } as const;
+
+function schemaOf(method: RpcMethodName, part: 'params' | 'result'): z.ZodType {
+  let validator = validators[part].get(method);
+  if (validator === undefined) {
+    // A notification has no result, so `z.never()` refuses any.
+    validator = { schema: RPC_METHODS[method][part] ?? z.never(), uses: 0 };
+    validators[part].set(method, validator);
+  }
+  validator.uses += 1;
+  if (validator.uses === USES_BEFORE_COMPILING) validator.schema = z.compile(validator.schema);
+  return validator.schema;
 }
 
 /** Fills in defaults. Throws RpcError INVALID_PARAMS or TOO_LARGE, which names the invalid parameter. */
 export function parseRpcParams<M extends RpcMethodName>(method: M, params: unknown): RpcMethodParams<M> {
-  const checked = compiledSchema(method, 'params').safeParse(params ?? {});
+  const checked = schemaOf(method, 'params').safeParse(params ?? {});
   if (checked.success) return checked.data as RpcMethodParams<M>;
   throw refusal(checked.error);
 }
@@ -30,7 +40,7 @@ export function parseRpcParams<M extends RpcMethodName>(method: M, params: unkno
  * run a later release. Any other error throws RpcError INTERNAL (outcome unknown).
  */
 export function parseRpcResult<M extends RpcMethodName>(method: M, result: unknown): RpcMethodResult<M> {
-  const checked = compiledSchema(method, 'result').safeParse(result);
+  const checked = schemaOf(method, 'result').safeParse(result);
   if (checked.success) return checked.data as RpcMethodResult<M>;
   if (hasOnlyNewWords(checked.error, result)) return result as RpcMethodResult<M>;
   throw new RpcError('INTERNAL', { detail: `The response to ${method} does not match its schema.` });
@@ -41,7 +51,7 @@ export function parseNotificationParams<M extends 'node.event' | 'kv.event' | 't
   method: M,
   params: unknown,
 ): RpcMethodParams<M> {
-  const checked = compiledSchema(method, 'params').safeParse(params);
+  const checked = schemaOf(method, 'params').safeParse(params);
   if (checked.success) return checked.data as RpcMethodParams<M>;
   if (hasOnlyNewWords(checked.error, params)) return params as RpcMethodParams<M>;
   throw refusal(checked.error);
