@@ -200,7 +200,7 @@ export const LIMITS = {
   adminConnections: 32,
   pendingConnections: 256,
   /** Idle clients space their background calls by this much for each connection of the node, which bounds their total rate. */
-  pollPerConnectionMs: 3,
+  pollPerConnectionMs: 10,
   maxPollMs: 300_000,
   headerBytes: 8_192,
   handshakeMs: 3_000,

@@ -23,7 +23,7 @@ export interface NodeConnectionPoolOptions {
 }
 
 /** Half a millisecond for each connection of the node. */
-const CROWD_SHARE = 1 / 6;
+const CROWD_SHARE = 1 / 20;
 
 export class NodeConnectionPool {
   readonly #options: NodeConnectionPoolOptions;

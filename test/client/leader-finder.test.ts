@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
+import { LIMITS } from '../../src/base/limits.ts';
 import type { NodeConnection } from '../../src/client/connection.ts';
 import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
 import { ClientCallDeadline } from '../../src/client/deadline.ts';
@@ -81,8 +82,8 @@ describe('a node with 10,000 connections', () => {
   it('is polled and searched far less often by each client', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    const [quiet, crowded] = [await countRequests(0), await countRequests(30_000)];
-    expect([quiet['cluster.members'], crowded['cluster.members']]).toEqual([13, 3]);
+    const [quiet, crowded] = [await countRequests(0), await countRequests(10_000 * LIMITS.pollPerConnectionMs)];
+    expect([quiet['cluster.members'], crowded['cluster.members']]).toEqual([13, 1]);
     expect(quiet['node.status']).toBeGreaterThan(700);
     expect(crowded['node.status']).toBeLessThan(40);
   });

@@ -87,7 +87,7 @@ describe('a node at a limit of node.json', () => {
     await expect(clientOf(node).get('k', { consistency: 'stale' })).rejects.toMatchObject(limit);
     await clientOf(node, withAdminFallback(dialNode, tokenOf('admin'))).put('k', 'v');
     expect(await first.request('node.status', {})).toMatchObject({ connections: { used: 2, limit: 1, hasRefusedLately: true } });
-    expect(await first.request('cluster.members', {})).toMatchObject({ pollMs: 6 });
+    expect(await first.request('cluster.members', {})).toMatchObject({ pollMs: 20 });
     const metrics = await (await fetch(`http://127.0.0.1:${node.port}/metrics`)).text();
     expect(metrics).toMatch(/^raftkv_connections_refused_total [1-9]/m);
   });
