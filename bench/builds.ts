@@ -1,9 +1,12 @@
 /**
- * Compares the cost of a put in two builds: the processor time of three nodes, and puts per second. Both clusters run at once and
- * take short turns, so that other load on the machine hits both alike. Each set starts new processes. Compare a build with itself
- * to see the noise. Run with: npm run bench -- builds OTHER_CLONE [--clients 64] [--puts 3000] [--turns 10] [--sets 20]
+ * Compares the cost of a call in two builds: the processor time of three nodes, and calls per second. Both clusters run at once
+ * and take short turns, so that other load on the machine hits both alike. Each set starts new processes. Compare a build with
+ * itself to see the noise.
+ * Run with: npm run bench -- builds OTHER_CLONE [--load put|put-2k|get] [--etcd-api] [--clients 64] [--connections 1]
+ *   [--calls 3000] [--turns 10] [--sets 20]
  */
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { asNodeId } from '../src/base/brand.ts';
@@ -11,18 +14,28 @@ import { RaftKvClient } from '../src/cli/client-library.ts';
 import { stopCluster } from '../src/ops/cluster/launch/lifecycle.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
+import { EtcdClient } from './etcd/etcd-client.ts';
 import { printMarkdown, tableHead, tableRow } from './samples.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, {
   clients: { type: 'string', default: '64' },
-  puts: { type: 'string', default: '3000' },
+  connections: { type: 'string', default: '1' },
+  load: { type: 'string', default: 'put' },
+  'etcd-api': { type: 'boolean', default: false },
+  calls: { type: 'string', default: '3000' },
   turns: { type: 'string', default: '10' },
   sets: { type: 'string', default: '20' },
 });
-const [clients, puts, turns, sets] = [Number(values.clients), Number(values.puts), Number(values.turns), Number(values.sets)];
+const [clients, calls, turns, sets] = [Number(values.clients), Number(values.calls), Number(values.turns), Number(values.sets)];
 const HERE = resolve(import.meta.dirname, '..');
-const VALUE = 'x'.repeat(256);
+const VALUE = values.load === 'put-2k' ? randomBytes(2_048) : 'x'.repeat(256);
 const WARM_UP_TURNS = 3;
+const NODES = ['n1', 'n2', 'n3'].map(asNodeId);
+
+if (!['put', 'put-2k', 'get'].includes(values.load)) {
+  console.error(`There is no load ${values.load}: put, put-2k, get.`);
+  process.exit(2);
+}
 
 interface Cost {
   processorMs: number;
@@ -33,24 +46,32 @@ const cleanup = new Cleanup();
 
 async function startCluster(build: string): Promise<{ turn(): Promise<Cost>; stop(): Promise<unknown> }> {
   const home = cleanup.home('raftkv-builds-');
-  await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), 'start', '3', '--detach', '--home', home]);
+  const start = ['start', '3', '--detach', '--home', home, ...(values['etcd-api'] ? ['--etcd-api', '--etcd-no-login'] : [])];
+  await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), ...start]);
   const client = await RaftKvClient.local({ home });
-  cleanup.add(() => client.close());
-  const processorMs = async (): Promise<number> => {
-    const statuses = await Promise.all(['n1', 'n2', 'n3'].map((id) => client.status(asNodeId(id))));
-    return statuses.reduce((sum, { processor }) => sum + (processor?.userMs ?? 0) + (processor?.systemMs ?? 0), 0);
+  const statuses = () => Promise.all(NODES.map((id) => client.status(id)));
+  const etcdUrl = (await statuses()).find(({ role }) => role === 'leader')?.etcdApi?.url ?? '';
+  const open = async () => (values['etcd-api'] ? new EtcdClient(etcdUrl) : RaftKvClient.local({ home }));
+  const targets = await Promise.all(Array.from({ length: Number(values.connections) }, open));
+  const close = (): void => {
+    for (const each of [client, ...targets]) each.close();
   };
+  cleanup.add(close);
+  const processorMs = async (): Promise<number> =>
+    (await statuses()).reduce((sum, { processor }) => sum + (processor?.userMs ?? 0) + (processor?.systemMs ?? 0), 0);
   const stop = (): Promise<unknown> => {
-    client.close();
+    close();
     return stopCluster({ home, name: 'default' });
   };
+  await client.put('key', VALUE);
   const turn = async (): Promise<Cost> => {
     const [before, startedAt] = [await processorMs(), performance.now()];
-    let left = puts;
-    const write = async (): Promise<void> => {
-      while (left-- > 0) await client.put(`key/${left % 1_000}`, VALUE);
+    let left = calls;
+    const work = async (_: unknown, at: number): Promise<void> => {
+      const target = targets[at % targets.length] ?? client;
+      while (left-- > 0) await (values.load === 'get' ? target.get('key') : target.put(`key/${left % 1_000}`, VALUE));
     };
-    await Promise.all(Array.from({ length: clients }, write));
+    await Promise.all(Array.from({ length: clients }, work));
     return { elapsedMs: performance.now() - startedAt, processorMs: (await processorMs()) - before };
   };
   return { turn, stop };
@@ -75,13 +96,13 @@ async function measureSet(ownStartsFirst: boolean): Promise<readonly [Cost, Cost
 
 const percent = (ratio: number): string => `${ratio < 1 ? '' : '+'}${(100 * (ratio - 1)).toFixed(1)} %`;
 const ratios: { readonly processor: number; readonly rate: number }[] = [];
-printMarkdown(tableHead(['set', 'µs a put, other', 'µs a put, this', 'processor time', 'puts per second']));
+printMarkdown(tableHead(['set', 'µs a call, other', 'µs a call, this', 'processor time', 'calls per second']));
 try {
   for (let set = 1; set <= sets; set += 1) {
     const [other, own] = await measureSet(set % 2 === 0);
     const [processor, rate] = [own.processorMs / other.processorMs, other.elapsedMs / own.elapsedMs];
     ratios.push({ processor, rate });
-    const micros = [other, own].map(({ processorMs }) => ((1_000 * processorMs) / (puts * turns)).toFixed(1));
+    const micros = [other, own].map(({ processorMs }) => ((1_000 * processorMs) / (calls * turns)).toFixed(1));
     printMarkdown(tableRow([`${set}`, ...micros, percent(processor), percent(rate)]));
   }
 } finally {
