@@ -1,5 +1,5 @@
 /**
- * Measures the tables of docs/internals/performance.md and writes each into the page as soon as it is complete. Needs Linux, etcd, a build
+ * Measures the tables of bench/results.md and writes each into the page as soon as it is complete. Needs Linux, etcd, a build
  * and an idle machine.
  * Run with: npm run bench -- report [--only SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000] [--page FILE] [--plan]
  * `--plan` lists the sections with their estimated durations, and measures nothing.
@@ -23,7 +23,7 @@ const { values } = argumentsOf(import.meta.filename, {
   rounds: { type: 'string', default: '5' },
   seconds: { type: 'string', default: '3' },
   keys: { type: 'string', default: '1000000' },
-  page: { type: 'string', default: join(ROOT, 'docs/internals/performance.md') },
+  page: { type: 'string', default: join(ROOT, 'bench/results.md') },
   plan: { type: 'boolean', default: false },
 });
 const settings = { rounds: Number(values.rounds), seconds: Number(values.seconds), keys: Number(values.keys) };
@@ -82,7 +82,7 @@ console.log(`${'all'.padEnd(12)}${minutesOf(names.flatMap(runsOf)).padStart(5)} 
 try {
   for (const name of names) replaceSection(readFileSync(values.page, 'utf8'), name, '');
 } catch (error) {
-  refuse(`--page needs a copy of docs/internals/performance.md. ${errorMessageOf(error)}`);
+  refuse(`--page needs a copy of bench/results.md. ${errorMessageOf(error)}`);
 }
 const [load = 0] = loadavg();
 if (load > availableParallelism() / 2) console.error(`The machine is not idle: its load is ${load.toFixed(1)}.`);

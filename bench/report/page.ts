@@ -1,4 +1,4 @@
-/** The measured parts of docs/internals/performance.md. Each stands between two comments that name its section. */
+/** The measured parts of bench/results.md. Each stands between two comments that name its section. */
 
 /** Returns the page with `text` in place of the section's part. Throws if the page has no such part. */
 export function replaceSection(page: string, name: string, text: string): string {

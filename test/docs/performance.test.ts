@@ -1,4 +1,4 @@
-/** `npm run bench -- report` can write each of its sections into docs/internals/performance.md. */
+/** `npm run bench -- report` can write each of its sections into bench/results.md, which the page on performance sums up. */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from '../../bench/benchmarks.ts';
@@ -10,13 +10,17 @@ const read = (path: string): string => readFileSync(new URL(`../../${path}`, imp
 const sections = sectionsFor({ rounds: 5, seconds: 3, keys: 1_000_000 });
 
 it('has no table that the report does not write', () => {
-  const page = Object.keys(sections).reduce(
-    (text, name) => replaceSection(text, name, `(${name})`),
-    read('docs/internals/performance.md'),
-  );
+  const page = Object.keys(sections).reduce((text, name) => replaceSection(text, name, `(${name})`), read('bench/results.md'));
   expect(page.split('\n').filter((line) => line.startsWith('|'))).toEqual([]);
   expect(Object.keys(sections).filter((name) => !page.includes(`\n(${name})\n`))).toEqual([]);
-  expect(page).toContain('## Why it is built this way');
+});
+
+it('takes the figures of the page on performance from the results', () => {
+  const numbersIn = (page: string): readonly string[] =>
+    (read(page).match(/^\|.*/gm) ?? []).flatMap((row) => row.replace(/`.*?`/g, '').match(/\d+(?:[.,]\d+)*/g) ?? []);
+  const [shown, measured] = [numbersIn('docs/internals/performance.md'), numbersIn('bench/results.md')];
+  expect(shown.length).toBeGreaterThan(100);
+  expect(shown.filter((figure) => !measured.includes(figure))).toEqual([]);
 });
 
 it('runs only benchmarks that exist', () => {
