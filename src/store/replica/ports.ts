@@ -95,6 +95,8 @@ export interface SnapshotReceiveResult {
 /** The snapshots in a member's directory. The process survives errors of these methods, since the log still has all entries. */
 export interface SnapshotStore {
   readonly newest: SnapshotWithHistory | null;
+  /** Called before a snapshot becomes valid without its history. A later warning could be lost in a crash. */
+  onHistoryLost: (error: Error) => void;
   /**
    * Writes a snapshot of the store from the chunks of `cut`. Calls back when the file is durable and was read back without
    * errors, or with null if the write was cancelled. Only one snapshot is written at a time.

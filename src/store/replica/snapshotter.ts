@@ -99,7 +99,9 @@ export class SnapshotManager {
     this.#options = options;
     this.#policy = { ...POLICY, ...options.policy };
     this.#triedAt = options.store.newest?.last.index ?? asLogIndex(0);
-    this.#checkHistory(options.store.newest);
+    options.store.onHistoryLost = options.onHistoryLost;
+    const historyError = options.store.newest?.historyError;
+    if (historyError !== undefined) options.onHistoryLost(historyError);
   }
 
   stop(): void {
@@ -181,7 +183,6 @@ export class SnapshotManager {
         send({ type: 'install-snapshot-reply', from, to, term, last: snapshot.last, next });
         return;
       }
-      this.#checkHistory(loaded.snapshot);
       this.#received.set(loaded.snapshot.last.index, loaded.machine);
       accept({ type: 'snapshot-received', snapshot: loaded.snapshot });
     });
@@ -215,12 +216,7 @@ export class SnapshotManager {
     return this.#bytesSince >= factor * share * Math.max(sizeBytes - historyBytes, historyBytes);
   }
 
-  #checkHistory(snapshot: SnapshotWithHistory | null): void {
-    if (snapshot?.historyError !== undefined) this.#options.onHistoryLost(snapshot.historyError);
-  }
-
   #taken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
-    this.#checkHistory(snapshot);
     this.#bytesSince -= bytesBefore;
     this.#options.accept({ type: 'snapshot-taken', snapshot, upTo: this.#beforeTail(snapshot.last.index) });
     this.#retire();

@@ -61,6 +61,7 @@ interface Incoming {
 }
 
 export class SnapshotFileStore implements SnapshotStore {
+  onHistoryLost: (error: Error) => void = () => {};
   readonly #disk: Disk;
   readonly #dir: string;
   readonly #clusterId: string;
@@ -324,6 +325,7 @@ export class SnapshotFileStore implements SnapshotStore {
   /** Gives a written snapshot its final file name, which makes it valid. */
   #name(temporary: string, snapshot: SnapshotWithHistory, done: ErrorFirstResultCallback<SnapshotWithHistory>): void {
     const name = nameOf(snapshot);
+    if (snapshot.historyError !== undefined) this.onHistoryLost(snapshot.historyError);
     this.#rename(temporary, name, (error) => {
       if (error !== null) return done(error, null);
       this.#names = [...this.#names.filter((each) => each !== name), name].sort();

@@ -107,6 +107,16 @@ describe.each(WAYS)('a node that %s a snapshot', (_, store) => {
     expect(store(folder)).toMatchObject({ sizeBytes: alone.sizeBytes, historyError: error });
     expect([folder.files.length, folder.historyStart]).toEqual([1, REVISION]);
   });
+
+  it('reports a lost history before the snapshot becomes valid, so that a crash cannot hide the loss', () => {
+    const folder = new Folder();
+    const error = new Error('ENOSPC');
+    const reports: unknown[] = [];
+    folder.disk.fault = (operation, path) => (operation === 'write' && path.includes('history') ? error : null);
+    folder.opened.snapshots.onHistoryLost = (cause) => reports.push([cause, folder.historyStart]);
+    store(folder);
+    expect(reports).toEqual([[error, undefined]]);
+  });
 });
 
 describe('a history file', () => {
