@@ -4,6 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Millis, NodeId, Term } from '../../base/brand.ts';
+import type { KvCommandReply } from '../../store/kv/commands.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import type { SimClock } from './machine/clock.ts';
 import type { SimNode } from './machine/node.ts';
@@ -103,9 +104,11 @@ export class SimLeaseLifetimeChecker {
   }
 
   /** Records a committed expiry that the leader of `term` proposed, and checks that it was not too early. */
-  ended(lease: number, term: Term, { deleted, revision }: Pick<SimExpiredLease, 'deleted' | 'revision'>): void {
+  ended(lease: number, term: Term, { deleted, revision, revoked }: Extract<KvCommandReply, { type: 'revoked' }>): void {
     const watched = this.#of(lease);
     const ending = watched.endings.get(term);
+    // A client's revocation was applied in the turn of the proposal, so `observe` never saw it. The entry changes nothing.
+    if (ending === undefined && !revoked) return;
     assert(ending !== undefined, 'only a leader that tracks the TTL of a lease expires it', () => ({ lease, term }));
     // A lease in the simulated cluster ends only once, even if two leaders have proposed its end.
     if (watched.ended !== null) return;

@@ -31,7 +31,7 @@ function leaderWithLease() {
   const end = (): void => {
     state.isEnding = true;
     monitor.observe(node, replica, TERM);
-    monitor.ended(LEASE, TERM, { deleted: 1, revision: 9 });
+    monitor.ended(LEASE, TERM, { revoked: true, deleted: 1, revision: 9 });
   };
   monitor.observe(node, replica, TERM);
   return { queue, clock, monitor, node, pass, end };
@@ -83,8 +83,8 @@ describe('the monitor of leases', () => {
     expect(() => end()).not.toThrow();
   });
 
-  it('refuses an end that no leader proposed which counts its time', () => {
+  it('rejects an expiry that no leader was seen to propose', () => {
     const { monitor } = leaderWithLease();
-    expect(() => monitor.ended(LEASE, TERM, { deleted: 0, revision: 1 })).toThrow(/only a leader that tracks/);
+    expect(() => monitor.ended(LEASE, TERM, { revoked: true, deleted: 0, revision: 1 })).toThrow(/only a leader that tracks/);
   });
 });
