@@ -21,6 +21,8 @@ import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findFreePorts, isPortFree } from '../files/ports.ts';
 import { createPrivateDir } from '../files/private-files.ts';
 import { createMemberConfig } from '../launch/usable-ports.ts';
+import { NODE_PROGRESS_TIMEOUT_MS } from '../launch/wait-for-leader.ts';
+import { readNodeExitReason } from '../processes/node-log-file.ts';
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { requestMembershipChange } from './request-change.ts';
 
@@ -70,6 +72,7 @@ async function addLocalMember(control: LocalChangeOptions, action: Change<'add-m
     await spawnNodeProcess(dir, member.id);
     return member;
   });
+  await waitUntilRunning(control, asNodeId(added.id));
   const where = `${added.id} runs at ${added.url}`;
   if (action.staysLearner) return { text: `${where}; it is a learner without a vote`, fault: null };
   const hasVote = await waitUntilVoter(admin, asNodeId(added.id));
@@ -138,7 +141,7 @@ async function removeLocalMember(control: LocalChangeOptions, action: Change<'re
 async function moveLocalMember(control: LocalChangeOptions, action: Change<'update-member'>): Promise<ClusterActionResult> {
   const { dir, admin } = control;
   const { node } = action;
-  return withClusterFolderLock(dir, async () => {
+  const { url, wasUp } = await withClusterFolderLock(dir, async () => {
     const file = await readFile(dir);
     const member = createMemberConfig(node, await choosePort(action.address));
     await request(control, file.nodes, 'cluster.updateMember', action, { url: member.url });
@@ -148,8 +151,10 @@ async function moveLocalMember(control: LocalChangeOptions, action: Change<'upda
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
     if (wasUp) await spawnNodeProcess(dir, node);
-    return { text: `${node} ${wasUp ? 'runs' : 'will run'} at ${member.url}`, fault: null };
+    return { url: member.url, wasUp };
   });
+  if (wasUp) await waitUntilRunning(control, node);
+  return { text: `${node} ${wasUp ? 'runs' : 'will run'} at ${url}`, fault: null };
 }
 
 /** Writes the member list into every node's folder. A node that loses its data needs this list to rejoin. */
@@ -174,6 +179,21 @@ function request(
 
 function isRefusedAs(error: unknown, reason: MembershipRefusalReason): boolean {
   return error instanceof RpcError && error.data.reason === reason;
+}
+
+/** Waits until a process that was just started answers. A large store may continue to load after the timeout. */
+async function waitUntilRunning({ dir, admin }: LocalChangeOptions, node: NodeId): Promise<void> {
+  const giveUpAt = performance.now() + NODE_PROGRESS_TIMEOUT_MS;
+  while (performance.now() < giveUpAt) {
+    if ((await admin.status(node, { deadlineMs: ASK_MS, retry: false }).catch(() => null)) !== null) return;
+    if ((await findNodeProcess(dir, node)).state === 'down') {
+      const reason = await readNodeExitReason(dir, node);
+      throw new ClusterError(
+        `${node} is a member, but its process has ended: ${reason}\nFix the cause, then start it with fault restart ${node}.`,
+      );
+    }
+    await sleep(POLL_MS);
+  }
 }
 
 async function waitUntilVoter(admin: ClusterClient, node: NodeId): Promise<boolean> {
