@@ -9,7 +9,7 @@ import { runCommand } from './run-command.ts';
 it('says that a member runs only once it answers, and gives the reason if it cannot start', async () => {
   const cluster = await testCluster({ nodes: 1 });
   const env = { RAFTKV_HOME: cluster.home };
-  const member = (line) => runCommand(['member', ...line.split(' ')], env);
+  const member = (line: string) => runCommand(['member', ...line.split(' ')], env);
   for (const change of ['add n2 --learner', 'update n2']) {
     expect(await member(change)).toMatchObject({ exit: 0, out: expect.stringContaining('n2 runs at') });
     expect(JSON.parse((await member('ls --json')).out).nodes[1]).toMatchObject({ id: 'n2', version: expect.any(String) });

@@ -66,6 +66,7 @@ class Member {
 /** Snapshots that are begun and never ready. */
 const noSnapshots = (begins: (index: LogIndex) => void): SnapshotStore => ({
   newest: null,
+  onHistoryLost: () => {},
   write: ({ last }) => {
     begins(last.index);
     return () => {};

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId, asTerm } from '../../../src/base/brand.ts';
+import { asNodeId, asRevision, asTerm } from '../../../src/base/brand.ts';
 import { SimLeaseLifetimeChecker } from '../../../src/lab/sim/lease-monitor.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { VirtualTimeQueue } from '../../../src/lab/sim/machine/event-queue.ts';
@@ -31,7 +31,7 @@ function leaderWithLease() {
   const end = (): void => {
     state.isEnding = true;
     monitor.observe(node, replica, TERM);
-    monitor.ended(LEASE, TERM, { revoked: true, deleted: 1, revision: 9 });
+    monitor.ended(LEASE, TERM, { type: 'revoked', revoked: true, deleted: 1, revision: asRevision(9) });
   };
   monitor.observe(node, replica, TERM);
   return { queue, clock, monitor, node, pass, end };
@@ -46,7 +46,9 @@ describe('the monitor of leases', () => {
     monitor.renewed(LEASE, TTL_MS, 800);
     pass(1_000);
     end();
-    expect(monitor.expired).toEqual([{ lease: LEASE, proposedMs: 1_800, committedMs: 1_800, deleted: 1, revision: 9 }]);
+    expect(monitor.expired).toEqual([
+      { lease: LEASE, proposedMs: 1_800, committedMs: 1_800, deleted: 1, revision: asRevision(9) },
+    ]);
   });
 
   it('finds a lease that ended early, also when its holder hears of the keep-alive only later', () => {
@@ -85,6 +87,8 @@ describe('the monitor of leases', () => {
 
   it('rejects an expiry that no leader was seen to propose', () => {
     const { monitor } = leaderWithLease();
-    expect(() => monitor.ended(LEASE, TERM, { revoked: true, deleted: 0, revision: 1 })).toThrow(/only a leader that tracks/);
+    expect(() => monitor.ended(LEASE, TERM, { type: 'revoked', revoked: true, deleted: 0, revision: asRevision(1) })).toThrow(
+      /only a leader that tracks/,
+    );
   });
 });
