@@ -1,16 +1,9 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
 
-/** Long proofs on real processes. They run in full searches only. */
-const LONG_TESTS = [
-  'test/process/etcd-api{,-differential,-failures}.test.ts',
-  'test/process/{etcd-driver,expiring-leases,faults,large-values,locks,members,operator-folder}.test.ts',
-  'test/process/{admin-edges,copies,divergence,edges,guard,members-differ,new-disks,node-faults,repair,snapshots}.test.ts',
-  'test/process/{etcd-cluster,etcd-operate,first-programs,install,lessons,one-url,operate,package,pipes,scenario,slow-start}.test.ts',
-  'test/process/toolchain.test.ts',
-];
-/** Long proofs with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
+/** Tests with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
 const TIMED_TESTS = 'test/process/{blind-diagnosis,linearizable,outages,recovery,torture,year}.test.ts';
 /** They run a second time in full searches on Linux, with the branches for macOS. */
 const PORTABLE_TESTS = [
@@ -20,10 +13,25 @@ const PORTABLE_TESTS = [
 ];
 const NO_LEAKS = './test/support/no-leaks.ts';
 
+/** These take minutes in a full search. */
+const SLOW_FILES = /\/(model|crash-points|install|toolchain|expiring-leases)\.test\.ts$/;
+
+/** A fresh clone has no record of durations, and a slow file that starts last leaves the other workers idle. */
+class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    const projects = [...new Set(sorted.map(({ project }) => project))];
+    const rank = ({ project, moduleId }: TestSpecification): number =>
+      2 * projects.indexOf(project) + (SLOW_FILES.test(moduleId) ? 0 : 1);
+    return sorted.toSorted((a, b) => rank(a) - rank(b));
+  }
+}
+
 /** Tests of the source, and of the built program on real processes and terminals. */
 export default defineConfig({
   test: {
     reporters: ['default', './test/support/plain-line-reporter.ts'],
+    sequence: RUNS_FULL_SEARCHES ? { sequencer: SlowFirst } : {},
     projects: [
       {
         test: {
@@ -47,7 +55,7 @@ export default defineConfig({
           name: 'process',
           setupFiles: [NO_LEAKS],
           include: ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
-          exclude: RUNS_FULL_SEARCHES ? [TIMED_TESTS] : [TIMED_TESTS, ...LONG_TESTS],
+          exclude: [TIMED_TESTS],
           testTimeout: 90_000,
           hookTimeout: 60_000,
           isolate: false,
@@ -72,7 +80,7 @@ export default defineConfig({
         test: {
           name: 'timed',
           setupFiles: [NO_LEAKS],
-          include: RUNS_FULL_SEARCHES ? [TIMED_TESTS] : [],
+          include: [TIMED_TESTS],
           testTimeout: 90_000,
           hookTimeout: 60_000,
           maxWorkers: 1,

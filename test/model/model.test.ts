@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 
 const MODEL = join(import.meta.dirname, 'empty-disk.pml');
 const HAS_TOOLS = spawnSync('spin', ['-V']).status === 0 && spawnSync('cc', ['--version']).status === 0;
@@ -35,16 +35,17 @@ async function verify(settings: Readonly<Record<string, number>>): Promise<strin
   }
 }
 
-describe.runIf(RUNS_FULL_SEARCHES && HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () => {
-  it.each(Object.entries(CLUSTERS))('has no violation when %s', async (_, settings) => {
-    const report = await verify(settings);
+describe.runIf(HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () => {
+  const names = Object.keys(CLUSTERS) as (keyof typeof CLUSTERS)[];
+  it.each(searchCases(names, ['two voters stay']))('has no violation when %s', async (name) => {
+    const report = await verify(CLUSTERS[name]);
     expect(report).toContain('errors: 0');
     expect(report).not.toMatch(/Search not completed|depth too small|out of memory/);
     expect(Number(/(\d+) states, stored/.exec(report)?.[1])).toBeGreaterThan(10_000);
   });
 
   // WITHOUT_WITNESS_TERM also finds a violation when the leader of four leaves, but needs 14 million states.
-  it.each([
+  it.runIf(RUNS_FULL_SEARCHES).each([
     ['LEAVING', LEADER_OF_FOUR_LEAVES],
     ['REFUSAL', LEADER_OF_FOUR_LEAVES],
     ['COVER', CLUSTERS['three voters stay']],

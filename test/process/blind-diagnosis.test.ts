@@ -1,5 +1,6 @@
 /** The product is told nothing: for each trouble, `doctor` and the console must name it, and the printed remedy must fix it. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { searchCases } from '../support/search-size.ts';
 import { IDS, IS_PRIVILEGED, Site } from './blind-site.ts';
 import {
   BLACKOUTS,
@@ -56,13 +57,22 @@ function untilDiagnosed(site: Site, { exit, kind, says }: Trouble, nodes: readon
 const asProse = (screen: string): string =>
   screen.replace(/[\s│]*\n[\s│]*/g, ' ').replace(/WRITES STOPPED[^:]*:/, 'Writes are stopped:');
 
-describe.concurrent.each([
+type Group = readonly [name: string, kind: 'machines' | 'local', troubles: readonly Trouble[]];
+
+/** The troubles of a group share a cluster. */
+const GROUPS: readonly Group[] = [
   ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
   ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
   ['credentials and signals', 'machines', CREDENTIALS],
   ['nodes that drift apart', 'machines', [...DRIFT, ...DISKS]],
   ['a local cluster', 'local', ON_THIS_MACHINE],
-] as const)('%s', (_, kind, troubles) => {
+];
+const SAMPLES: readonly Group[] = [
+  ['credentials and signals', 'machines', CREDENTIALS.slice(0, 1)],
+  ['a local cluster', 'local', ON_THIS_MACHINE.slice(0, 1)],
+];
+
+describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles) => {
   const site = new Site(kind);
   let roles: Roles;
   beforeAll(async () => {

@@ -10,9 +10,10 @@ import type { MethodName, RequestOf } from '../../src/store/etcd-proto/services.
 import { EtcdGrpc, type EtcdStream } from '../support/etcd-grpc.ts';
 import { EtcdRequests } from '../support/etcd-requests.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { searchSize } from '../support/search-size.ts';
 import { testCluster } from './in-home.ts';
 
-const CALLS = Number(process.env['ETCD_API_CALLS'] ?? 2_000);
+const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 const SEED = Number(process.env['ETCD_API_SEED'] ?? 1);
 const CALLS_PER_NODE = 100;
 const SORTED_BY = { VERSION: 'version', CREATE: 'create_revision', MOD: 'mod_revision', VALUE: 'value' } as const;

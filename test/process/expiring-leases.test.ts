@@ -2,16 +2,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
-import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, testCluster, until } from './in-home.ts';
 import { Machines } from './machines.ts';
-import { buildReleasedProgram, isReleaseInHistory } from './released-program.ts';
+import { buildReleasedProgram, canBuildRelease } from './released-program.ts';
 
 const home = freshHome();
 
 const TTL_MS = 2_000;
 
-it('keeps a lease through the death of the leader, and ends it with its key on all nodes', async () => {
+it('keeps a lease through a failover, and deletes its key on all nodes when it expires', async () => {
   const cluster = await testCluster();
   const client = await cluster.client();
   const { id: lease } = await client.grantLease(TTL_MS);
@@ -30,7 +29,7 @@ it('keeps a lease through the death of the leader, and ends it with its key on a
   for (const node of ids(3)) expect((await client.status(node)).leases).toBe(0);
 }, 60_000);
 
-it.skipIf(!RUNS_FULL_SEARCHES || !isReleaseInHistory())(
+it.runIf(canBuildRelease())(
   'grants leases once the last member of release c33900a is updated, and takes plain writes until then',
   async () => {
     const released = await buildReleasedProgram();

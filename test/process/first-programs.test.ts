@@ -4,10 +4,11 @@ import { once } from 'node:events';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, it, onTestFinished } from 'vitest';
+import { searchSize } from '../support/search-size.ts';
 import { testCluster } from './in-home.ts';
 
 const EXAMPLES = resolve(import.meta.dirname, '../../examples');
-const KILLS = 10;
+const KILLS = searchSize(10, 2);
 
 it('loses no count, no turn and no configuration when one leader after the other is killed', async () => {
   const cluster = await testCluster();

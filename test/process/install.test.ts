@@ -1,4 +1,4 @@
-/** The README's ways to install, each into an empty prefix. A git URL installs the last commit, and needs npm's registry or cache. */
+/** The README's ways to install, each into an empty prefix. A git URL installs the last commit. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { readProgramVersion } from '../../src/base/text/program-version.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
 import { expectReadmeSession, ROOT, readmeCommands } from './readme-commands.ts';
 
@@ -38,7 +39,8 @@ it('installs from the tarball, with the manual and without a warning', async () 
   await expectReadmeSession(join(prefix(), 'bin'), home.path);
 });
 
-describe.runIf(existsSync(join(ROOT, '.git')))('a git URL', () => {
+// npm installs the tools from its registry and builds the program, which takes minutes.
+describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL', () => {
   const gitLine = async (): Promise<string> => (await installLine('git+')).replace(/git\+\S+/, `'git+${pathToFileURL(ROOT)}'`);
 
   it('installs', { timeout: 600_000 }, async () => {

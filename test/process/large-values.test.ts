@@ -3,7 +3,7 @@ import { estimateJsonUnits } from '../../src/base/json-size.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { flushQueuedWebSocketFrames } from '../../src/store/net/rpc/frame-writer.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
-import { ids, testCluster, until } from './in-home.ts';
+import { ids, sharedCluster, testCluster, until } from './in-home.ts';
 
 describe('a value of almost 1 MiB', () => {
   it('is stored and replicated although its JSON takes far more', async () => {
@@ -30,12 +30,14 @@ describe('a value of almost 1 MiB', () => {
   });
 });
 
+const pair = sharedCluster({ nodes: 2, electionMs: 3_000 });
+
 it.each([
   ['kv.cas', { key: 'a', expect: '', value: '' }],
   ['kv.txn', { success: [{ type: 'range' }, { type: 'delete', key: 'b' }] }],
   ['view.read', { revision: 1, start: '' }],
 ] as const)('large responses to %s wait for a client that is slow to read', async (method, params) => {
-  const { dir, file } = await findCluster({ home: (await testCluster({ nodes: 2, electionMs: 3_000 })).home });
+  const { dir, file } = await findCluster({ home: (await pair()).home });
   using cluster = await RawCluster.open(dir, file.nodes);
   await cluster.call('kv.put', { key: 'a', value: 'x'.repeat(1_000_000) });
   const follower = 1 - cluster.leader;

@@ -12,8 +12,10 @@ import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { choosing, learn } from '../support/learner.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
+import { searchCases } from '../support/search-size.ts';
 
 const BIN = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
+const NAMES = searchCases(['split-vote', 'minority-write'], ['minority-write']);
 const run = promisify(execFile);
 
 let home = '';
@@ -34,7 +36,7 @@ function env(): NodeJS.ProcessEnv {
 }
 
 describe('a lesson on real nodes', () => {
-  it.each(['split-vote', 'minority-write'])('%s goes through, and every prediction meets an outcome', async (name) => {
+  it.each(NAMES)('%s runs to its end, and judges every prediction', async (name) => {
     const lesson = LESSONS.find((each) => each.name === name);
     if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
     const world = await startScenarioCluster({ nodes: lesson.nodes, snapshotEntries: null }, new AbortController().signal);
@@ -49,7 +51,7 @@ describe('a lesson on real nodes', () => {
     }
   });
 
-  it('is one JSON document, answered from a list, and is done then', async () => {
+  it('prints one JSON document with --answers, and is then listed as done', async () => {
     const { stdout } = await run(
       process.execPath,
       [BIN, 'learn', 'stale-read', '--json', '--answers', 'c,a,300', '--lang', 'zh'],
@@ -73,7 +75,7 @@ describe('a lesson on real nodes', () => {
     await expect(failed).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining('learn cap --plain') });
   });
 
-  it('stands in the console under its view, keeps its place, and stops its nodes', async () => {
+  it("appears below the console's view, and saves its progress on exit", async () => {
     screen = new PtyScreen(['learn', 'first-election'], home, 80, 24);
     await screen.until((text) => text.includes('LESSON First election') && text.includes('five real processes'));
     await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
@@ -95,7 +97,7 @@ describe('a lesson on real nodes', () => {
     });
   });
 
-  it('is given on the cluster of a console by :lesson, and leaves it whole', async () => {
+  it("runs on the console's cluster with :lesson, and deletes its keys afterwards", async () => {
     screen = new PtyScreen(['start', '1'], home, 80, 24);
     await screen.until((text) => text.includes('leads'));
     await screen.press(':lesson cap\r', (text) => text.includes('the lesson needs 5 voting nodes'));

@@ -93,8 +93,8 @@ describe('a new cluster', () => {
     for (const id of ids(3)) expect((await readLastLogFileLines(dir, id, 50)).join('\n')).not.toContain('repair');
   });
 
-  it('is not confirmed where there is data', async () => {
-    const cluster = await testCluster();
+  it('refuses --new-cluster on a node that has data', async () => {
+    const cluster = await testCluster({ nodes: 1 });
     const { dir } = cluster;
     await cluster.stop();
     const argv = [PROGRAM, 'node', '--config', clusterFilePaths.config(dir, 'n1'), '--new-cluster'];

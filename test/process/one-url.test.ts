@@ -7,6 +7,7 @@ import { ClusterClient } from '../../src/client/client.ts';
 import { clusterFilePaths, readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { searchSize } from '../support/search-size.ts';
 import { sharedCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -16,7 +17,7 @@ beforeEach(async () => {
   cluster = await healedCluster();
 });
 
-const CHANGES = 10;
+const CHANGES = searchSize(10, 3);
 const environment = () => ({ RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') });
 
 async function status(

@@ -3,12 +3,13 @@ import { expect, it, onTestFinished } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { DiagnosisCheck } from '../../src/lab/torture/diagnosis-check.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { searchCases } from '../support/search-size.ts';
 import { sharedCluster } from './in-home.ts';
 
 const PATIENCE = { timeout: 30_000 };
 const shared = sharedCluster({ nodes: 3 });
 
-it.each([
+const FAULTS = [
   'kill followers',
   'pause all',
   'disk all --hang',
@@ -16,31 +17,36 @@ it.each([
   'disk followers --hang',
   'disk all --slow 5s',
   'disk all --full',
-])('finds an error while puts fail under "%s", and nothing once it is healed', async (fault) => {
-  const cluster = await shared();
-  const driver = await openLocalCluster('default', { home: cluster.home, owner: 'cli' });
-  const check = new DiagnosisCheck(driver);
-  const stop = new AbortController();
-  const writing = (async () => {
-    while (!stop.signal.aborted) {
-      await driver.kv.put('key', 'value', { deadlineMs: 500 }).then(
-        () => check.putSucceeded(),
-        () => {},
-      );
-      await pause(20, stop.signal);
-    }
-  })();
-  onTestFinished(async () => {
-    check.stop();
-    stop.abort();
-    await writing;
-    await driver.close();
-  });
-  await expect.poll(() => check.problems(), PATIENCE).toEqual([]);
-  await cluster.fault(fault);
-  check.start();
-  await expect.poll(() => check.outages, PATIENCE).toBeGreaterThan(0);
-  expect(check.missed).toBe(0);
-  await cluster.heal();
-  await expect.poll(() => check.problems(), PATIENCE).toEqual([]);
-});
+];
+
+it.each(searchCases(FAULTS, ['disk followers --hang']))(
+  'finds an error while puts fail under "%s", and nothing once it is healed',
+  async (fault) => {
+    const cluster = await shared();
+    const driver = await openLocalCluster('default', { home: cluster.home, owner: 'cli' });
+    const check = new DiagnosisCheck(driver);
+    const stop = new AbortController();
+    const writing = (async () => {
+      while (!stop.signal.aborted) {
+        await driver.kv.put('key', 'value', { deadlineMs: 500 }).then(
+          () => check.putSucceeded(),
+          () => {},
+        );
+        await pause(20, stop.signal);
+      }
+    })();
+    onTestFinished(async () => {
+      check.stop();
+      stop.abort();
+      await writing;
+      await driver.close();
+    });
+    await expect.poll(() => check.problems(), PATIENCE).toEqual([]);
+    await cluster.fault(fault);
+    check.start();
+    await expect.poll(() => check.outages, PATIENCE).toBeGreaterThan(0);
+    expect(check.missed).toBe(0);
+    await cluster.heal();
+    await expect.poll(() => check.problems(), PATIENCE).toEqual([]);
+  },
+);

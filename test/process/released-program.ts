@@ -5,14 +5,16 @@ import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const RELEASE = 'c33900a';
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 /** Built once a machine: an installation takes about a minute. */
 const FOLDER = join(tmpdir(), `raftkv-tui-${RELEASE}`);
 
-/** False in a shallow clone and in a copy without history. */
-export function isReleaseInHistory(): boolean {
+/** The build needs the history of the repository and npm's registry, so only full searches make it. */
+export function canBuildRelease(): boolean {
+  if (!RUNS_FULL_SEARCHES) return false;
   try {
     execFileSync('git', ['cat-file', '-e', `${RELEASE}^{commit}`], { cwd: REPOSITORY, stdio: 'ignore' });
     return true;

@@ -1,27 +1,28 @@
-/** A handful of the shipped stories on real processes: they must print what they print in virtual time. */
+/** Some of the shipped scenarios on real processes: they must print what they print in virtual time. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
+import { searchCases } from '../support/search-size.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../scenarios');
 const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'failing-sync', 'power-loss', 'snapshot-install'];
 
-describe('a shipped story on real nodes', () => {
-  it.each(NAMES)('%s', async (name) => {
+describe('a shipped scenario on real nodes', () => {
+  it.each(searchCases(NAMES, ['exactly-once']))('%s prints the same as in virtual time', async (name) => {
     const script = parseScenarioScript(`scenarios/${name}.txt`, readFileSync(join(FOLDER, `${name}.txt`), 'utf8'));
     const signal = new AbortController().signal;
     const { failure } = await runScenarioScript(script, (shape) => startScenarioCluster(shape, signal));
     expect(failure?.message).toBeUndefined();
   });
 
-  it('leaves nothing behind when it is ended in the middle', async () => {
+  it('leaves nothing behind when it is interrupted', async () => {
     const interrupt = new AbortController();
     const script = parseScenarioScript('a.txt', 'cluster 1\nwait 60s');
     let pids: readonly (number | null)[] = [];
-    const told = runScenarioScript(script, (shape) => startScenarioCluster(shape, interrupt.signal), {
+    const running = runScenarioScript(script, (shape) => startScenarioCluster(shape, interrupt.signal), {
       audience: {
         onWorld: ({ driver }) => {
           pids = driver.status().nodes.map(({ pid }) => pid);
@@ -29,7 +30,7 @@ describe('a shipped story on real nodes', () => {
         },
       },
     });
-    await expect(told).rejects.toThrow(expect.objectContaining({ name: 'AbortError' }));
+    await expect(running).rejects.toThrow(expect.objectContaining({ name: 'AbortError' }));
     expect(pids).toEqual([expect.any(Number)]);
     for (const pid of pids) expect(() => process.kill(pid ?? 0, 0)).toThrow();
   });

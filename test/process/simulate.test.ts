@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { searchSize } from '../support/search-size.ts';
 
 const PROGRAM = join(resolve(import.meta.dirname, '../..'), 'bin', 'raftkv-tui.js');
 
@@ -27,14 +27,15 @@ async function totals(...args: string[]): Promise<unknown> {
 }
 
 describe('simulate --jobs', () => {
-  it.runIf(RUNS_FULL_SEARCHES)('comes to the same figures with any number of threads', async () => {
-    const seeds = ['--seed', '31', '--seeds', '5', '--seconds', '1'];
+  it('reports the same figures with any number of threads', async () => {
+    const count = searchSize(5, 2);
+    const seeds = ['--seed', '31', '--seeds', String(count), '--seconds', '1'];
     const alone = await totals(...seeds, '--jobs', '1');
-    expect(alone).toMatchObject({ verdict: 'kept', seeds: 5 });
+    expect(alone).toMatchObject({ verdict: 'kept', seeds: count });
     expect(await totals(...seeds, '--jobs', '3')).toEqual(alone);
   });
 
-  it('says after Ctrl-C what was done until then', async () => {
+  it('reports the finished seeds after Ctrl-C', async () => {
     const { child, ended } = launch(['--seed', '1', '--seeds', '1000000', '--seconds', '2', '--jobs', '2']);
     // Its first line of progress comes when seeds are done.
     await once(child.stderr, 'data');

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { searchCases } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();
@@ -20,7 +21,9 @@ setInterval(() => {}, 1_000);
 fs.open = (path, ...rest) => (String(path).includes('/data/') ? tell() : open(path, ...rest));
 `;
 
-it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('a start that gets %s stops the nodes that it has launched', async (signal) => {
+const SIGNALS = searchCases<NodeJS.Signals>(['SIGINT', 'SIGTERM', 'SIGHUP'], ['SIGHUP']);
+
+it.each(SIGNALS)('a start that gets %s stops the nodes that it has launched', async (signal) => {
   const start = spawn(process.execPath, [PROGRAM, 'start', '3', '--detach', '--home', home.path], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });

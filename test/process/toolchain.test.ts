@@ -1,16 +1,20 @@
-/** The packed package works with the tools of its users. test/toolchain is their project, copied out of the checkout. */
+/**
+ * The packed package works with the tools of its users. test/toolchain is their project, copied out of the checkout. Only full
+ * searches install its tools from the registry; `npm test` uses the Node and the vitest of the checkout.
+ */
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 import { sharedCluster } from './in-home.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const INSTALL_MS = 300_000;
 const JEST = 'node_modules/.bin/jest';
-const VITEST = 'node_modules/.bin/vitest';
+const VITEST = 'node_modules/vitest/vitest.mjs';
 
 let project = '';
 let tarball = '';
@@ -34,22 +38,31 @@ beforeAll(async () => {
   await cp(join(ROOT, 'test/toolchain'), project, { recursive: true });
   tarball = join(project, (await run(process.execPath, [join(ROOT, 'build/package.mjs')])).match(/\S+\.tgz/)?.[0] ?? '');
   const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--include=dev'];
-  await run('npm', ['ci', ...flags]);
-  await run('npm', ['install', '--no-save', ...flags, tarball]);
+  if (RUNS_FULL_SEARCHES) {
+    await run('npm', ['ci', ...flags]);
+    await run('npm', ['install', '--no-save', ...flags, tarball]);
+  } else {
+    const installed = join(project, 'node_modules/raftkv-tui');
+    await mkdir(installed, { recursive: true });
+    await run('tar', ['-xf', tarball, '--strip-components=1', '-C', installed]);
+    await symlink(join(ROOT, 'node_modules/vitest'), join(project, 'node_modules/vitest'));
+  }
 }, INSTALL_MS);
 afterAll(() => rm(project, { recursive: true, force: true }));
 
 const cluster = sharedCluster({ nodes: 1 });
 
-it('passes publint', async () => {
+const withTools = it.runIf(RUNS_FULL_SEARCHES);
+
+withTools('passes publint', async () => {
   expect(await run(process.execPath, ['node_modules/.bin/publint', '--strict', tarball])).toContain('All good');
 });
 
-it('has the right types for every kind of module resolution', async () => {
+withTools('has the right types for every kind of module resolution', async () => {
   expect(await run(process.execPath, ['node_modules/.bin/attw', tarball])).toContain('No problems found');
 });
 
-it('tells a test that was bundled to leave the package external', async () => {
+withTools('tells a test that was bundled to leave the package external', async () => {
   await writeFile(
     join(project, 'start.mjs'),
     "(await import('raftkv-tui/testing')).startCluster().catch(({ message }) => console.log(message));",
@@ -58,29 +71,31 @@ it('tells a test that was bundled to leave the package external', async () => {
   expect(await run(process.execPath, ['bundled.mjs'])).toContain('leave raftkv-tui external');
 });
 
-describe.each([
-  ['the oldest supported Node', () => join(project, 'node_modules/node/bin/node'), 'v22.12.0'],
-  ['the Node of the checkout', () => process.execPath, process.version],
-])('on %s', (_, node, version) => {
+type Runtime = readonly [name: string, path: () => string, version: string];
+const OLDEST_NODE: Runtime = ['the oldest supported Node', () => join(project, 'node_modules/node/bin/node'), 'v22.12.0'];
+const OWN_NODE: Runtime = ['the Node of the checkout', () => process.execPath, process.version];
+
+type Runner = readonly [name: string, args: readonly string[]];
+const vitestWith = (pool: string): Runner => [`vitest with ${pool}`, [VITEST, 'run', '--pool', pool, 'vitest.test.mjs']];
+const RUNNERS: readonly Runner[] = [
+  ['jest', [JEST, '--runTestsByPath', 'jest.test.js']],
+  ['ts-jest', [JEST, '--preset', 'ts-jest', '--runTestsByPath', 'ts-jest.test.ts']],
+  ['jest with ES modules', ['--experimental-vm-modules', JEST, '--runTestsByPath', 'jest.test.mjs']],
+  ...['forks', 'threads', 'vmForks', 'vmThreads'].map(vitestWith),
+  ['vitest with fake timers from the start', [VITEST, 'run', 'vitest-setup.test.mjs']],
+  ['mocha', ['node_modules/.bin/mocha', 'mocha.test.js']],
+  ['node:test', ['--test', '--test-reporter', 'tap', 'node.test.mjs']],
+];
+
+describe.each(searchCases([OLDEST_NODE, OWN_NODE], [OWN_NODE]))('on %s', (_, node, version) => {
   beforeAll(async () => void expect((await run(node(), ['--version'])).trim()).toBe(version));
 
-  it.each([
-    ['jest', [JEST, '--runTestsByPath', 'jest.test.js']],
-    ['ts-jest', [JEST, '--preset', 'ts-jest', '--runTestsByPath', 'ts-jest.test.ts']],
-    ['jest with ES modules', ['--experimental-vm-modules', JEST, '--runTestsByPath', 'jest.test.mjs']],
-    ...['forks', 'threads', 'vmForks', 'vmThreads'].map((pool): [string, string[]] => [
-      `vitest with ${pool}`,
-      [VITEST, 'run', '--pool', pool, 'vitest.test.mjs'],
-    ]),
-    ['vitest with fake timers from the start', [VITEST, 'run', 'vitest-setup.test.mjs']],
-    ['mocha', ['node_modules/.bin/mocha', 'mocha.test.js']],
-    ['node:test', ['--test', '--test-reporter', 'tap', 'node.test.mjs']],
-  ])('fails over in %s', async (_, args) => {
+  it.each(searchCases(RUNNERS, [vitestWith('vmThreads')]))('fails over in %s', async (_, args) => {
     const output = await run(node(), args, { NODE_OPTIONS: '--require ./loader.cjs' });
     expect(output).toMatch(/Tests:? +1 passed|1 passing|# pass 1/);
   });
 
-  it.each([
+  withTools.each([
     ['esm', 'app.mjs'],
     ['cjs', 'app.cjs'],
   ])('runs a client that esbuild has bundled as %s', async (format, name) => {

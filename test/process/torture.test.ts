@@ -15,6 +15,7 @@ import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/fi
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { parseOperationHistory } from '../support/parse-history.ts';
 import { startRotten } from '../support/rotten-node.ts';
+import { searchSize } from '../support/search-size.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 
@@ -44,8 +45,9 @@ async function torture(args: readonly string[], onProgress: (line: string) => vo
 
 describe('torture', () => {
   it('injects faults into real nodes, checks the history, and saves the evidence', async () => {
+    const seconds = String(searchSize(16, 3));
     const kinds = 'kill-leader,hung-disk,power-loss-all,rot';
-    const { exit, out } = await torture(['--seconds', '16', '--nodes', '3', '--seed', '5', '--faults', kinds, '--json']);
+    const { exit, out } = await torture(['--seconds', seconds, '--nodes', '3', '--seed', '5', '--faults', kinds, '--json']);
     const report = JSON.parse(out);
     expect(report, out).toMatchObject({ verdict: 'kept', exit: 0, nodes: 3, seed: 5, broken: [], failed: [], equalState: true });
     expect(exit).toBe(0);

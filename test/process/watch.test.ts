@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
-import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, testCluster, until } from './in-home.ts';
 
 describe('a watch on three real nodes', () => {
-  it.runIf(RUNS_FULL_SEARCHES)('misses nothing and tells nothing twice while each node is killed and comes back', async () => {
+  it('delivers every event once while each node is killed and restarted', async () => {
     const cluster = await testCluster();
     const [writer, watcher] = [await cluster.client(), await cluster.client()];
     const controller = new AbortController();
@@ -44,7 +43,7 @@ describe('a watch on three real nodes', () => {
     expect(new Set(nodes).size).toBeGreaterThan(1);
   });
 
-  it('tells the past again after a restart of all nodes, and reads it', async () => {
+  it('replays and reads the history after a restart of all nodes', async () => {
     const cluster = await testCluster();
     const first = await cluster.client();
     for (let i = 0; i < 20; i += 1) await first.put('k', String(i));

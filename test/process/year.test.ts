@@ -1,6 +1,6 @@
 /**
- * What happens to a cluster over three machines in a year, in two minutes: members are added, replaced, removed and moved, and the program is
- * upgraded, while clients go on. Both tests run with FULL_SEARCHES=1 only; operate.test.ts makes the same changes without load.
+ * A year in the life of a cluster over three machines: members are added, replaced, removed and moved, and the program is upgraded,
+ * while clients continue. operate.test.ts makes the same changes without load.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,18 +15,21 @@ import { findStateHashMismatches } from '../../src/lab/torture/convergence.ts';
 import { TortureLoad, tortureEpochKeys } from '../../src/lab/torture/load.ts';
 import { OperationRateMeter } from '../../src/lab/torture/meter.ts';
 import { historyLog, recordedClient } from '../../src/lab/torture/recorded-kv.ts';
+import { searchSize } from '../support/search-size.ts';
 import { freshHome, until } from './in-home.ts';
 import { Machines } from './machines.ts';
-import { buildReleasedProgram, isReleaseInHistory } from './released-program.ts';
+import { buildReleasedProgram, canBuildRelease } from './released-program.ts';
 
 const home = freshHome();
 
 const CLIENTS = 8;
+/** A history with fewer successful operations proves too little. */
+const MIN_OPERATIONS = 500;
 const OPERATIONS_PER_SECOND = 200;
 /** Between two acknowledged writes. */
 const LONGEST_GAP_MS = 2_000;
 /** How long the cluster serves between two events. */
-const QUIET_MS = 3_000;
+const QUIET_MS = searchSize(3_000, 500);
 
 it('keeps every write while members are added, removed and moved', async () => {
   const machines = await createThreeMachines(6);
@@ -39,7 +42,7 @@ it('keeps every write while members are added, removed and moved', async () => {
   });
 }, 120_000);
 
-it.skipIf(!isReleaseInHistory())(
+it.runIf(canBuildRelease())(
   'keeps every write through a year that begins with release c33900a',
   async () => {
     const released = await buildReleasedProgram();
@@ -130,6 +133,7 @@ async function underLoad(machines: Machines, year: () => Promise<void>): Promise
   });
   try {
     await year();
+    await until(() => history.filter(({ outcome }) => outcome === 'ok').length > MIN_OPERATIONS || null);
   } finally {
     await load.stop();
   }
@@ -141,7 +145,6 @@ async function underLoad(machines: Machines, year: () => Promise<void>): Promise
   recorder.end();
   const report = checkLinearizability(history);
   expect(report.verdict, renderTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe('linearizable');
-  expect(history.filter(({ outcome }) => outcome === 'ok').length, 'clients did something').toBeGreaterThan(500);
   expect(gap, 'without an acknowledged write').toBeLessThan(LONGEST_GAP_MS);
   await expectEqualStates(machines);
 }

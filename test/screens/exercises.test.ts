@@ -2,6 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { freshHome } from '../process/in-home.ts';
 import { has } from '../support/console-bench.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
+import { searchCases } from '../support/search-size.ts';
 
 const home = freshHome();
 const [UP, DOWN] = ['\x1b[A', '\x1b[B'];
@@ -26,10 +27,10 @@ async function play(screen: PtyScreen, moves: string): Promise<number> {
   return all.length;
 }
 
-describe.each([
-  [80, 24],
-  [120, 40],
-])('at %ix%i', (columns, rows) => {
+const SMALL = [80, 24] as const;
+const LARGE = [120, 40] as const;
+
+describe.each(searchCases<readonly [number, number]>([SMALL, LARGE], [SMALL]))('at %ix%i', (columns, rows) => {
   it('a split vote takes at most 15 keys, from the list of learn to the next leader', async () => {
     const screen = open(['learn'], columns, rows);
     await screen.until(has(' 1 first-election', '12 try-figure-8', 'Which one?'));

@@ -1,4 +1,4 @@
-/** A torture run in the console: real nodes are killed while its block tells of it. */
+/** A torture run in the console: real nodes are killed while the console shows the progress. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ function torture(...args: readonly string[]): PtyScreen {
 const PATIENCE_MS = 60_000;
 
 describe('torture in the console', () => {
-  it.runIf(RUNS_FULL_SEARCHES)('tells how the run goes above the checks, and in the end the verdict', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('shows the progress above the checks, and then the verdict', async () => {
     const shown = torture('--seconds', '15', '--faults', 'kill-leader,transfer');
     await shown.until((text) => /TORTURE epoch \d+: fault/.test(text) && text.includes('CHECKS'));
     await shown.until((text) => /leader changes [1-9]/.test(text) && text.includes('✓ election safety'));
@@ -47,7 +47,7 @@ describe('torture in the console', () => {
     expect(report).toMatchObject({ verdict: 'kept', broken: [], promises: { 'election-safety': expect.any(Number) } });
   });
 
-  it('is ended by q as by Ctrl-C: healed, stopped, and told', async () => {
+  it('stops the nodes and reports partial results on q', async () => {
     const shown = torture('--seconds', '600', '--faults', 'pause', '--keep');
     await shown.until((text) => text.includes('epoch 1: fault'));
     await shown.press('q', (text) => text.includes('end the run'));
