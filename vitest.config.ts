@@ -4,7 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
 
 /** Tests with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
-const TIMED_TESTS = 'test/process/{blind-diagnosis,linearizable,outages,recovery,torture,year}.test.ts';
+const TIMED_TESTS = 'test/process/{blind-diagnosis,outages,recovery,torture,year}.test.ts';
 /** They run a second time in full searches on Linux, with the branches for macOS. */
 const PORTABLE_TESTS = [
   'test/{store/storage/lock,store/storage/node-disk,ops/cluster/processes/processes}.test.ts',
@@ -12,6 +12,11 @@ const PORTABLE_TESTS = [
   'test/process/{readme,slow-start}.test.ts',
 ];
 const NO_LEAKS = './test/support/no-leaks.ts';
+/** Node loads the source itself. Vite's module runner turns each use of an import into a getter call, which costs a quarter more. */
+const NATIVE_MODULES = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ['--import', new URL('test/support/tsx-loader.ts', import.meta.url).href],
+};
 
 /** These take minutes in a full search. */
 const SLOW_FILES = /\/(model|crash-points|install|toolchain|expiring-leases)\.test\.ts$/;
@@ -35,6 +40,7 @@ export default defineConfig({
     projects: [
       {
         test: {
+          ...NATIVE_MODULES,
           name: 'unit',
           // More workers than processors, since some tests wait for timers.
           maxWorkers: availableParallelism() + 1,
@@ -52,6 +58,7 @@ export default defineConfig({
       },
       {
         test: {
+          ...NATIVE_MODULES,
           name: 'process',
           setupFiles: [NO_LEAKS],
           include: ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
@@ -78,7 +85,9 @@ export default defineConfig({
       },
       {
         test: {
+          ...NATIVE_MODULES,
           name: 'timed',
+          isolate: false,
           setupFiles: [NO_LEAKS],
           include: [TIMED_TESTS],
           testTimeout: 90_000,

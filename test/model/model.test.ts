@@ -23,6 +23,8 @@ const CLUSTERS = {
   'two voters stay': { NODES: 2, OLD: 0b11, NEW: 0b11, MORTAL: 0b11, TERMS: 3, ENTRIES: 3, LOSSES: 2 },
 };
 
+type Cluster = keyof typeof CLUSTERS;
+
 async function verify(settings: Readonly<Record<string, number>>): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), 'raftkv-model-'));
   const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
@@ -36,8 +38,8 @@ async function verify(settings: Readonly<Record<string, number>>): Promise<strin
 }
 
 describe.runIf(HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () => {
-  const names = Object.keys(CLUSTERS) as (keyof typeof CLUSTERS)[];
-  it.each(searchCases(names, ['two voters stay']))('has no violation when %s', async (name) => {
+  const names = Object.keys(CLUSTERS) as Cluster[];
+  it.each(searchCases<Cluster>(names, ['two voters stay']))('has no violation when %s', async (name) => {
     const report = await verify(CLUSTERS[name]);
     expect(report).toContain('errors: 0');
     expect(report).not.toMatch(/Search not completed|depth too small|out of memory/);

@@ -10,6 +10,7 @@ import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycl
 import { RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
+import { searchSample } from '../support/search-size.ts';
 import { testCluster } from './in-home.ts';
 
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
@@ -68,7 +69,7 @@ it.each(SEEDS)(
       deadlineMs: () => LIMITS.maxRequestDeadlineMs,
     });
     const calls = METHODS.flatMap((method) =>
-      edges.of(RPC_METHODS[method].params).map((params) => ({ method, params: params as Params })),
+      searchSample(edges.of(RPC_METHODS[method].params), 4).map((params) => ({ method, params: params as Params })),
     );
     // Link faults may delay messages for a minute, so they come last.
     calls.sort((a, b) => Number(a.method === 'fault.set') - Number(b.method === 'fault.set'));

@@ -5,6 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, expect, it } from 'vitest';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, until } from './in-home.ts';
 import { type CommandRun, runCommand } from './run-command.ts';
 
@@ -272,7 +273,7 @@ describe('a cluster on the command line', () => {
   });
 });
 
-describe('the cities', () => {
+describe.runIf(RUNS_FULL_SEARCHES)('the cities', () => {
   it('are all there after two leaders have died', async () => {
     const child = spawn(process.execPath, [join(ROOT, 'bench', 'demo-cities.ts'), '--limit', '4000', '--json'], {
       stdio: ['ignore', 'pipe', 'inherit'],

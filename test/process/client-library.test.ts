@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
+import { searchSize } from '../support/search-size.ts';
 import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -50,11 +51,12 @@ it('finds the cluster on this machine with its urls and its token, and iterates 
 it('applies unawaited puts to one key in their order, also across a failover', async () => {
   const cluster = await testCluster();
   const kv = await cluster.client({ defaultDeadlineMs: 20_000 });
-  const puts = Array.from({ length: 1_000 }, (_, i) => kv.put('progress', String(i + 1)));
+  const count = searchSize(1_000, 300);
+  const puts = Array.from({ length: count }, (_, i) => kv.put('progress', String(i + 1)));
   await puts[100];
   await cluster.fault('kill leader');
   expect((await Promise.all(puts)).map(({ revision }) => revision)).toEqual(puts.map((_, i) => i + 1));
-  expect((await kv.get('progress')).kv?.value).toBe('1000');
+  expect((await kv.get('progress')).kv?.value).toBe(String(count));
 });
 
 it('ends a watch whose cluster is replaced by restore', async () => {

@@ -10,6 +10,7 @@ import { listClusters, removeCluster, startCluster, stopCluster } from '../../sr
 import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
+import { searchCases } from '../support/search-size.ts';
 import { freshHome, type Home } from './in-home.ts';
 
 const home = freshHome();
@@ -34,7 +35,7 @@ async function city(where: Home): Promise<string | undefined> {
   return (await (await where.client()).get('city')).kv?.value;
 }
 
-describe.each(['running', 'stopped'])('a copy of a %s cluster', (state) => {
+describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s cluster', (state) => {
   async function copyCluster(count: number): Promise<void> {
     await startCluster({ home: home.path, count });
     await put(home, 'Oslo');

@@ -21,7 +21,7 @@ async function run(...words: readonly string[]): Promise<{ readonly code: number
 }
 
 describe('a node that comes back with other data than it had', () => {
-  it('is found, serves nobody, and is filled again by one command that keeps what it had', async () => {
+  it('is detected and stops serving, and refill repairs it and keeps its old data', async () => {
     cluster = await testCluster();
     const { dir, file } = await findCluster({ home: cluster.home });
     const client = await cluster.client();
@@ -78,10 +78,7 @@ describe('a node that comes back with other data than it had', () => {
   });
 
   // The bug: where the damaged node led, the other one was filled from its log, still differed, and the command waited in vain.
-  it.each([
-    ['the other one', false],
-    ['itself', true],
-  ])('is filled again, one of two, when the leader is %s', async (_, isDamagedLeader) => {
+  it('is refilled in a cluster of two, but only after the sound node has become the leader', async () => {
     cluster = await testCluster({ nodes: 2 });
     const { dir, file } = await findCluster({ home: cluster.home });
     const client = await cluster.client();
@@ -103,14 +100,12 @@ describe('a node that comes back with other data than it had', () => {
         await run('transfer', id);
         return null;
       });
-    if (isDamagedLeader) {
-      await lead(damaged);
-      const { code, out } = await run('refill', sound, '--yes');
-      expect(code, out).toBe(1);
-      expect(out).toContain(
-        `the data of ${damaged} is damaged. Make ${sound} the leader (transfer ${sound}), then refill ${damaged}.`,
-      );
-    }
+    await lead(damaged);
+    const refused = await run('refill', sound, '--yes');
+    expect(refused.code, refused.out).toBe(1);
+    expect(refused.out).toContain(
+      `the data of ${damaged} is damaged. Make ${sound} the leader (transfer ${sound}), then refill ${damaged}.`,
+    );
     await lead(sound);
     const { code, out } = await run('refill', damaged, '--yes');
     expect(code, out).toBe(0);
@@ -118,7 +113,7 @@ describe('a node that comes back with other data than it had', () => {
     expect(values.map(({ kv }) => kv?.value)).toEqual(['right a', 'right a']);
   });
 
-  it('is not filled again while the others could not go on without it', async () => {
+  it('is not refilled while the other nodes have no quorum', async () => {
     cluster = await testCluster();
     const { dir } = cluster;
     const client = await cluster.client();

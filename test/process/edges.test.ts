@@ -9,6 +9,7 @@ import type { KeyValue } from '../../src/store/kv/commands.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
+import { searchSample } from '../support/search-size.ts';
 import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -69,9 +70,11 @@ it.each(SEEDS)(
     });
     const calls = METHODS.flatMap((method) =>
       // Revocations come late, so that most writes find the lease.
-      edges
-        .of(RPC_METHODS[method].params)
-        .map((params) => ({ method, params: params as Params, order: method === 'lease.revoke' ? 0.9 : random.next() })),
+      searchSample(edges.of(RPC_METHODS[method].params), 10).map((params) => ({
+        method,
+        params: params as Params,
+        order: method === 'lease.revoke' ? 0.9 : random.next(),
+      })),
     ).sort((a, b) => a.order - b.order);
 
     let accepted = 0;

@@ -13,9 +13,11 @@ import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/store/etcd-proto/services.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { searchCases } from '../support/search-size.ts';
 import { testCluster, until } from './in-home.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
+const LEADER_FAULTS = searchCases(['kill', 'pause'], ['kill']);
 const SNAPSHOT_ENTRIES = 5;
 const WRITES_PER_STEP = 3 * SNAPSHOT_ENTRIES;
 /** Longer than the test may take. */
@@ -86,7 +88,7 @@ class Script {
     await until(async () => (await this.#range('job/')).count === 2 || null);
     await this.#write();
 
-    for (const fault of ['kill', 'pause']) {
+    for (const fault of LEADER_FAULTS) {
       const leader = await this.#leader();
       await run(`fault ${fault} ${NODES[leader]}`);
       await this.#write(endpoints.toSpliced(leader, 1));
@@ -230,7 +232,9 @@ it.skipIf(!isEtcdInstalled)(
       oldReads: NODES.map(() => ['first']),
       handover: 'the waiter has the lock',
     });
-    expect(real?.watches.map((each) => each.map(({ length }) => length))).toEqual(NODES.map(() => [5 * WRITES_PER_STEP + 3, 1]));
+    expect(real?.watches.map((each) => each.map(({ length }) => length))).toEqual(
+      NODES.map(() => [(LEADER_FAULTS.length + 3) * WRITES_PER_STEP + 3, 1]),
+    );
   },
   240_000,
 );

@@ -33,15 +33,15 @@ describe('a value of almost 1 MiB', () => {
 const pair = sharedCluster({ nodes: 2, electionMs: 3_000 });
 
 it.each([
-  ['kv.cas', { key: 'a', expect: '', value: '' }],
-  ['kv.txn', { success: [{ type: 'range' }, { type: 'delete', key: 'b' }] }],
-  ['view.read', { revision: 1, start: '' }],
-] as const)('large responses to %s wait for a client that is slow to read', async (method, params) => {
+  ['kv.cas', () => ({ key: 'a', expect: '', value: '' })],
+  ['kv.txn', () => ({ success: [{ type: 'range' }, { type: 'delete', key: 'b' }] })],
+  ['view.read', (revision: number) => ({ revision, start: '' })],
+] as const)('large responses to %s wait for a client that is slow to read', async (method, paramsAt) => {
   const { dir, file } = await findCluster({ home: (await pair()).home });
   using cluster = await RawCluster.open(dir, file.nodes);
   await cluster.call('kv.put', { key: 'a', value: 'x'.repeat(1_000_000) });
   const follower = 1 - cluster.leader;
-  await cluster.call('view.open', {}, follower);
+  const params = paramsAt((await cluster.call('view.open', {}, follower)).revision);
   const responses = Promise.all(Array.from({ length: 30 }, () => cluster.call(method, params, follower)));
   flushQueuedWebSocketFrames();
   // Blocks this process, so that it reads nothing.

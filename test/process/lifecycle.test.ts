@@ -50,7 +50,7 @@ describe('a local cluster', () => {
     expect(kv).toMatchObject({ value: 'Oslo', modRevision: revision });
   });
 
-  it('serves with a majority, and says of the others why they do not run', async () => {
+  it('serves with a majority, and reports why the other nodes do not run', async () => {
     const { dir, file } = await startCluster({ home: home.path, count: 3 });
     await (await home.client()).put('city', 'Oslo');
     await filled();
@@ -86,7 +86,7 @@ describe('a local cluster', () => {
   });
 
   // The bug: when one node could not be spawned, the others went on running without an owner.
-  it('leaves no node behind when no majority can be started, and tells every reason', async () => {
+  it('leaves no node behind when no majority can be started, and reports every reason', async () => {
     const { dir, file } = await createClusterFolder({ home: home.path, count: 3 });
     await mkdir(clusterFilePaths.log(dir, 'n2'), { recursive: true });
     await rm(clusterFilePaths.node(dir, 'n3'), { recursive: true });
@@ -109,7 +109,7 @@ describe('a local cluster', () => {
     }
   });
 
-  it('is found by its data when the program that started it was killed before it could note the processes', async () => {
+  it('is found by its data when the program that started it was killed before it recorded the processes', async () => {
     const { dir, file } = await startCluster({ home: home.path, count: 2 });
     for (const id of ['n1', 'n2']) await rm(clusterFilePaths.process(dir, id));
     await expect(removeCluster({ home: home.path })).rejects.toThrow(/'default' still has running nodes: n1, n2/);
@@ -170,7 +170,7 @@ describe('a local cluster', () => {
     expect(running.every(({ state }) => state === 'up')).toBe(true);
   });
 
-  it('gets back only the nodes that are missing', async () => {
+  it('starts only the nodes that are down', async () => {
     const { dir, file } = await startCluster({ home: home.path, count: 3 });
     const before = await findMemberProcesses(dir, file);
     await killNode(dir, 'n2');
@@ -198,7 +198,7 @@ describe('a local cluster', () => {
     await expect(startCluster({ home: home.path, name: 'fixed', count: 1, basePort: port })).rejects.toThrow(/in use|exited/);
   });
 
-  it('says with the words of its log why a node ended, and leaves nothing running', async () => {
+  it('quotes the log of a node that exits, and leaves nothing running', async () => {
     const { dir, file } = await createClusterFolder({ home: home.path, count: 3 });
     await chmod(clusterFilePaths.token(dir, 'peer'), 0o644);
     await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/n\d exited while the cluster was starting.*peer/s);

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import type { ClusterAction } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, testCluster, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 
@@ -12,7 +13,7 @@ const ADD: ClusterAction = { type: 'add-member', node: null, address: null, out:
 const [N2, N3, N4] = [asNodeId('n2'), asNodeId('n3'), asNodeId('n4')];
 
 describe('a cluster of this machine', () => {
-  it('is followed by an open console while another program changes its members, and so are its faults', async () => {
+  it('updates an open console, and its limits on faults, when another program adds members', async () => {
     const cluster = await testCluster();
     const console = await openLocalCluster('default', { home: cluster.home });
     onTestFinished(() => console.close());
@@ -32,38 +33,42 @@ describe('a cluster of this machine', () => {
   });
 });
 
-it('fills a node that has lost its disk, though no member that its node.json names is left', async () => {
-  const machines = await Machines.create(join(home.path, '.machines'), 6);
-  home.atEnd(() => machines.stopAll());
-  await machines.run('raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod');
-  for (const id of ['n1', 'n2', 'n3']) machines.start(id);
-  await machines.untilVoters('n1', 'n2', 'n3');
-  await machines.run('raftkv-tui put user:42 ann --cluster ./prod');
-  for (const id of ['n4', 'n5']) {
-    await machines.run(`raftkv-tui member add ${id}=host${id.slice(1)}:7000 --cluster ./prod`);
-    machines.start(id);
-    await machines.untilVoters(...ids(Number(id.slice(1))));
-  }
-  for (const id of ['n1', 'n2']) {
-    await machines.run(`raftkv-tui member remove ${id} --cluster ./prod`);
-    await machines.stop(id);
-  }
-  await machines.untilVoters('n3', 'n4', 'n5');
-  await machines.kill('n3');
-  machines.loseDisk('n3');
-  machines.start('n3');
-  await machines.untilVoters('n3', 'n4', 'n5');
-  await machines.stop('n4');
-  // A majority only with the vote of n3. It has another name for the same machine now.
-  const address = machines.addressed('host6:7000').replace('127.0.0.1', 'localhost');
-  expect(await machines.run('raftkv-tui get user:42 --cluster ./prod')).toBe('ann');
-  machines.start('n4');
-  await machines.run(`raftkv-tui member update n3=${address} --cluster ./prod`);
-  await machines.stop('n3');
-  machines.start('n3');
-  await machines.untilVoters('n3', 'n4', 'n5');
-  expect(await machines.run('raftkv-tui member --cluster ./prod')).toContain(`wss://${address}/`);
-}, 120_000);
+it.runIf(RUNS_FULL_SEARCHES)(
+  'refills an empty disk after the other first members have left',
+  async () => {
+    const machines = await Machines.create(join(home.path, '.machines'), 6);
+    home.atEnd(() => machines.stopAll());
+    await machines.run('raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod');
+    for (const id of ['n1', 'n2', 'n3']) machines.start(id);
+    await machines.untilVoters('n1', 'n2', 'n3');
+    await machines.run('raftkv-tui put user:42 ann --cluster ./prod');
+    for (const id of ['n4', 'n5']) {
+      await machines.run(`raftkv-tui member add ${id}=host${id.slice(1)}:7000 --cluster ./prod`);
+      machines.start(id);
+      await machines.untilVoters(...ids(Number(id.slice(1))));
+    }
+    for (const id of ['n1', 'n2']) {
+      await machines.run(`raftkv-tui member remove ${id} --cluster ./prod`);
+      await machines.stop(id);
+    }
+    await machines.untilVoters('n3', 'n4', 'n5');
+    await machines.kill('n3');
+    machines.loseDisk('n3');
+    machines.start('n3');
+    await machines.untilVoters('n3', 'n4', 'n5');
+    await machines.stop('n4');
+    // A majority only with the vote of n3. It has another name for the same machine now.
+    const address = machines.addressed('host6:7000').replace('127.0.0.1', 'localhost');
+    expect(await machines.run('raftkv-tui get user:42 --cluster ./prod')).toBe('ann');
+    machines.start('n4');
+    await machines.run(`raftkv-tui member update n3=${address} --cluster ./prod`);
+    await machines.stop('n3');
+    machines.start('n3');
+    await machines.untilVoters('n3', 'n4', 'n5');
+    expect(await machines.run('raftkv-tui member --cluster ./prod')).toContain(`wss://${address}/`);
+  },
+  120_000,
+);
 
 it('adds members to the one node that was recovered after a majority of the disks was lost', async () => {
   const machines = await Machines.create(join(home.path, '.machines'), 4);

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
+import { searchSize } from '../support/search-size.ts';
 import { ids, testCluster, until } from './in-home.ts';
 
 describe('a watch on three real nodes', () => {
-  it('delivers every event once while each node is killed and restarted', async () => {
+  it('delivers every event once while nodes are killed and restarted', async () => {
     const cluster = await testCluster();
     const [writer, watcher] = [await cluster.client(), await cluster.client()];
     const controller = new AbortController();
@@ -23,7 +24,9 @@ describe('a watch on three real nodes', () => {
         acknowledged.set(revision, String(i));
       }
     })();
-    for (const node of ids(3)) {
+    // The watch must move at least once, so its own node is the first to be killed.
+    const victims = new Set([...nodes, ...ids(3)]);
+    for (const node of [...victims].slice(0, searchSize(3, 1))) {
       const seen = events.length;
       await cluster.fault(`kill ${node}`);
       await until(() => (events.length > seen + 100 ? true : null));

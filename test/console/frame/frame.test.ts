@@ -24,6 +24,7 @@ import {
   withNode,
 } from '../../support/fake-picture.ts';
 import { HOSTILE, SCENE_TERMS, sceneStatus } from '../../support/fake-scene.ts';
+import { searchSize } from '../../support/search-size.ts';
 
 const sizes = fc.record({ columns: fc.integer({ min: 40, max: 220 }), rows: fc.integer({ min: 10, max: 70 }) });
 const anySize = fc.record({ columns: fc.integer({ min: 1, max: 220 }), rows: fc.integer({ min: 1, max: 70 }) });
@@ -92,14 +93,14 @@ describe('the frame', { timeout: 30_000 }, () => {
         const { state } = press(filled(consoleState(size), HOSTILE), [key, ...over]);
         check(state);
       }),
-      { numRuns: 200 },
+      { numRuns: searchSize(200) },
     );
   });
 
   it('fits sizes that are too small for anything', () => {
     fc.assert(
       fc.property(anySize, view, (size, key) => void check(press(consoleState(size), [key]).state)),
-      { numRuns: 200 },
+      { numRuns: searchSize(200) },
     );
   });
 
@@ -109,7 +110,7 @@ describe('the frame', { timeout: 30_000 }, () => {
         const status = { ...fakeClusterStatus(count, [1, 1, 2]), ...(led ? {} : { leader: null }) };
         check(press(consoleState(size, status), [key]).state, ASCII_GLYPHS);
       }),
-      { numRuns: 200 },
+      { numRuns: searchSize(200) },
     );
   });
 
@@ -153,7 +154,7 @@ describe('the frame', { timeout: 30_000 }, () => {
         check(state);
         check(send(state, { type: 'resize', size: after }).state);
       }),
-      { numRuns: 200 },
+      { numRuns: searchSize(200) },
     );
   });
 
@@ -171,7 +172,7 @@ describe('the frame', { timeout: 30_000 }, () => {
             expect(unsafe.test(line), JSON.stringify(line)).toBe(false);
         },
       ),
-      { numRuns: 100 },
+      { numRuns: searchSize(100) },
     );
   });
 

@@ -5,8 +5,11 @@ import { describe, expect, it } from 'vitest';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, replaceExpectedOutputs, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { searchSample } from '../../support/search-size.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../../scenarios');
+const FILES = readdirSync(FOLDER).filter((file) => file.endsWith('.txt'));
+const RESEEDED = searchSample(FILES, 10);
 const OTHER_SEED = 2;
 const update = process.env['UPDATE_GOLDENS'] === '1';
 
@@ -17,7 +20,7 @@ async function expectTheSame(script: ScenarioScript): Promise<void> {
 }
 
 describe('a bundled scenario', () => {
-  for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.txt'))) {
+  for (const name of FILES) {
     it(name, async () => {
       const file = join(FOLDER, name);
       const text = readFileSync(file, 'utf8');
@@ -27,7 +30,7 @@ describe('a bundled scenario', () => {
         update,
       });
       expect(failure?.message).toBeUndefined();
-      if (!update) await expectTheSame(script);
+      if (!update && RESEEDED.includes(name)) await expectTheSame(script);
       if (update) writeFileSync(file, replaceExpectedOutputs(script, text, outputs));
     });
   }

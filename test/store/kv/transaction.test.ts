@@ -18,6 +18,7 @@ import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
 import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
+import { searchSize } from '../../support/search-size.ts';
 import { EtcdModel } from './etcd-model.ts';
 import { fewKeys } from './text-arbitraries.ts';
 
@@ -152,7 +153,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
         for (const each of queries) expect(machine.range(each)).toEqual(model.range(each, model.revision));
         expect(machine.hash()).toBe(machine.recomputedHash());
       }),
-      { numRuns: 500 },
+      { numRuns: searchSize(500) },
     );
   });
 
@@ -189,7 +190,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
         const all = [...made].filter(([at]) => at > history.compactedBelow).flatMap(([, each]) => each);
         expect(listed).toEqual(all.map((change) => [getChangedKey(change), change.origin]).reverse());
       }),
-      { numRuns: 400 },
+      { numRuns: searchSize(400) },
     );
   });
 
@@ -209,7 +210,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
           );
         }
       }),
-      { numRuns: 300 },
+      { numRuns: searchSize(300) },
     );
   });
 
@@ -240,7 +241,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
         };
         expect(bytes(copy)).toEqual(bytes(pair.machine));
       }),
-      { numRuns: 300 },
+      { numRuns: searchSize(300) },
     );
   });
 });
