@@ -1,6 +1,7 @@
 /** The text between `<!-- NAME -->` and `<!-- /NAME -->` in the manual comes from the source. `npm run docs` writes it. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { FIXED_ACTIONS, keyLabel } from '../../src/console/input/keymap.ts';
 import { DEFAULT_KEYMAP, VIEWS } from '../../src/console/panes/all.ts';
@@ -9,7 +10,9 @@ import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
 import { commandIndex, commandSections, globalFlagTable } from './command-reference.ts';
 import { code, table } from './markdown.ts';
+import { MANUAL_PAGES, readPage } from './pages.ts';
 import { renderProtocolMarkdown } from './protocol-markdown.ts';
+import { goldenScreen } from './screens.ts';
 import { settingsTable } from './settings-reference.ts';
 
 function keyTable(): string {
@@ -52,7 +55,17 @@ const conditionTable = (): string =>
     SCENARIO_CONDITION_HELP.map(([form, meaning]) => [code(form), meaning]),
   );
 
-const PARTS: readonly (readonly [page: string, name: string, generate: () => string])[] = [
+type Part = readonly [page: string, name: string, generate: () => string];
+
+const screensOf = (page: string): readonly Part[] =>
+  [...readPage(page).matchAll(/<!-- screen (\S+) -->/g)].map(([, name = '']) => [
+    relative('docs', page),
+    `screen ${name}`,
+    () => goldenScreen(name),
+  ]);
+
+const PARTS: readonly Part[] = [
+  ...MANUAL_PAGES.flatMap(screensOf),
   ['reference/commands.md', 'index', commandIndex],
   ['reference/commands.md', 'flags', globalFlagTable],
   ['reference/commands.md', 'commands', commandSections],
@@ -60,8 +73,8 @@ const PARTS: readonly (readonly [page: string, name: string, generate: () => str
   ['guides/lessons.md', 'lessons', lessonTable],
   ['reference/node-json.md', 'settings', settingsTable],
   ['reference/protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
-  ['guides/scenarios.md', 'verbs', verbTable],
-  ['guides/scenarios.md', 'conditions', conditionTable],
+  ['reference/scenarios.md', 'verbs', verbTable],
+  ['reference/scenarios.md', 'conditions', conditionTable],
 ];
 
 it.each(PARTS)('docs/%s has the current %s', (page, name, generate) => {

@@ -1,20 +1,22 @@
 /** What the pages of the manual name exists: files, other pages, commands and flags. */
-import { existsSync, globSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { existsSync, globSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from '../../bench/benchmarks.ts';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
+import { buildFaultMenu } from '../../src/console/panes/fault-menu/items.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import { fakeClusterStatus, fakeIds } from '../support/fake-picture.ts';
 import { anchorOf } from './markdown.ts';
+import { MANUAL_PAGES, ROOT, readPage as read } from './pages.ts';
 
-const ROOT = resolve(import.meta.dirname, '../..');
-const PAGES = ['CONTRIBUTING.md', 'README.md', 'README.zh-CN.md', ...globSync('docs/**/*.md', { cwd: ROOT })];
+const PAGES = ['CONTRIBUTING.md', 'README.md', 'README.zh-CN.md', ...MANUAL_PAGES];
+const FAULT_CAPABILITIES = ['process-faults', 'link-faults', 'node-faults', 'power-loss'] as const;
 /** Paths on a page start at the root of the repository or at src/. */
 const BASES = ['', 'src'];
 
-const read = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
 const found = (text: string, pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map((match) => match[1] ?? '');
 
 /** Without examples: a log may look like a link. */
@@ -51,12 +53,12 @@ it('shows only commands and flags that exist', () => {
   const specs = listAvailableCommands('argv', null);
   const mistakes = (line: string): readonly string[] => {
     const spec = specs.find((each) => `${line} `.startsWith(`${argvName(each)} `));
-    if (spec === undefined) return /^(fault|help)$/.test(line) ? [] : [line];
+    if (spec === undefined) return /^(fault|help( .*)?)$/.test(line) ? [] : [line];
     const known = listFlags({ ...GLOBAL_FLAGS, ...spec.flags }).map(({ name }) => name);
     const [own = ''] = line.replace(/'.*'/, '').split(' -- ');
     return found(own, / --([a-z-]+)/g).flatMap((name) => (['help', ...known].includes(name) ? [] : `${line}: --${name}`));
   };
-  const lines = PAGES.flatMap((page) => found(read(page), /(?:^|`|npx |\$\(|[|&] )raftkv-tui ([a-z][^`#|&)\n]*)/gm));
+  const lines = PAGES.flatMap((page) => found(read(page), /(?:^|`|npx |\$\(|[|&$] )raftkv-tui ([a-z][^`#|&)\n]*)/gm));
   expect(lines.length).toBeGreaterThan(100);
   expect(lines.flatMap((line) => mistakes(line.trim()))).toEqual([]);
 });
@@ -68,8 +70,23 @@ it('shows only npm scripts and benchmarks that exist', () => {
   expect(benchmarks.filter((name) => !BENCHMARKS.has(name))).toEqual([]);
 });
 
-it('links to every page from the README', () => {
-  expect(globSync('docs/*/[a-z]*.md', { cwd: ROOT }).filter((page) => !read('README.md').includes(`](${page}`))).toEqual([]);
+it('links to every page from the index', () => {
+  const linked = found(read('docs/README.md'), /\]\(([^)#]+)/g).map((link) => join('docs', link));
+  const isListed = (page: string): boolean =>
+    page === 'docs/README.md' || linked.includes(page) || linked.includes(dirname(page));
+  expect(MANUAL_PAGES.filter((page) => !isListed(page))).toEqual([]);
+});
+
+it('lists every fault in the guide, with its key in the menu', () => {
+  const rows = [...read('docs/guides/faults.md').matchAll(/^\| (?:`(.)` )?\| `(\S+)/gm)].map(([, key, verb]) => ({ key, verb }));
+  const state = { status: fakeClusterStatus(5), capabilities: new Set(FAULT_CAPABILITIES) };
+  const items = [fakeIds(1), fakeIds(2)]
+    .flatMap((nodes) => buildFaultMenu(state, nodes))
+    .filter(({ group }) => group !== 'cluster');
+  expect(items.length).toBeGreaterThan(15);
+  for (const { key, line } of items) expect(rows).toContainEqual({ key, verb: line.split(' ')[0] });
+  const verbs = found(listAvailableCommands('argv', null).map(argvName).join('\n'), /^fault (?!heal|undo|ls)(.*)$/gm);
+  expect(new Set(rows.map(({ verb }) => verb))).toEqual(new Set(verbs));
 });
 
 it('names commits only in the table of stored formats', () => {
@@ -79,7 +96,7 @@ it('names commits only in the table of stored formats', () => {
 
 it('has the same code, figures and links in the Chinese README', () => {
   const facts = (page: string): unknown => ({
-    blocks: found(read(page), /```\w+\n(.*?)```/gs).map((block) => block.replace(/ +#.*/g, '')),
+    blocks: found(read(page), /```\w[^\n]*\n(.*?)```/gs).map((block) => block.replace(/ +#.*/g, '')),
     code: found(prose(page), /`([^`]+)`/g),
     figures: found(prose(page), /(\d+(?:[.,]\d+)*)/g),
     links: found(prose(page), /\]\((?!README)([^)]+)\)/g),

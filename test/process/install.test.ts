@@ -1,4 +1,4 @@
-/** The README's ways to install, each into an empty prefix. A git URL installs the last commit. */
+/** The manual's ways to install, each into an empty prefix. A git URL installs the last commit. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
@@ -7,9 +7,10 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { readProgramVersion } from '../../src/base/text/program-version.ts';
+import { ROOT, readPage } from '../docs/pages.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
-import { expectReadmeSession, ROOT, readmeCommands } from './readme-commands.ts';
+import { expectExamples } from './run-examples.ts';
 
 const home = freshHome();
 const prefix = (): string => join(home.path, '.prefix');
@@ -23,34 +24,37 @@ async function shell(line: string): Promise<{ readonly stdout: string; readonly 
   return run('sh', ['-c', line], { cwd: home.path, env });
 }
 
-async function installLine(word: string): Promise<string> {
-  const line = (await readmeCommands('Install')).find((each) => each.includes(word)) ?? expect.fail(`no line with ${word}`);
+function installLine(word: string): string {
+  const line =
+    readPage('docs/start/install.md')
+      .split('\n')
+      .find((each) => each.includes('npm install --global') && each.includes(word)) ?? expect.fail(`no line with ${word}`);
   return line.replace(/^.*&& | +#.*$/g, '');
 }
 
 it('installs from the tarball, with the manual and without a warning', async () => {
   await run(process.execPath, [join(ROOT, 'build/package.mjs'), home.path]);
-  const { stderr } = await shell(await installLine('.tgz'));
+  const { stderr } = await shell(installLine('.tgz'));
   expect(stderr).not.toContain('install-scripts');
   const [, manual = ''] = /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];
   expect(manual).toContain(prefix());
   const internals = ['architecture.md', 'decisions', 'internals'];
   expect(await readdir(manual)).toEqual((await readdir(join(ROOT, 'docs'))).filter((name) => !internals.includes(name)));
-  await expectReadmeSession(join(prefix(), 'bin'), home.path);
+  await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
 });
 
 // npm installs the tools from its registry and builds the program, which takes minutes.
 describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL', () => {
-  const gitLine = async (): Promise<string> => (await installLine('git+')).replace(/git\+\S+/, `'git+${pathToFileURL(ROOT)}'`);
+  const gitLine = (): string => installLine('git+').replace(/git\+\S+/, `'git+${pathToFileURL(ROOT)}'`);
 
   it('installs', { timeout: 600_000 }, async () => {
-    await shell(await gitLine());
+    await shell(gitLine());
     expect((await shell(`'${prefix()}/bin/raftkv-tui' --version`)).stdout).toBe(`${readProgramVersion()}\n`);
-    await expectReadmeSession(join(prefix(), 'bin'), home.path);
+    await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
   });
 
   it('without --install-links fails, names that flag and leaves no link', async () => {
-    const failure = shell((await gitLine()).replace(' --install-links', ''));
+    const failure = shell(gitLine().replace(' --install-links', ''));
     await expect(failure).rejects.toMatchObject({ stderr: expect.stringContaining('npm install --global --install-links git+') });
     expect(await readdir(join(prefix(), 'lib/node_modules')).catch(() => [])).toEqual([]);
   });

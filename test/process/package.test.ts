@@ -51,11 +51,11 @@ describe('the installed package', () => {
     expect(await raftkv('get', 'greeting')).toBe('hello');
   });
 
-  it.each(['README.md', 'docs/guides/client.md'])('runs the first program of %s as printed', async (page) => {
-    const [, program = ''] = (await readFile(join(ROOT, page), 'utf8')).match(/```js\n(.*?)```/s) ?? [];
+  it('runs the first program of the guide to the client as printed', async () => {
+    const [, program = ''] = (await readFile(join(ROOT, 'docs/guides/client.md'), 'utf8')).match(/```js.*?\n(.*?)```/s) ?? [];
     expect(program).toContain("from 'raftkv-tui/client'");
     await writeFile(join(folder, 'printed.js'), program);
-    expect(await node('printed.js')).toMatch(/value: '(ann|hello)'/);
+    expect(await node('printed.js')).toContain("value: 'hello'");
   });
 
   it('has types that stand alone and name all that a program must name', async () => {

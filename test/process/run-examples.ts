@@ -1,0 +1,89 @@
+/** Runs the examples of a page as a reader would: in one shell, in an empty folder, with the program on the PATH. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { expect, onTestFinished } from 'vitest';
+import { type ExampleCommand, isAsShown, parseExamples } from '../docs/examples.ts';
+import { ROOT, readPage } from '../docs/pages.ts';
+
+/** These describe a cluster that may still be settling, so they are repeated until they print what the page shows. */
+const REPORTS = /^raftkv-tui (?:status|why|doctor)\b/;
+const SETTLE_MS = 15_000;
+
+interface Result {
+  readonly printed: string;
+  readonly exitCode: number;
+}
+
+interface Shell {
+  readonly cwd: string;
+  run(line: string): Promise<Result>;
+}
+
+async function openShell(home: string, program: string): Promise<Shell> {
+  const folder = await mkdtemp(join(tmpdir(), 'raftkv-examples-'));
+  const [bin, modules, cwd, outputFile] = [
+    join(folder, 'bin'),
+    join(folder, 'node_modules'),
+    join(folder, 'work'),
+    join(folder, 'output'),
+  ];
+  for (const path of [bin, modules, cwd]) await mkdir(path);
+  await symlink(program, join(bin, 'raftkv-tui'));
+  await symlink(join(await realpath(program), '../..'), join(modules, 'raftkv-tui'));
+  const env = {
+    ...process.env,
+    PATH: [bin, dirname(process.execPath), process.env['PATH']].join(delimiter),
+    RAFTKV_HOME: home,
+    XDG_CONFIG_HOME: join(folder, 'config'),
+    XDG_STATE_HOME: join(folder, 'state'),
+    NO_COLOR: '1',
+    FORCE_COLOR: undefined,
+    LC_ALL: 'C',
+  };
+  const bash = spawn('bash', [], { cwd, env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const exited = once(bash, 'exit');
+  onTestFinished(async () => {
+    bash.kill();
+    await exited;
+    await rm(folder, { recursive: true, force: true });
+  });
+  const exitCodes = createInterface(bash.stdout)[Symbol.asyncIterator]();
+  return {
+    cwd,
+    async run(line) {
+      // The output goes to a file, because a process that stays in the background would keep a pipe open.
+      bash.stdin.write(`{ ${line}\n} >'${outputFile}' 2>&1 </dev/null; echo $?\n`);
+      const exitCode = Number((await exitCodes.next()).value);
+      return { exitCode, printed: await readFile(outputFile, 'utf8') };
+    },
+  };
+}
+
+/** Resolves with a description of the difference from the page, or with null. */
+async function findMismatch(shell: Shell, command: ExampleCommand): Promise<string | null> {
+  const deadline = performance.now() + SETTLE_MS;
+  for (;;) {
+    const { printed, exitCode } = await shell.run(command.line);
+    if (exitCode === command.exitCode && isAsShown(printed, command)) return null;
+    if (!REPORTS.test(command.line) || performance.now() > deadline)
+      return `$ ${command.line}\nshown:\n${command.output.join('\n')}\nprinted, with exit code ${exitCode}:\n${printed}`;
+  }
+}
+
+/** `home` is the RAFTKV_HOME of the commands. `program` is the built program unless an installed one is given. */
+export async function expectExamples(page: string, home: string, program = join(ROOT, 'bin/raftkv-tui.js')): Promise<void> {
+  const examples = parseExamples(readPage(page));
+  expect(examples, `the examples of ${page}`).not.toEqual([]);
+  const shell = await openShell(home, program);
+  const mismatches: (string | null)[] = [];
+  for (const example of examples) {
+    if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
+    else mismatches.push(await findMismatch(shell, example));
+  }
+  const report = mismatches.filter((mismatch) => mismatch !== null).join('\n\n');
+  if (report !== '') expect.fail(`${page} does not show what its commands print.\n\n${report}`);
+}
