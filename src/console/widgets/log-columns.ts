@@ -1,4 +1,5 @@
 /** Divides the logs into columns: stretches in which no node's log changes, and single entries at the end or the cursor. Pure. */
+import { clamp } from '../../base/numbers.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
@@ -62,7 +63,7 @@ export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan)
     if (sumOf(withEntries(end, cap)) <= width) return withEntries(end, cap);
   // All single entries have one width, so that they keep their places as the log grows.
   const longest = Math.max(...(tip === null ? [0, 1, 2, 3] : []).map((back) => plan.wanted(Math.max(1, (cursor ?? end) - back))));
-  const cap = Math.min(width < 100 ? 16 : 24, Math.max(12, 4 * Math.ceil(longest / 4)));
+  const cap = clamp(4 * Math.ceil(longest / 4), 12, width < 100 ? 16 : 24);
   const fixed = (count: number): readonly LogColumn[] =>
     withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));
   let count = tip === null ? Math.max(1, Math.floor(width / 2 / cap)) : 0;

@@ -1,7 +1,9 @@
 /** One virtual cluster on which moves are played, with its trace and its events. It only goes forward. */
+
 import { InvariantViolation } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { clamp } from '../../base/numbers.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { MessageLog } from '../../ops/cluster/trace/message-log.ts';
@@ -93,7 +95,7 @@ export class DebugRun {
    */
   async play(move: Move, budgetMs = Number.POSITIVE_INFINITY): Promise<boolean> {
     const dueMs = move === STEP ? LONGEST_STEP_MS : move.waitMs;
-    const waitMs = Math.max(this.waitedMs, Math.min(dueMs, budgetMs));
+    const waitMs = clamp(dueMs, this.waitedMs, budgetMs);
     this.hasNews = false;
     this.summary = null;
     try {

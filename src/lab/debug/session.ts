@@ -1,7 +1,9 @@
 /** Executes the user's requests on a timeline, one after the other, and lets its time run. */
+
 import { writeFile } from 'node:fs/promises';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { clamp } from '../../base/numbers.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDebugger, DebuggerRequest, DebuggerStatus, SentCommandResult } from '../../ops/cluster/trace/debugger.ts';
@@ -365,7 +367,7 @@ export class DebugSession implements ClusterDebugger {
     );
     if (hasGoalChanged()) return this.#pause();
     const readingMs = run.narration === narration ? 0 : (run.narration ?? '').length * READING_MS_PER_CHARACTER;
-    this.#runAfter(hasStopped ? Math.max(readingMs, Math.min(LONGEST_DWELL_MS, DWELL_MS / this.#speed)) : TICK_MS);
+    this.#runAfter(hasStopped ? clamp(DWELL_MS / this.#speed, readingMs, LONGEST_DWELL_MS) : TICK_MS);
   }
 
   #publish(): void {

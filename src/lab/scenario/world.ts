@@ -2,6 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { clamp } from '../../base/numbers.ts';
 import { type Call, routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { Flight, FlightVerb } from '../../ops/cluster/trace/debugger.ts';
@@ -57,6 +58,6 @@ export function directParams(method: RpcMethodName, params: unknown, deadlineMs:
   return {
     forward: false,
     ...(params as object),
-    deadlineMs: Math.min(Math.max(1, Math.ceil(deadlineMs)), LIMITS.maxRequestDeadlineMs),
+    deadlineMs: clamp(Math.ceil(deadlineMs), 1, LIMITS.maxRequestDeadlineMs),
   };
 }

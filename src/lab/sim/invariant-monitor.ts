@@ -101,7 +101,7 @@ export class SimInvariantMonitor {
       'entries are on the disk before they are acknowledged',
       () => ({
         id,
-        told: acknowledged,
+        acknowledged,
         hardState,
         recovered: lastIndex,
       }),

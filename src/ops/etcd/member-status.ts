@@ -1,5 +1,7 @@
 /** Converts the replies of an etcd member to the status that the console shows. Pure functions. */
+
 import { asLogIndex, asMillis, asRevision, asTerm, type NodeId } from '../../base/brand.ts';
+import { clamp } from '../../base/numbers.ts';
 import type { StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
 import type { PeerReplicationMode, PeerReplicationStatus, RaftRole } from '../../store/raft/messages.ts';
 import type { PeerConnectionStatus } from '../../store/replica/ports.ts';
@@ -107,7 +109,7 @@ function raftPartOf(
       votedFor: named(raft.vote),
       leader: named(raft.lead),
       commitIndex: asLogIndex(raft.commit),
-      appliedIndex: asLogIndex(Math.max(0, Math.min(raft.applied, raft.commit - backlog))),
+      appliedIndex: asLogIndex(clamp(raft.commit - backlog, 0, raft.applied)),
       lastIndex: asLogIndex(isLeading ? Math.max(raft.commit, ...sent) : raft.commit),
       durableIndex: asLogIndex(own?.match ?? raft.commit),
       peers: isLeading ? peersOf(raft, byHex) : [],
@@ -171,7 +173,7 @@ function syncOf({ earlierMetrics, metrics }: EtcdMemberNewestReplies): MemberSta
 }
 
 export function getEtcdMemberDatabaseSize({ metrics, status }: EtcdMemberNewestReplies): EtcdDatabaseSize | undefined {
-  // The status has the quota from etcd 3.6 on. A value of 0 or less means that there is none, or that it is not told.
+  // The status has the quota from etcd 3.6 on. A value of 0 or less means that there is none, or that it is not reported.
   const quotaBytes = [Number(status?.dbSizeQuota), Number(metrics?.quotaBytes)].find((bytes) => bytes > 0) ?? null;
   if (status !== null) return { usedBytes: Number(status.dbSizeInUse), allocatedBytes: Number(status.dbSize), quotaBytes };
   if (metrics === null) return undefined;

@@ -1,5 +1,6 @@
 /** The Events view: what has happened, the newest last. */
 
+import { clamp } from '../../../base/numbers.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { COPY, FILTER, followKey, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
@@ -97,7 +98,7 @@ function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly
 const renderList = memoize(
   [],
   (_, all: readonly EventRow[], cursor: number, width: number, height: number, glyphs: Glyphs): readonly Row[] => {
-    const first = Math.max(0, Math.min(all.length - height, cursor - (height >> 1)));
+    const first = clamp(cursor - (height >> 1), 0, all.length - height);
     const shown = all.slice(first, first + height);
     const blocks = shown.map((event, i) => {
       const rows = renderEvent(event, { shown, width, wraps: true, hasDetails: true }, glyphs);
@@ -107,7 +108,7 @@ const renderList = memoize(
       );
     });
     const [rows, above] = [blocks.flat(), blocks.slice(0, cursor - first).flat().length];
-    const top = Math.max(0, Math.min(rows.length - height, above - ((height - 1) >> 1)));
+    const top = clamp(above - ((height - 1) >> 1), 0, rows.length - height);
     return rows.slice(top, top + height);
   },
 );

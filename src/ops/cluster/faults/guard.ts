@@ -4,7 +4,9 @@
  *
  * The process only waits; other modules are loaded when there is something to clean up.
  */
+
 import { watch } from 'node:fs';
+import { clamp } from '../../../base/numbers.ts';
 import { GUARD_KEEP_NODES, GUARD_RELEASE } from './guard-messages.ts';
 
 export interface ClusterCleanupGuardOptions {
@@ -58,7 +60,7 @@ function timeOrChange(dir: string, at: number, isActive: () => Promise<boolean>)
       watcher.close();
       resolve();
     };
-    const timer = setTimeout(end, Math.min(Math.max(0, at - Date.now()), LONGEST_TIMER_MS));
+    const timer = setTimeout(end, clamp(at - Date.now(), 0, LONGEST_TIMER_MS));
     const watcher = watch(dir, (_event, name) => {
       if (name === 'faults.json' || name === null) void isActive().then((active) => active || end());
     });

@@ -2,9 +2,11 @@
  * Serves etcd's methods over gRPC, directly on Node's HTTP/2. @grpc/grpc-js hides the session, whose limits on open and on
  * cancelled streams would break programs that work with etcd. Messages are decoded only after their admission.
  */
+
 import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { LIMITS } from '../../../base/limits.ts';
+import { clamp } from '../../../base/numbers.ts';
 import { grpcMethod, METHOD_NAMES, type MethodName, type RequestOf } from '../../etcd-proto/services.ts';
 import { noteClientWork } from '../long-turn.ts';
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
@@ -135,7 +137,7 @@ export class GrpcServer {
 const isStream = (method: MethodName | undefined): method is StreamMethod => method === 'Watch' || method === 'LeaseKeepAlive';
 
 function contextOf({ headers, timeoutMs }: GrpcCall, connection: EtcdConnection): Call {
-  const deadlineMs = Math.max(1, Math.min(LIMITS.requestDeadlineMs, Math.ceil(timeoutMs)));
+  const deadlineMs = clamp(Math.ceil(timeoutMs), 1, LIMITS.requestDeadlineMs);
   // Node joins the values of a repeated header with commas.
   const first = (name: string): string | undefined => headers[name]?.toString().split(',', 1)[0];
   const caller = connection.login(first('token') ?? first('authorization'));

@@ -1,7 +1,9 @@
 /** Writes and reads snapshot files frame by frame, so that the node can serve calls meanwhile. */
+
 import { createHash } from 'node:crypto';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { clamp } from '../../../base/numbers.ts';
 import type { KvStateMachine } from '../../kv/machine.ts';
 import type { ClientSessionLimits } from '../../kv/sessions.ts';
 import { type SnapshotChunkSource, SnapshotRestorer } from '../../kv/snapshot.ts';
@@ -176,7 +178,7 @@ class SnapshotReading {
   }
 
   #readFrom(at: number, done: ErrorFirstResultCallback<LoadedSnapshot>): void {
-    const count = Math.min(READ_BYTES, Math.max(FIRST_BYTES, at));
+    const count = clamp(at, FIRST_BYTES, READ_BYTES);
     const [last, other] = this.#rooms;
     const room = last.length < count ? Buffer.allocUnsafeSlow(count) : last;
     this.#rooms = [other, room];
