@@ -9,6 +9,7 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
+import { runCommand } from './run-command.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../dist/cli/main.js');
 const KEYS = 120;
@@ -79,7 +80,10 @@ describe('a single node whose log was damaged', () => {
     const refusal = await cluster.start().catch((error: Error) => error.message);
     expect(refusal).toContain(file);
     expect(refusal).toMatch(/at byte \d+: .* index \d+ in term \d+/);
-    expect(refusal).toContain('--accept-data-loss');
+    expect(refusal).toContain('raftkv-tui node --config FILE --accept-data-loss');
+    const { out } = await runCommand(['doctor'], { RAFTKV_HOME: cluster.home });
+    expect(out).toContain('quarantine/');
+    expect(out).toContain(`raftkv-tui node --config ${clusterFilePaths.config(dir, n1)} --accept-data-loss`);
 
     const node = spawn(process.execPath, [PROGRAM, 'node', '--config', clusterFilePaths.config(dir, n1), '--accept-data-loss'], {
       stdio: ['ignore', 'ignore', 'pipe'],

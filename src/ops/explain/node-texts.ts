@@ -29,7 +29,8 @@ export function shortageKind({ detail }: NonNullable<MemberStatus['shortage']>):
   return detail.includes('quota') ? 'quota' : 'memory';
 }
 
-export function exitCause(exitReason: string): 'read-only' | 'disk-full' | 'port-in-use' | null {
+export function exitCause(exitReason: string): 'read-only' | 'disk-full' | 'port-in-use' | 'damaged' | null {
+  if (exitReason.includes('--accept-data-loss')) return 'damaged';
   if (/\b(?:EROFS|EACCES|EPERM)\b/.test(exitReason)) return 'read-only';
   if (/\b(?:ENOSPC|EDQUOT)\b/.test(exitReason)) return 'disk-full';
   return /\bEADDRINUSE\b/.test(exitReason) ? 'port-in-use' : null;

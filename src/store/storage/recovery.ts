@@ -142,7 +142,7 @@ function withoutGap(
   const reaches = snapshots.newest?.snapshot.last.index ?? 0;
   if (scanned instanceof StorageError || scanned.offset.index <= reaches) return scanned;
   if (scanned.damage !== null) return unreadableLogScan(scanned.damage);
-  const detail = `the log begins after index ${scanned.offset.index}, and no snapshot stands for all that is before`;
+  const detail = `the log begins after index ${scanned.offset.index}, and no snapshot covers the earlier entries`;
   const file = segments[0]?.file ?? walDir;
   return unreadableLogScan(snapshots.damage ?? new StorageError({ kind: 'corrupt', file, offset: null, detail }));
 }

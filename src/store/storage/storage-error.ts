@@ -3,16 +3,16 @@ import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 /** Errors of a node's disk or of its data files. The message names the file and the next step. */
 export type StorageErrorKind = 'corrupt' | 'suspect' | 'vote' | 'version' | 'full' | 'io' | 'locked' | 'foreign';
 
-const WAY_OUT =
-  'restore the directory from a backup, or start the node once with --accept-data-loss: its log then ends before this place, and the rest is kept in quarantine/.';
+const LAST_RESORT =
+  'Restore a backup, or run `raftkv-tui node --config FILE --accept-data-loss` once, where FILE is its node.json. The log then ends before the damage, and the later entries are moved to quarantine/.';
 
 const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
-  corrupt: `Nothing was changed, and no other node can give this one back what it lost: ${WAY_OUT}`,
-  suspect: `Nothing was changed. It is unknown whether these bytes were ever acknowledged: ${WAY_OUT}`,
-  vote: 'Nothing was changed. Restore the directory from a backup of exactly this state: with an older one, this node could vote twice in one term. Only a single-node cluster may start with --accept-data-loss instead.',
+  corrupt: `Nothing was changed, and no other node has the lost entries. ${LAST_RESORT}`,
+  suspect: `Nothing was changed. It is unknown whether these bytes were ever acknowledged. ${LAST_RESORT}`,
+  vote: 'Nothing was changed. Restore the directory from a backup of exactly this state: with an older one, this node could vote twice in one term. Only a single-node cluster may use `raftkv-tui node --config FILE --accept-data-loss` instead.',
   version: 'Start the node with the version of this program that wrote it.',
-  full: 'Free some space, then start the node again: what it acknowledged is kept.',
-  io: 'Look at the disk and the rights of the directory, then start the node again: it reads everything back before it answers.',
+  full: 'Free some space, then start the node again. No acknowledged write is lost.',
+  io: 'Check the disk and the permissions of the directory, then start the node again. It verifies its data before it serves.',
   locked: 'Stop the other process first, or use another directory.',
   foreign: 'Point the node at its own directory.',
 };

@@ -185,7 +185,7 @@ describe('a start', () => {
     const alone = open(next.copy(), true);
     expect(alone).toMatchObject({
       kind: 'corrupt',
-      message: expect.stringContaining('no snapshot stands for all that is before'),
+      message: expect.stringContaining('no snapshot covers the earlier entries'),
     });
     const repairing = opened(next);
     expect(summary(repairing)).toEqual({ snapshot: 0, offset: 0, last: 0, damaged: true });

@@ -200,7 +200,7 @@ export class ClusterMonitor {
       if (old === null) continue;
       keeper.updateProcess(id, { state, pid, isStopped }, this.#nodes.get(id)?.connected ?? false);
       if (state !== 'down') keeper.updateNode(id, { exitReason: undefined });
-      else if (!isStopped) keeper.updateNode(id, { exitReason: (await findNodeExitError(dir, id))?.slice(0, 300) });
+      else if (!isStopped) keeper.updateNode(id, { exitReason: (await findNodeExitError(dir, id))?.slice(0, 1_000) });
       if (!first) await this.#reportProcess(old, { state, pid });
       if (state === 'up') this.#nodes.get(id)?.retryNow();
     }

@@ -1,6 +1,7 @@
 /** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. Pure. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isPeerSilent } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
@@ -43,13 +44,19 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     return { ...down, text: `${id} is paused.`, nodeState: 'paused', remedy: [runCommand('resume', id)] };
   }
   const cause = exitReason ?? silence;
-  const remedy = [...repairsBeforeStart(id, exitReason ?? ''), startNodes(cluster, [id])];
+  const remedy = [...repairsBeforeStart(cluster, id, exitReason ?? ''), startNodes(cluster, [id])];
   const nodeState = cause === undefined ? 'down' : `down: ${cause.replace(/\.$/, '')}`;
   return { ...down, text: `${id} is ${nodeState}.`, nodeState, remedy };
 }
 
-function repairsBeforeStart(id: string, exitReason: string): readonly RemedyStep[] {
+function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReason: string): readonly RemedyStep[] {
   const cause = exitCause(exitReason);
+  if (cause === 'damaged' && dir !== null && nodes.length === 1) {
+    const command = `raftkv-tui node --config ${quoteForPosixShell(`${dir}/${id}/node.json`)} --accept-data-loss`;
+    return [
+      byHand(`restore a backup, or give up the entries after the damage: run ${command} until it serves, then press Ctrl-C`),
+    ];
+  }
   if (cause === 'read-only') return [byHand(`make the data folder of ${id} writable`)];
   if (cause === 'disk-full') return [byHand(`free space on the disk of ${id}`)];
   if (cause === 'port-in-use') return [byHand(`end the program that uses the port of ${id}`)];

@@ -198,7 +198,7 @@ export class SnapshotParser {
 
   #bodyBytes(bytes: Buffer): number {
     const bodyBytes = (bytes.readUInt32LE(0) & ~FOOTER_BIT) >>> 0;
-    if (bodyBytes > LIMITS.snapshotFrameBytes) this.#fail('a frame is over its size');
+    if (bodyBytes > LIMITS.snapshotFrameBytes) this.#fail('a frame is too large');
     return bodyBytes;
   }
 
@@ -213,11 +213,11 @@ export class SnapshotParser {
 
   #takeHeader(bytes: Buffer): boolean {
     if (bytes.length < SNAPSHOT_HEADER_BYTES) return false;
-    if (bytes.readUInt32LE(0) !== MAGIC) this.#fail('this is no snapshot');
+    if (bytes.readUInt32LE(0) !== MAGIC) this.#fail('this is not a snapshot');
     const chain = seededCrc32(bytes.subarray(8, SNAPSHOT_HEADER_BYTES), 0);
     if (chain !== bytes.readUInt32LE(4)) this.#fail('the header is damaged');
     const version = bytes.readUInt32LE(8);
-    if (version !== VERSION) this.#fail(`version ${version} of the format is not known here`);
+    if (version !== VERSION) this.#fail(`the format version ${version} is unknown`);
     const clusterId = bytes.toString('hex', 40, 56);
     if (this.#clusterId !== null && clusterId !== this.#clusterId) this.#fail(`it belongs to cluster ${clusterId}`);
     const last = { index: asLogIndex(readNeverAllZeroInteger(bytes, 16)), term: asTerm(readNeverAllZeroInteger(bytes, 24)) };

@@ -111,7 +111,7 @@ export const logSegmentChecksumSeed = (bytes: Buffer): number => bytes.readUInt3
 export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: StorageOwner): LogSegmentHeader | StorageError {
   const damaged = (offset: number, detail: string): StorageError => new StorageError({ kind: 'corrupt', file, offset, detail });
   if (bytes.length < LOG_SEGMENT_HEADER_BYTES) return damaged(bytes.length, 'the file ends within its header');
-  if (bytes.readUInt32LE(0) !== MAGIC) return damaged(0, 'this is no segment of a log');
+  if (bytes.readUInt32LE(0) !== MAGIC) return damaged(0, 'this is not a log segment');
   if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4))
     return damaged(0, 'the header is damaged');
   const version = bytes.readUInt32LE(8);
@@ -134,7 +134,7 @@ export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: St
 
 /** The file's checksum is valid, so another release of this program wrote it. */
 export function unknownFormatError(version: number, file: string): StorageError {
-  return new StorageError({ kind: 'version', file, offset: 8, detail: `version ${version} of the format is not known here` });
+  return new StorageError({ kind: 'version', file, offset: 8, detail: `the format version ${version} is unknown` });
 }
 
 /** Returns an error if a data file belongs to another node or cluster; null otherwise. */

@@ -121,7 +121,7 @@ describe('a snapshot on the disk', () => {
     expect(load(disk, path).error?.message).toContain('the state does not match the snapshot');
     for (const version of [1, 3]) {
       disk.put(path, rewritten(bytes, version));
-      expect(load(disk, path).error?.message).toContain(`version ${version} of the format is not known here`);
+      expect(load(disk, path).error?.message).toContain(`the format version ${version} is unknown`);
     }
   });
 
