@@ -8,6 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { parseExamples } from '../docs/examples.ts';
+import { readPage } from '../docs/pages.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 import { sharedCluster } from './in-home.ts';
 
@@ -60,6 +62,13 @@ withTools('passes publint', async () => {
 
 withTools('has the right types for every kind of module resolution', async () => {
   expect(await run(process.execPath, ['node_modules/.bin/attw', tarball])).toContain('No problems found');
+});
+
+withTools('passes the jest test of the manual', async () => {
+  const [example] = parseExamples(readPage('docs/guides/failover-tests.md')).filter((each) => 'name' in each);
+  const { name, text } = example ?? expect.fail('The page has no file.');
+  await writeFile(join(project, name), text);
+  expect(await run(process.execPath, [JEST, '--runTestsByPath', name])).toMatch(/Tests: +1 passed, 1 total/);
 });
 
 withTools('tells a test that was bundled to leave the package external', async () => {
