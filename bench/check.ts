@@ -1,5 +1,5 @@
 /**
- * How quick is the checker? `node bench/check.ts`: histories of an honest store with concurrent clients, checked from their text on.
+ * How long it takes to parse and check histories of a correct store with concurrent clients. Run with: npm run bench -- check
  * The clients of one key overlap all the time, which is what makes an order hard to find.
  */
 

@@ -1,6 +1,6 @@
 /**
  * All cities of GeoNames through a cluster of five processes, while its leader is killed twice: imported, exported,
- * compared. `node bench/demo-cities.ts [--limit N] [--json]`; exit code 0 when nothing was lost and nothing doubled.
+ * compared. `npm run demo:cities -- [--limit N] [--json]`; exit code 0 when nothing was lost and nothing doubled.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,7 @@
 /**
  * The cost of the message trace, and of a step back in the debugger.
- * Run with: node bench/messages.ts [back|tracer|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N] [--clients N] [--before FOLDER]
+ * Run with: npm run bench -- messages [back|tracer|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N]
+ * [--clients N] [--before FOLDER]
  * `tracer` times the trace alone, as on a leader with 20,000 messages a second: its CPU time holds on a busy machine too.
  * `cost` alternates the cases on fresh clusters. `--before` is a built checkout without the trace, as the base of the comparison.
  */
@@ -66,7 +67,7 @@ async function tracer(): Promise<void> {
   const [perSecond, count, leader] = [20_000, 1_000_000, asNodeId('n1')];
   const [index, term] = [asLogIndex(1), asTerm(1)];
   const { run } = await Timeline.open(`cluster ${values.nodes}`);
-  const status = run.world.driver.status().nodes[0]?.status;
+  const status = run.env.driver.status().nodes[0]?.status;
   if (status == null) throw new Error('the virtual node does not run');
   const entries = [{ index, term, time: asWallClockTime(0), kind: 'command', data: 'x'.repeat(100) }] as const;
   const pairs = Array.from({ length: Number(values.nodes) - 1 }, (_, i) => asNodeId(`n${i + 2}`)).map((peer) => ({

@@ -1,6 +1,6 @@
 /**
  * Records a second that the log makes durable, with 1, 64 and 1,024 appends in flight, on this machine's disk.
- * Run: node_modules/.bin/node bench/wal.ts [seconds per case] [directory, default: a new one under the working directory]
+ * Run with: npm run bench -- wal [seconds per case] [directory, default: a new one under the working directory]
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -68,9 +68,9 @@ export class PackedRecordQueue {
 
   drop(count: number): void {
     this.#from += Math.min(count, this.length);
-    const kept = this.#pages.findIndex(({ first, count: held }) => first + held > this.#from);
-    if (kept === 0) return;
-    for (const page of this.#pages.splice(0, kept < 0 ? this.#pages.length : kept)) this.#free(page);
+    const firstLive = this.#pages.findIndex(({ first, count: held }) => first + held > this.#from);
+    if (firstLive === 0) return;
+    for (const page of this.#pages.splice(0, firstLive < 0 ? this.#pages.length : firstLive)) this.#free(page);
   }
 
   /** Keeps the oldest `count` records of the queue and removes all newer ones. */
@@ -78,10 +78,10 @@ export class PackedRecordQueue {
     if (count >= this.length) return;
     this.#next = this.#from + count;
     for (let last = this.#pages.at(-1); last !== undefined; last = this.#pages.at(-1)) {
-      const kept = this.#next - last.first;
-      if (kept > 0) {
-        if (kept < last.count) last.end = last.view.getUint32(last.bytes.length - PLACE_BYTES * (kept + 1), true);
-        last.count = Math.min(kept, last.count);
+      const firstLive = this.#next - last.first;
+      if (firstLive > 0) {
+        if (firstLive < last.count) last.end = last.view.getUint32(last.bytes.length - PLACE_BYTES * (firstLive + 1), true);
+        last.count = Math.min(firstLive, last.count);
         return;
       }
       this.#pages.pop();
@@ -133,24 +133,24 @@ function newPage(size: number): Page {
  * stored as UTF-16, since UTF-8 would change it.
  */
 const ENCODINGS = ['latin1', 'utf8', 'utf16le'] as const;
-const STEP = 4;
+const ENCODING_SLOTS = 4;
 
 /** Returns the encoded size in bytes and the encoding, packed into one number. */
 export function packTextSizeAndEncoding(text: string): number {
   const bytes = Buffer.byteLength(text);
-  if (bytes === text.length) return bytes * STEP;
-  return text.isWellFormed() ? bytes * STEP + 1 : 2 * text.length * STEP + 2;
+  if (bytes === text.length) return bytes * ENCODING_SLOTS;
+  return text.isWellFormed() ? bytes * ENCODING_SLOTS + 1 : 2 * text.length * ENCODING_SLOTS + 2;
 }
 
-export const packedByteLength = (size: number): number => Math.floor(size / STEP);
+export const packedByteLength = (size: number): number => Math.floor(size / ENCODING_SLOTS);
 
 export function writeTextToPackedRecord({ bytes }: PackedRecordLocation, at: number, text: string, size: number): void {
-  bytes.write(text, at, ENCODINGS[size % STEP]);
+  bytes.write(text, at, ENCODINGS[size % ENCODING_SLOTS]);
 }
 
 export function readPackedRecordText({ bytes }: PackedRecordLocation, at: number, size: number): string {
-  return bytes.toString(ENCODINGS[size % STEP], at, at + packedByteLength(size));
+  return bytes.toString(ENCODINGS[size % ENCODING_SLOTS], at, at + packedByteLength(size));
 }
 
 /** Returns what `packTextSizeAndEncoding` returns for a text of `characters` ASCII characters, without the text. */
-export const packAsciiSize = (characters: number): number => characters * STEP;
+export const packAsciiSize = (characters: number): number => characters * ENCODING_SLOTS;

@@ -18,13 +18,13 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
   let at = 0;
   while (expected !== null) {
     TOKEN.lastIndex = at;
-    const [whole, blanks = '', string, plain, mark] = TOKEN.exec(text) ?? [];
-    if (whole === undefined) break;
+    const [matched, blanks = '', string, plain, mark] = TOKEN.exec(text) ?? [];
+    if (matched === undefined) break;
     expected = expectedAfter(expected, string !== undefined ? 'string' : (mark ?? 'plain'), open);
     if (expected === null && commaAt !== null && plain === undefined && string === undefined) {
       return { line: lineOf(text, commaAt), problem: 'extra comma' };
     }
-    at += expected === null ? blanks.length : whole.length;
+    at += expected === null ? blanks.length : matched.length;
     commaAt = mark === ',' ? at - 1 : null;
   }
   const rest = text.slice(at).trimStart();

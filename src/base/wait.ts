@@ -32,14 +32,14 @@ interface PollOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Repeats `ask` until it returns neither null nor false. Resolves with null after the timeout or an abort. */
+/** Repeats `probe` until it returns neither null nor false. Resolves with null after the timeout or an abort. */
 export async function poll<T>(
-  ask: () => T | null | false | Promise<T | null | false>,
+  probe: () => T | null | false | Promise<T | null | false>,
   { timeoutMs, intervalMs = 50, signal }: PollOptions,
 ): Promise<T | null> {
   const deadline = performance.now() + timeoutMs;
   while (signal?.aborted !== true) {
-    const answer = await ask();
+    const answer = await probe();
     if (answer !== null && answer !== false) return answer;
     if (performance.now() > deadline) break;
     await pause(intervalMs, signal);

@@ -43,7 +43,7 @@ interface Task {
 const FIRST_TURN = 20_000;
 const TURN_GROWTH = 4;
 /** States visited before `advance` returns: about ten milliseconds of work. */
-const SLICE = 20_000;
+const SLICE_STATES = 20_000;
 /** Memory of all postponed searches together, in 4-byte words. A search that would exceed it is given up. */
 const MAX_WORDS = 134_217_728;
 /** States visited only to draw a violation that is already proven. */
@@ -52,7 +52,7 @@ const TIMELINE_BUDGET = 200_000;
 export class LinearizabilityChecker {
   readonly #history: readonly RecordedOperation[];
   readonly #groups: readonly KeyGroup[];
-  readonly #givenUp: KeyGroup[] = [];
+  readonly #undecided: KeyGroup[] = [];
   #violations: ConsistencyViolation[] = [];
   #revisions: RevisionConsistencyReport | null = null;
   #round: Task[] = [];
@@ -89,11 +89,11 @@ export class LinearizabilityChecker {
     assert(this.#done, 'a report comes after the check');
     const illegal = this.#violations.length > 0;
     return {
-      verdict: illegal ? 'not-linearizable' : this.#givenUp.length > 0 ? 'gave-up' : 'linearizable',
+      verdict: illegal ? 'not-linearizable' : this.#undecided.length > 0 ? 'gave-up' : 'linearizable',
       violations: this.#violations,
       culprit: this.#culprit,
       groups: this.#groups.length,
-      givenUp: this.#givenUp.map(({ keys }) => keys),
+      givenUp: this.#undecided.map(({ keys }) => keys),
       states: this.#states,
       revisions: this.#revisions?.checked ?? 0,
     };
@@ -136,7 +136,7 @@ export class LinearizabilityChecker {
     }
     task.search ??= new LinearizationSearch(task.group);
     const before = task.search.visited;
-    const found = task.search.run(Math.min(SLICE, this.#turnLeft, this.#budget));
+    const found = task.search.run(Math.min(SLICE_STATES, this.#turnLeft, this.#budget));
     const visited = task.search.visited - before;
     this.#states += visited;
     this.#budget -= visited;
@@ -148,7 +148,7 @@ export class LinearizabilityChecker {
   }
 
   #settle(task: Task, gaveUp: boolean): void {
-    if (gaveUp) this.#givenUp.push(task.group);
+    if (gaveUp) this.#undecided.push(task.group);
     this.#settled += 1;
     this.#round.shift();
     this.#turnLeft = this.#turn;
@@ -161,7 +161,7 @@ export class LinearizabilityChecker {
     const words = this.#later.reduce((sum, { search }) => sum + (search?.words ?? 0), 0);
     if (words <= MAX_WORDS) return;
     this.#later.pop();
-    this.#givenUp.push(task.group);
+    this.#undecided.push(task.group);
     this.#settled += 1;
   }
 
@@ -174,7 +174,7 @@ export class LinearizabilityChecker {
   }
 
   #giveUpAll(): void {
-    this.#givenUp.push(...[...this.#round, ...this.#later].map(({ group }) => group));
+    this.#undecided.push(...[...this.#round, ...this.#later].map(({ group }) => group));
     this.#done = true;
   }
 

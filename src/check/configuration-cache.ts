@@ -11,7 +11,7 @@ const FIRST_WORDS = 16_384;
 /** Maximum size of the linearizability search's cache, in 4-byte words: 256 MB. A search that needs more gives up. */
 const MAX_WORDS = 67_108_864;
 /** Words in front of the bit set in each record of the linearizability search's cache: offset after the record, hash, state. */
-const HEADER = 3;
+const HEADER_WORDS = 3;
 
 export class VisitedStates {
   /** Hash table of the visited search states: offsets of their records in the pool. 0 is an empty slot. */
@@ -23,7 +23,7 @@ export class VisitedStates {
 
   /** Whether the cache of visited search states has no space for another record with a bit set of `size` words. */
   isFull(size: number): boolean {
-    return this.#end + HEADER + size > MAX_WORDS;
+    return this.#end + HEADER_WORDS + size > MAX_WORDS;
   }
 
   get words(): number {
@@ -33,11 +33,11 @@ export class VisitedStates {
   /** Returns false if the search has visited this pair of placed operations and state before. */
   add(placed: Pick<LinearizedOperationSet, 'hash' | 'size' | 'write'>, state: number): boolean {
     const hash = mix(placed.hash ^ Math.imul(state + 1, 0x9e3779b1));
-    this.#reserve(HEADER + placed.size);
+    this.#reserve(HEADER_WORDS + placed.size);
     // The new record is written after the last one, so that it can be compared with the others. It is kept only if no equal
     // record exists.
     const at = this.#end;
-    const end = placed.write(this.#pool, at + HEADER);
+    const end = placed.write(this.#pool, at + HEADER_WORDS);
     this.#pool[at] = end;
     this.#pool[at + 1] = hash;
     this.#pool[at + 2] = state;

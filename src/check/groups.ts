@@ -161,11 +161,11 @@ function scanRange(
   const { range, result } = operation;
   if (result === null) return;
   const rows = new Map(result.kvs.map(({ key, value }) => [key, value]));
-  const whole = result.more !== true && range.limit === 0 && !range.countOnly && !range.keysOnly;
+  const isComplete = result.more !== true && range.limit === 0 && !range.countOnly && !range.keysOnly;
   for (const key of keys) {
     const of = seen.get(key);
     if (of === undefined) continue;
-    if (whole) of.values.add(rows.get(key) ?? null);
+    if (isComplete) of.values.add(rows.get(key) ?? null);
     else of.partly = true;
   }
 }

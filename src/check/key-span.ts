@@ -1,6 +1,6 @@
 /**
  * Determines which keys a recorded range read covers, and their order. It shares no code with the store, so that the checker
- * detects the store's mistakes.
+ * detects the store's bugs.
  */
 import type { RecordedRangeQuery } from './history.ts';
 

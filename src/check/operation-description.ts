@@ -11,11 +11,11 @@ export function describeOperation(operation: RecordedOperation): string {
 
 /** Describes a recorded operation without the name of its client process, for example `get "x" → "5"`. */
 export function describeCall(operation: RecordedOperation): string {
-  const asked = describeRequest(operation);
-  if (operation.outcome === 'unknown') return `${asked} → ? (unknown)`;
-  if (operation.outcome === 'failed') return `${asked} (failed)`;
+  const request = describeRequest(operation);
+  if (operation.outcome === 'unknown') return `${request} → ? (unknown)`;
+  if (operation.outcome === 'failed') return `${request} (failed)`;
   const revision = operation.revision === null ? '' : ` at revision ${operation.revision}`;
-  return `${asked}${describeResponse(operation)}${operation.stale ? ' (stale)' : ''}${revision}`;
+  return `${request}${describeResponse(operation)}${operation.stale ? ' (stale)' : ''}${revision}`;
 }
 
 export function formatModelValue(value: string | null): string {

@@ -1,7 +1,4 @@
-/**
- * Parses a history file of client operations line by line. Files are untrusted: every field is validated and every size is
- * limited.
- */
+/** Parses a history file line by line. Files are untrusted, so every field is validated and every size is limited. */
 
 import { errorMessageOf } from '../base/cluster-error.ts';
 import type {

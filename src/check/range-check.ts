@@ -36,11 +36,11 @@ export function createRangeConstraint(
   const rowValues = Int32Array.from(rows, ({ key, value }) =>
     range.keysOnly ? UNREPORTED_VALUE : values.numberOf(slotOf.get(key) ?? 0, value),
   );
-  const whole = result !== null && result.more !== true && range.limit === 0 && !range.countOnly;
+  const isComplete = result !== null && result.more !== true && range.limit === 0 && !range.countOnly;
   const reported = new Int32Array(keys.length).fill(UNTOUCHED);
   // A complete response proves that the keys it does not return are absent. As a value, the number of a slot means that its key
   // is absent.
-  for (const slot of slots) reported[slot] = whole ? slot : UNREPORTED_VALUE;
+  for (const slot of slots) reported[slot] = isComplete ? slot : UNREPORTED_VALUE;
   for (const [row, slot] of rowSlots.entries()) reported[slot] = rowValues[row] ?? UNREPORTED_VALUE;
   return {
     slots,

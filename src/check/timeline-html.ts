@@ -6,9 +6,9 @@ import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from
 
 const MAX_COLUMNS = 400;
 const MAX_BARS = 300;
-const PITCH = 46;
-const LANE = 34;
-const NAMES = 150;
+const COLUMN_PX = 46;
+const LANE_PX = 34;
+const NAMES_PX = 150;
 
 const STYLE = `
 :root { color-scheme: light dark; --ink: #1d2330; --paper: #fff; --dim: #667; --bar: #cfe0f5; --left: #f3e2b3; --guilty: #f2b8b5; --rule: #d5d9e0; }
@@ -71,20 +71,20 @@ ${layout.bars.map((bar, at) => tableRow(bar, marks[at] ?? '')).join('\n')}
 }
 
 function renderSvg({ lanes, bars, columns }: TimelineLayout, marks: readonly string[]): string {
-  const width = NAMES + columns * PITCH + PITCH;
-  const height = (lanes.length + 1) * LANE;
+  const width = NAMES_PX + columns * COLUMN_PX + COLUMN_PX;
+  const height = (lanes.length + 1) * LANE_PX;
   const rows = lanes.map((name, lane) => {
-    const y = lane * LANE + LANE;
-    return `<text x="8" y="${y + 5}">${escapeHtml(name.slice(0, 18))}</text><line x1="${NAMES}" y1="${y}" x2="${width}" y2="${y}"/>`;
+    const y = lane * LANE_PX + LANE_PX;
+    return `<text x="8" y="${y + 5}">${escapeHtml(name.slice(0, 18))}</text><line x1="${NAMES_PX}" y1="${y}" x2="${width}" y2="${y}"/>`;
   });
   const drawn = bars.map((bar, at) => barShape(bar, marks[at] ?? '', width));
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" role="img">\n${[...rows, ...drawn].join('\n')}\n</svg>`;
 }
 
 function barShape(bar: TimelineBar, mark: string, width: number): string {
-  const x = NAMES + bar.from * PITCH;
-  const end = bar.to === null ? width : NAMES + bar.to * PITCH;
-  const y = bar.lane * LANE + LANE;
+  const x = NAMES_PX + bar.from * COLUMN_PX;
+  const end = bar.to === null ? width : NAMES_PX + bar.to * COLUMN_PX;
+  const y = bar.lane * LANE_PX + LANE_PX;
   const kind = bar.isViolating ? 'guilty' : bar.place === null ? 'left' : 'placed';
   const words = `${mark}  ${describeCall(bar.operation)}`;
   const room = Math.max(mark.length, Math.floor((end - x - 8) / 8));

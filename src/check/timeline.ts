@@ -31,7 +31,7 @@ const ASCII: Glyphs = { call: '|', end: '|', line: '-', violatingLine: '=', open
 const MIN_WIDTH = 24;
 const MAX_NAME = 14;
 /** Cells per column: enough for both ends of a bar and a number. With few columns, each is up to three times as wide. */
-const PITCH = 5;
+const COLUMN_CELLS = 5;
 const MAX_BARS = 26;
 
 /** The lines are safe to print in a terminal. Empty for a history without a violation. */
@@ -39,7 +39,7 @@ export function renderTimelineText(report: LinearizabilityReport, { width, ascii
   if (report.violations.length === 0) return [];
   const glyphs = ascii ? ASCII : DRAWN;
   const cells = Math.max(MIN_WIDTH, width);
-  const layout = layoutTimeline(report, Math.floor((cells - MAX_NAME) / PITCH), MAX_BARS);
+  const layout = layoutTimeline(report, Math.floor((cells - MAX_NAME) / COLUMN_CELLS), MAX_BARS);
   const marks = labelBars(layout.bars);
   return [...rows(layout, marks, cells, glyphs), '', ...legend(report, layout, marks)]
     .map((line) => (ascii ? toAscii(line) : line))
@@ -50,7 +50,7 @@ function rows({ lanes, bars, columns }: TimelineLayout, marks: readonly string[]
   const names = lanes.map((name) => truncateGraphemes(escapeForTerminal(name), MAX_NAME - 2, glyphs.cut));
   const nameCells = Math.max(0, ...names.map((name) => stringWidth(name)));
   const room = width - nameCells - 2;
-  const pitch = clamp(Math.floor((room - 1) / Math.max(1, columns - 1)), 2, PITCH * 3);
+  const pitch = clamp(Math.floor((room - 1) / Math.max(1, columns - 1)), 2, COLUMN_CELLS * 3);
   return lanes.map((_, lane) => {
     const name = names[lane] ?? '';
     const row = new Array<string>(room).fill(' ');

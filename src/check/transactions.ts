@@ -16,7 +16,7 @@ export function isSingleKeyOperation(operation: RecordedOperation): operation is
   return op !== 'range' && op !== 'txn' && op !== 'revoke';
 }
 
-/** Steps that a recorded transaction executed; those of both branches if its outcome is unknown. */
+/** Steps that a recorded transaction executed. If its outcome is unknown, both branches count. */
 export function possibleSteps({ failure, result, success }: Transaction): readonly RecordedStep[] {
   if (result === null) return [...success, ...failure];
   return result.succeeded ? success : failure;

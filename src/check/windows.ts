@@ -125,10 +125,10 @@ function gets(operation: Answered & { readonly op: 'range' }, touched: ReadonlyS
   const { range, result, op: _, ...rest } = operation;
   if (result === null || range.keysOnly || range.countOnly) return [];
   const rows = new Map(result.kvs.map(({ key, value }) => [key, value]));
-  const isWhole = result.more === false && (range.limit === 0 || rows.size < range.limit);
+  const isComplete = result.more === false && (range.limit === 0 || rows.size < range.limit);
   const get = (key: string, value: string | null): OfKey => ({ ...rest, op: 'get', key, result: { value } });
   const found = [...rows].filter(([key]) => touched.has(key)).map(([key, value]) => get(key, value));
-  if (!isWhole) return found;
+  if (!isComplete) return found;
   const missing = [...touched].filter((key) => !rows.has(key) && isKeyInRecordedRange(key, range));
   return [...found, ...missing.map((key) => get(key, null))];
 }

@@ -15,9 +15,9 @@ const LAUNCHER = 'RAFTKV_LAUNCHER_PID';
 
 /** Null if all arguments are UTF-8, or if the system does not reveal their bytes. */
 export function invalidUtf8ArgumentError(): UsageError | null {
-  const broken = findInvalidArgument(process.env);
-  if (broken === null) return null;
-  return new UsageError(`the argument "${broken}" is not UTF-8`, {
+  const invalid = findInvalidArgument(process.env);
+  if (invalid === null) return null;
+  return new UsageError(`the argument "${invalid}" is not UTF-8`, {
     next: 'encode it as UTF-8, as iconv does; put KEY - reads a value of any bytes from standard input',
   });
 }

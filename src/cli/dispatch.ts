@@ -73,7 +73,7 @@ async function clusterOnDisk(spec: CommandSpec, args: CommandArgs, selected: str
   const nodePath = spec.nodePath?.(args) ?? null;
   if (nodePath !== null) {
     const { readNodeConfigFromFolder } = await import('../ops/cluster/recovery/recover-cluster.ts');
-    // The command reads the same file, and reports its mistakes.
+    // The command reads the same file, and reports its errors.
     return (await readNodeConfigFromFolder(nodePath).catch(() => null))?.config.clusterName ?? null;
   }
   if (spec.cluster === 'folder' && isPath(selected)) {

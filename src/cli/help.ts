@@ -43,7 +43,7 @@ export const HELP_TOPICS: ReadonlyMap<string, Topic> = new Map([
   ],
 ]);
 
-const WIDTH = 80;
+const LINE_CELLS = 80;
 const LAST_LINE = 'Run "raftkv-tui help COMMAND" for the options and examples of a command.';
 
 export function formatOverview(): string {
@@ -100,7 +100,7 @@ function topicOf({ name, group }: CommandSpec): Topic | undefined {
 
 function formatSection(title: string, rows: readonly HelpRow[]): string {
   const help = new Help();
-  help.prepareContext({ helpWidth: WIDTH });
+  help.prepareContext({ helpWidth: LINE_CELLS });
   const termWidth = Math.max(...rows.map(({ term }) => term.length));
   return [`${title}:`, ...rows.map(({ term, summary }) => help.formatItem(term, termWidth, summary, help))].join('\n');
 }

@@ -16,7 +16,7 @@ const MAX_CACHED_COMMANDS = 32;
 
 interface LoadedScript {
   readonly exports: object;
-  /** Saves the compiled code, unless the cache has that of this command. */
+  /** Saves the compiled code, unless the cache already covers this command. */
   save(command: string): void;
 }
 

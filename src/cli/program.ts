@@ -8,7 +8,7 @@ import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';
 import { argvName } from '../ops/commands/command.ts';
 import { type Flags, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
-import { assertNotElsewhere, findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
+import { findCommand, listAvailableCommands, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
 import type { CliIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
 import type { ParsedArgv } from './dispatch.ts';
@@ -35,7 +35,7 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
       const own = isTranslated ? null : await translate(argv);
       if (own !== null) return await runCli(own, io, true);
       const unknown = /unknown command '(.*?)'/.exec(error.message)?.[1];
-      if (unknown !== undefined && findCommand(unknown, SPECS) === null) assertNotElsewhere(unknown, unknown);
+      if (unknown !== undefined && findCommand(unknown, SPECS) === null) rejectCliOnlyCommand(unknown, unknown);
     } catch (refusal) {
       return printCommandError(io, { json, color: false }, refusal);
     }
@@ -131,7 +131,7 @@ function printHelpOn(program: Command, name: string, subcommand: string | undefi
   if (topic !== undefined) io.out.write(formatTopics([topic], SPECS));
   else if (command !== undefined) (find(command, subcommand) ?? command).outputHelp();
   else {
-    assertNotElsewhere(name, `help ${name}`);
+    rejectCliOnlyCommand(name, `help ${name}`);
     const known = [...HELP_TOPICS.keys(), ...SPECS.filter(({ isHidden }) => isHidden !== true).map((spec) => spec.name)];
     throw new UsageError(`unknown command or topic "${name}"`, { next: didYouMean(name, known) ?? 'see raftkv-tui help --all' });
   }

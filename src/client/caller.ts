@@ -115,7 +115,7 @@ export class RetryingCallExecutor {
       const endpoint = target ?? (await this.#choose(call, attempts()));
       if (endpoint === null) break;
       const open = this.#pool.current(endpoint);
-      const outcome = await (open === null ? this.#connect(endpoint, call) : this.#ask(endpoint, open, call));
+      const outcome = await (open === null ? this.#connect(endpoint, call) : this.#send(endpoint, open, call));
       if (outcome.type === 'answer') return outcome.value;
       if (call.to === 'each-in-turn') this.#turns.avoid(endpoint);
       await attempts().failed(endpoint, outcome);
@@ -139,14 +139,14 @@ export class RetryingCallExecutor {
   async #connect(endpoint: NodeEndpoint, call: ClientCall): Promise<Outcome> {
     try {
       const connection = await call.deadline.within(this.#pool.connect(endpoint), FIRST_SURVEY_MS);
-      return connection === TIMED_OUT ? unreachable(endpoint, 'no connection in time') : this.#ask(endpoint, connection, call);
+      return connection === TIMED_OUT ? unreachable(endpoint, 'no connection in time') : this.#send(endpoint, connection, call);
     } catch (error) {
       if (isOtherCluster(error) || isClientLimit(error)) return { type: 'unreachable', error };
       return unreachable(endpoint, errorMessageOf(error), authErrorKindOf(error));
     }
   }
 
-  async #ask(endpoint: NodeEndpoint, connection: NodeConnection, call: ClientCall): Promise<Outcome> {
+  async #send(endpoint: NodeEndpoint, connection: NodeConnection, call: ClientCall): Promise<Outcome> {
     const { deadline } = call;
     const remainingMs = Math.min(Math.ceil(deadline.remainingMs), LIMITS.maxRequestDeadlineMs);
     if (remainingMs === 0) return unreachable(endpoint, 'no time left');

@@ -8,7 +8,7 @@ import { invalidInput, isRecord, tagOf } from './strict-input.ts';
 export type Check = (value: unknown) => string | null;
 
 export interface Signature {
-  readonly form: string;
+  readonly usage: string;
   readonly params: readonly Check[];
   /** True for a method that returns no promise, and therefore throws. */
   readonly isSync?: boolean;
@@ -38,10 +38,10 @@ export function checkCalls<T extends object>(owner: T, signatures: { readonly [N
   }
 }
 
-export function findProblem({ form, params, rest = absent }: Signature, args: readonly unknown[]): string | null {
+export function findProblem({ usage, params, rest = absent }: Signature, args: readonly unknown[]): string | null {
   for (let at = 0; at < Math.max(params.length, args.length); at += 1) {
     const problem = (params[at] ?? rest)(args[at]);
-    if (problem !== null) return `${problem}. The call is: ${form}`;
+    if (problem !== null) return `${problem}. The call is: ${usage}`;
   }
   return null;
 }

@@ -228,7 +228,7 @@ export class ClusterClient extends KvClient {
     options: NodeCallOptions = {},
   ): Promise<AdminRpcMethodResults[M]> {
     const changes = method !== 'cluster.members';
-    return (await this.#ask(method, params, 'node', { ...options, node }, changes)) as AdminRpcMethodResults[M];
+    return (await this.#request(method, params, 'node', { ...options, node }, changes)) as AdminRpcMethodResults[M];
   }
 
   /** Releases the locks and closes all connections. Calls in flight reject with an error that says what is known of their outcome. */
@@ -257,7 +257,7 @@ export class ClusterClient extends KvClient {
   #call<M extends RpcMethodName>(method: M, params: unknown, options: RouteOptions): Promise<RpcMethodResult<M>> {
     const route = routeOf(method);
     if (route === 'write') return this.#write(method, params as object, options);
-    return this.#ask(method, params as object, route, options);
+    return this.#request(method, params as object, route, options);
   }
 
   async #write<M extends RpcMethodName>(method: M, params: object, options: RouteOptions): Promise<RpcMethodResult<M>> {
@@ -271,7 +271,7 @@ export class ClusterClient extends KvClient {
     });
   }
 
-  async #ask<M extends RpcMethodName>(
+  async #request<M extends RpcMethodName>(
     method: M,
     params: object,
     route: Route,

@@ -62,14 +62,14 @@ export class ClusterPin {
   /** Takes the cluster of the first connection, unless another endpoint contradicts. */
   async #choose(first: string, clusterId: string): Promise<void> {
     const responses = [{ url: first, clusterId }];
-    const ask = async (url: string): Promise<void> => {
+    const checkUrl = async (url: string): Promise<void> => {
       const connection = await this.#options.probe(url);
       if (connection.clusterId !== undefined) responses.push({ url, clusterId: connection.clusterId });
       this.#setAside(url, connection);
     };
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, PROBE_WAIT_MS);
-      void Promise.allSettled(this.#options.urls.filter((url) => url !== first).map(ask)).then(() => {
+      void Promise.allSettled(this.#options.urls.filter((url) => url !== first).map(checkUrl)).then(() => {
         clearTimeout(timer);
         resolve();
       });
@@ -81,8 +81,8 @@ export class ClusterPin {
 
   #setAside(url: string, connection: NodeConnection): void {
     const isForeign = this.#id !== null && (connection.clusterId ?? this.#id) !== this.#id;
-    const isInDoubt = isForeign && this.#options.clusterId === null && !this.#isClosed;
-    if (isInDoubt && this.#foreign.get(url)?.open !== true) this.#foreign.set(url, connection);
+    const isSuspect = isForeign && this.#options.clusterId === null && !this.#isClosed;
+    if (isSuspect && this.#foreign.get(url)?.open !== true) this.#foreign.set(url, connection);
     else connection.close();
   }
 

@@ -18,7 +18,7 @@ export async function dialNode(request: NodeDialOptions): Promise<NodeConnection
     ...connectionFeatures(open),
     socket: new RpcSocket(open, { role: 'server', handlers, pollMs, log: SILENT, onClose: () => onClose() }),
   }));
-  return new OpenConnection(socket, clusterId ?? (isAnnounced ? await askClusterId(socket, request) : undefined));
+  return new OpenConnection(socket, clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined));
 }
 
 /** For the operator's commands: a node that has no room for more clients still admits the admin token. */
@@ -31,7 +31,7 @@ export function withAdminFallback(dial: NodeDialer, adminToken: string): NodeDia
 }
 
 /** Release 0.2.0 reports its cluster in `cluster.members` only. */
-async function askClusterId(socket: RpcSocket, { url, timeoutMs }: NodeDialOptions): Promise<string | undefined> {
+async function fetchClusterId(socket: RpcSocket, { url, timeoutMs }: NodeDialOptions): Promise<string | undefined> {
   try {
     return parseRpcResult('cluster.members', await socket.request('cluster.members', {}, timeoutMs)).clusterId;
   } catch {

@@ -155,9 +155,9 @@ const listener = (name: string): Check =>
 
 const isMember = (value: unknown): boolean => isRecord(value) && typeof value['url'] === 'string';
 
-const call = (form: string, ...params: readonly Check[]): Signature => ({ form, params });
-const syncCall = (form: string, ...params: readonly Check[]): Signature => ({ form, params, isSync: true });
-export const withoutArguments = (form: string): Signature => ({ form, params: [], rest: noCallback });
+const call = (usage: string, ...params: readonly Check[]): Signature => ({ usage, params });
+const syncCall = (usage: string, ...params: readonly Check[]): Signature => ({ usage, params, isSync: true });
+export const withoutArguments = (usage: string): Signature => ({ usage, params: [], rest: noCallback });
 
 export const CLIENT_SIGNATURES = {
   put: call('await put(key, value, { lease?: await grantLease(ttlMs), deadlineMs? })', KEY, VALUE, PUT),

@@ -60,7 +60,7 @@ export async function surveyNodesForLeader(
       resolve();
     };
     for (const endpoint of endpoints) {
-      void askOne(pool, endpoint).then((answer) => {
+      void queryNode(pool, endpoint).then((answer) => {
         responses.push(answer);
         if (isComplete() || isConclusive(responses, endpoints.length)) end();
       });
@@ -96,7 +96,7 @@ function followerOf(responses: readonly Answer[]): LeaderSurveyResult['follower'
   return followers.sort((one, other) => other.term - one.term)[0] ?? null;
 }
 
-async function askOne(pool: NodeConnectionPool, endpoint: NodeEndpoint): Promise<Answer> {
+async function queryNode(pool: NodeConnectionPool, endpoint: NodeEndpoint): Promise<Answer> {
   try {
     const connection = await pool.connect(endpoint);
     const status = RoleStatus.parse(await connection.request('node.status', {}, pool.stretch(STATUS_TIMEOUT_MS)));

@@ -84,7 +84,7 @@ it('a damaged file of lessons stays as it is, and its line is named', async () =
   const lesson = findLesson('split-vote');
   const progress = new LessonProgressStore(env());
   expect(progress.of(lesson)).toEqual(INITIAL_LESSON_PROGRESS);
-  progress.keep(lesson.name, INITIAL_LESSON_PROGRESS);
+  progress.save(lesson.name, INITIAL_LESSON_PROGRESS);
   const run = await cli(['learn', 'ls'], { env: env() });
   expect(run.exit).toBe(0);
   expect(run.err).toContain(`${file('lessons')}:2: extra comma`);

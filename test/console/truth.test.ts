@@ -5,7 +5,7 @@ import { asLogIndex, asTerm, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { drawLogBlocks } from '../../src/console/widgets/log-blocks.ts';
-import { VirtualEnvironment } from '../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterAction, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { logMatrixCellAt } from '../../src/ops/explain/log-cells.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
@@ -14,9 +14,9 @@ import { consoleState, screenText } from '../support/console-state.ts';
 const SEEDS = [1, 2, 3, 4];
 const STEPS = 120;
 
-async function readLogs(world: VirtualEnvironment): Promise<ReadonlyMap<NodeId, readonly LogRow[]>> {
-  const running = world.driver.status().nodes.filter(({ state, status }) => state !== 'down' && status !== null);
-  const read = (id: NodeId): Promise<readonly LogRow[]> => world.driver.logRows(id, asLogIndex(1), 10_000);
+async function readLogs(env: VirtualEnvironment): Promise<ReadonlyMap<NodeId, readonly LogRow[]>> {
+  const running = env.driver.status().nodes.filter(({ state, status }) => state !== 'down' && status !== null);
+  const read = (id: NodeId): Promise<readonly LogRow[]> => env.driver.logRows(id, asLogIndex(1), 10_000);
   return new Map(await Promise.all(running.map(async ({ id }) => [id, await read(id)] as const)));
 }
 
@@ -50,13 +50,13 @@ it('draws only stored entries, and marks as lost only those that are never commi
   for (const seed of SEEDS) {
     const random = createSeededRandom(seed);
     const pick = (count: number): number => random.integer(0, count);
-    const world = await VirtualEnvironment.open({ nodes: 5, snapshotEntries: null }, seed);
+    const env = await VirtualEnvironment.open({ nodes: 5, snapshotEntries: null }, seed);
     const doomed = new Map<string, { readonly index: number; readonly term: number }>();
     const isCommitted = (index: number, term: number): boolean =>
-      world.invariants.isCommitted({ index: asLogIndex(index), term: asTerm(term) });
+      env.invariants.isCommitted({ index: asLogIndex(index), term: asTerm(term) });
     let isNewLeader = false;
     for (let step = 0; step < STEPS; step += 1) {
-      const [status, real] = [world.driver.status(), await readLogs(world)];
+      const [status, real] = [env.driver.status(), await readLogs(env)];
       // The console has loaded only some entries of some nodes.
       const loaded = new Map([...real].map(([id, rows]) => [id, rows.slice(pick(rows.length + 1)).slice(0, pick(20))]));
       for (const node of status.nodes) {
@@ -87,14 +87,14 @@ it('draws only stored entries, and marks as lost only those that are never commi
       }
       if (step % 8 === 0) seen.holders += checkTable(status, real);
       const action = chooseAction(status, pick, isNewLeader);
-      if (action !== null) await world.run(world.driver.act(action));
-      for (let i = pick(4); i > 0; i -= 1) world.driver.kv.put('k', String(step * 10 + i), { deadlineMs: 300 }).catch(() => {});
-      const end = world.now + 10 + pick(500);
-      const hasNewLeader = (): boolean => ![null, status.leader].includes(world.driver.status().leader);
-      for (isNewLeader = false; !isNewLeader && (await world.step(end)); ) isNewLeader = hasNewLeader();
+      if (action !== null) await env.run(env.driver.act(action));
+      for (let i = pick(4); i > 0; i -= 1) env.driver.kv.put('k', String(step * 10 + i), { deadlineMs: 300 }).catch(() => {});
+      const end = env.now + 10 + pick(500);
+      const hasNewLeader = (): boolean => ![null, status.leader].includes(env.driver.status().leader);
+      for (isNewLeader = false; !isNewLeader && (await env.step(end)); ) isNewLeader = hasNewLeader();
     }
-    await world.run(world.driver.act({ type: 'heal', fault: null }));
-    await world.pass(5_000);
+    await env.run(env.driver.act({ type: 'heal', fault: null }));
+    await env.pass(5_000);
     expect(
       [...doomed.values()].filter(({ index, term }) => isCommitted(index, term)),
       `seed ${seed}`,

@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
+import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/environment.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
-import { VirtualEnvironment } from '../../src/lab/scenario/virtual-world.ts';
-import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/world.ts';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
@@ -88,7 +88,7 @@ async function runTable(surface: Surface, rows = TABLE): Promise<{ line: string;
 /** The prompt of the console. A lock is released as soon as it is held, as by Ctrl-C. */
 async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> {
   const stop = new AbortController();
-  const output = { form: () => 'json' as const, set: () => {} };
+  const output = { format: () => 'json' as const, set: () => {} };
   const printed: string[] = [];
   const emit = (part: PartialCommandResult): void => {
     if (part.json === null) return;

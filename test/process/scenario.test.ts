@@ -24,7 +24,7 @@ describe('a shipped scenario on real nodes', () => {
     let pids: readonly (number | null)[] = [];
     const running = runScenarioScript(script, (shape) => startScenarioCluster(shape, interrupt.signal), {
       audience: {
-        onWorld: ({ driver }) => {
+        onEnv: ({ driver }) => {
           pids = driver.status().nodes.map(({ pid }) => pid);
           setImmediate(() => interrupt.abort());
         },

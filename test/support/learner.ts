@@ -4,7 +4,7 @@ import { INITIAL_LESSON_PROGRESS, type LessonProgressState } from '../../src/lab
 import { LessonRun } from '../../src/lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../src/lab/lesson/text.ts';
-import type { ScenarioEnvironment } from '../../src/lab/scenario/world.ts';
+import type { ScenarioEnvironment } from '../../src/lab/scenario/environment.ts';
 
 export interface Learner {
   /** What to do on a page; null only looks. */
@@ -39,7 +39,7 @@ export const choosing =
     }
   };
 
-export async function learn(lesson: Lesson, world: ScenarioEnvironment, learner: Learner): Promise<Learned> {
+export async function learn(lesson: Lesson, env: ScenarioEnvironment, learner: Learner): Promise<Learned> {
   const pages = new Map<number, LessonPage>();
   const progress: LessonProgressState[] = [];
   let answered = '';
@@ -48,7 +48,7 @@ export async function learn(lesson: Lesson, world: ScenarioEnvironment, learner:
   const signal = learner.signal === undefined ? leaving.signal : AbortSignal.any([leaving.signal, learner.signal]);
   const run = new LessonRun({
     lesson,
-    world,
+    env,
     language: learner.language ?? 'en',
     progress: learner.progress ?? INITIAL_LESSON_PROGRESS,
     signal,

@@ -2,7 +2,7 @@
 
 import type { Size } from '../../src/console/drawing/layout.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
-import { MEAN_ROUND_TRIP_MS, VirtualEnvironment } from '../../src/lab/scenario/virtual-world.ts';
+import { MEAN_ROUND_TRIP_MS, VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { driverWith } from '../../src/ops/cluster/driver-with.ts';
 import { RaftEventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
@@ -12,7 +12,7 @@ import { fakeChecks } from './fake-checks.ts';
 const FRAME_MS = 100;
 
 export class SimulatedConsole {
-  readonly world: VirtualEnvironment;
+  readonly env: VirtualEnvironment;
   /** Like the driver of real nodes, it has events in words, and repeats them to a new listener. */
   readonly driver: ClusterDriver;
   readonly session: ConsoleSession;
@@ -21,18 +21,18 @@ export class SimulatedConsole {
   #sent = 0;
 
   private constructor(size: Size, nodes: number, seed: number) {
-    const world = new VirtualEnvironment({ nodes, snapshotEntries: null }, seed);
+    const env = new VirtualEnvironment({ nodes, snapshotEntries: null }, seed);
     const words = new RaftEventFormatter();
-    world.onRecord = (record) => {
+    env.onRecord = (record) => {
       if (record.type === 'role' && record.role === 'down') words.forget(record.node);
     };
-    world.driver.onEvent((event) => {
-      const text = event.node && event.raft && words.describe(event.node, event.time, event.raft, world.countVoters(event.node));
+    env.driver.onEvent((event) => {
+      const text = event.node && event.raft && words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
       if (text) for (const listener of this.#listeners) listener({ ...event, ...text });
     });
-    this.world = world;
-    this.driver = driverWith(world.driver, {
-      status: () => asRealNodesReport(world),
+    this.env = env;
+    this.driver = driverWith(env.driver, {
+      status: () => asRealNodesReport(env),
       onEvent: (listener) => {
         for (const event of this.#events) listener(event);
         this.#listeners.add(listener);
@@ -45,7 +45,7 @@ export class SimulatedConsole {
 
   static async open(size: Size, nodes = 5, seed = 1): Promise<SimulatedConsole> {
     const opened = new SimulatedConsole(size, nodes, seed);
-    await opened.world.start();
+    await opened.env.start();
     await opened.pass(1_000);
     return opened;
   }
@@ -54,8 +54,8 @@ export class SimulatedConsole {
   async pass(ms: number, beforeFrame: () => void = () => {}): Promise<string> {
     for (let left = ms; left > 0; left -= FRAME_MS) {
       beforeFrame();
-      await this.world.pass(Math.min(left, FRAME_MS));
-      const [{ now }, status, events] = [this.world, this.driver.status(), this.#events.slice(this.#sent)];
+      await this.env.pass(Math.min(left, FRAME_MS));
+      const [{ now }, status, events] = [this.env, this.driver.status(), this.#events.slice(this.#sent)];
       this.#sent += events.length;
       this.session.take({ type: 'data', status, ownsNodes: true, checks: fakeChecks(), events, dropped: 0, now, wall: now });
     }

@@ -1,6 +1,4 @@
-/**
- * Draws areas under a curve with Braille characters, each two values wide and four steps high (Unicode 15, chapter 21.1). Pure.
- */
+/** Draws areas under a curve with Braille characters, each two values wide and four steps high (Unicode 15, chapter 21.1). */
 
 import { clamp } from '../numbers.ts';
 

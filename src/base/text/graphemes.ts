@@ -7,13 +7,13 @@ import { lazyValue } from '../once.ts';
 
 const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));
 /** Code units searched for a boundary. A grapheme can have any number of marks, which could block the editor. */
-const REACH = 64;
+const SEARCH_UNITS = 64;
 // Searching only a slice of the text is safe, although the slice may begin or end inside a surrogate pair. The segmenter treats
 // each half as a separate segment, so no boundary is reported inside a complete pair.
 
 export function nextGraphemeBoundary(text: string, at: number): number {
   if (at >= text.length) return text.length;
-  for (const { segment } of segmenter().segment(text.slice(at, at + REACH))) {
+  for (const { segment } of segmenter().segment(text.slice(at, at + SEARCH_UNITS))) {
     return at + segment.length;
   }
   return text.length;
@@ -21,7 +21,7 @@ export function nextGraphemeBoundary(text: string, at: number): number {
 
 export function previousGraphemeBoundary(text: string, at: number): number {
   if (at <= 0) return 0;
-  const from = Math.max(0, at - REACH);
+  const from = Math.max(0, at - SEARCH_UNITS);
   let last = from;
   for (const { index } of segmenter().segment(text.slice(from, at))) last = from + index;
   return last;

@@ -1,7 +1,4 @@
-/**
- * Reads and writes tab-separated text as databases exchange it: tab, newline, carriage return and backslash are escaped in a
- * field.
- */
+/** Reads and writes tab-separated text as databases do: tab, newline, carriage return and backslash are escaped. */
 const ESCAPES: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r', '\\': '\\\\' };
 const ORIGINALS: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', '\\': '\\' };
 

@@ -212,14 +212,14 @@ class RunningCluster implements TestCluster {
 }
 
 function onAllNodes(method: string, forOne: string): Signature {
-  const { form, params, rest } = withoutArguments(`await ${method}(); for one node, ${forOne}`);
+  const { usage, params, rest } = withoutArguments(`await ${method}(); for one node, ${forOne}`);
   const namesNode = (value: unknown): boolean => typeof value === 'string' || Array.isArray(value);
-  return { form, params, rest: (value) => (namesNode(value) ? 'It acts on all nodes' : (rest?.(value) ?? null)) };
+  return { usage, params, rest: (value) => (namesNode(value) ? 'It acts on all nodes' : (rest?.(value) ?? null)) };
 }
 
 checkCalls(RunningCluster.prototype, {
-  fault: { form: "await fault('pause n2 --for 3s')", params: [text('The line')] },
-  run: { form: "await run('put key value')", params: [text('The line')] },
+  fault: { usage: "await fault('pause n2 --for 3s')", params: [text('The line')] },
+  run: { usage: "await run('put key value')", params: [text('The line')] },
   heal: onAllNodes('heal', "fault('resume n1') or fault('restart n1')"),
   stop: onAllNodes('stop', "fault('kill n1')"),
   start: onAllNodes('start', "fault('restart n1')"),

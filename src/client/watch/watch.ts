@@ -168,7 +168,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     const mayPass = isTransient(error) && (this.#hasStarted || !isClientLimit(error));
     if (this.#refusal?.next !== next) this.#refusal = mayPass ? null : { error, next, tried: new Set() };
     if (this.#refusal === null) return;
-    // The refusal of the watch itself says more than that of a connection to another node.
+    // A refused watch is more informative than a refused connection to another node.
     const isOwnLimit = isClientLimit(error) && this.#host.pool.current(node) !== null;
     if (isOwnLimit && isClientLimit(this.#refusal.error)) this.#refusal = { ...this.#refusal, error };
     const { error: refusal, tried } = this.#refusal;

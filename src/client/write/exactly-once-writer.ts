@@ -86,17 +86,17 @@ export class ExactlyOnceWriter {
       if (ticket === null) throw this.#neverSent(deadline);
       const { request } = ticket;
       const fenced = this.#fence.begin(request, footprint);
-      const whole = { ...params, ...request, acknowledged: Math.max(request.acknowledged, fenced) };
+      const merged = { ...params, ...request, acknowledged: Math.max(request.acknowledged, fenced) };
       let isUnknown = false;
       try {
         if (fenced > 0 && !(await this.#fence.untilEnded(request.session, fenced, deadline))) throw this.#neverSent(deadline);
-        const written = await this.#sendInWindow(method, whole, deadline);
+        const written = await this.#sendInWindow(method, merged, deadline);
         ticket.settle();
         return written;
       } catch (error) {
         isUnknown = isRetryable(error);
         if (!isBackground && isUnknown && isRetryableWriteMethod(method) && params.key !== undefined) {
-          this.#unknown.hold({ method, params: { ...whole, key: params.key }, ticket });
+          this.#unknown.hold({ method, params: { ...merged, key: params.key }, ticket });
           throw error;
         }
         ticket.settle();

@@ -2,7 +2,7 @@
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import type { ClusterAction, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { faultSetBy } from '../../ops/commands/command.ts';
+import { injectedFaultId } from '../../ops/commands/command.ts';
 import { toLastFailure } from '../../ops/commands/failure.ts';
 import { predictActionConsequence } from '../../ops/explain/consequence.ts';
 import { keyFor } from '../input/keymap.ts';
@@ -96,7 +96,7 @@ export function finishCommand(state: State, message: Message & { type: 'finished
   // A command is listed before its effects, which may be reported before it ends.
   const time = state.transcript.find(({ id }) => id === message.id)?.wall ?? state.wall;
   const text = failed ? `${change}: ${result.lines[0] ?? 'failed'}` : change;
-  return recordChange(shown, text, { severity: failed ? 'error' : 'info', fault: faultSetBy(result), time });
+  return recordChange(shown, text, { severity: failed ? 'error' : 'info', fault: injectedFaultId(result), time });
 }
 
 /** A short result appears on the status line and a longer one in a panel, unless the command was typed in the shell. */
@@ -118,7 +118,7 @@ function showResult(state: State, message: Message & { type: 'finished' }): Stat
   // Whether the result of a command needs a panel instead of the status line. After a successful key action or fault one line is
   // enough: a panel would block the next key press and hide the effects, and the shell shows the whole result.
   const isLong =
-    all.length > 2 || soFar.length > 0 || !(fits || ((where === 'key' || faultSetBy(result) !== null) && result.exit === 0));
+    all.length > 2 || soFar.length > 0 || !(fits || ((where === 'key' || injectedFaultId(result) !== null) && result.exit === 0));
   // In virtual time a request fails while the user steps, and a panel would take the next keys.
   const isLate = state.debug !== null && result.exit !== 0 && result.exit !== 2;
   if ((isLong || (prose && result.exit === 0)) && next.overlay === null && !isLate) {

@@ -36,7 +36,7 @@ export const HISTORY_HINTS: readonly Hint[] = [
   ['Ctrl-R', 'search'],
 ];
 
-export const askPreview = (state: State, line: string): State =>
+export const requestPreview = (state: State, line: string): State =>
   emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
 
 export function typeKey(state: State, { prompt, set, submit, leave }: PromptField, key: LineEditorInputEvent): State {
@@ -47,7 +47,7 @@ export function typeKey(state: State, { prompt, set, submit, leave }: PromptFiel
   if (effect === 'complete') return emit(state, { type: 'complete', line: text, cursor });
   if (effect === 'redraw') return emit(state, { type: 'redraw' });
   if (line.text === text) return set({ ...prompt, line, candidates: [] });
-  return askPreview(set({ ...EMPTY_PROMPT, line }), line.text);
+  return requestPreview(set({ ...EMPTY_PROMPT, line }), line.text);
 }
 
 /** At the end of the line, the right arrow accepts the suggestion from the history. */
@@ -82,7 +82,7 @@ export function updatePrompt(state: State, { prompt, set }: PromptField, message
   const put = second === undefined ? `${only.text} ` : commonPrefix(candidates, line.slice(from, to));
   const text = line.slice(0, from) + put + line.slice(to);
   const completed = replaceEditorText(prompt.line, text, from + put.length);
-  return askPreview(set({ line: completed, candidates: second === undefined ? [] : candidates, preview: null }), text);
+  return requestPreview(set({ line: completed, candidates: second === undefined ? [] : candidates, preview: null }), text);
 }
 
 function commonPrefix(candidates: readonly CompletionCandidate[], typedPart: string): string {

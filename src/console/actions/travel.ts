@@ -12,7 +12,7 @@ import { steadyRoundTrips } from '../state/round-trips.ts';
 import { notify, type State } from '../state/state.ts';
 import { isPresent } from './keys.ts';
 
-export const askDebugger = (state: State, request: DebuggerRequest): State =>
+export const sendToDebugger = (state: State, request: DebuggerRequest): State =>
   emit({ ...state, flash: null }, { type: 'debug', request });
 
 const travelKey = (move: TimeStep, key: string, summary: string, unit: 'step' | 'news' | 'second'): Binding => ({
@@ -24,11 +24,11 @@ const travelKey = (move: TimeStep, key: string, summary: string, unit: 'step' | 
   run: (state) =>
     state.debug === null
       ? emit(state, { type: 'travel', move })
-      : askDebugger(state, { type: 'go', unit, count: move.endsWith('back') ? -1 : 1 }),
+      : sendToDebugger(state, { type: 'go', unit, count: move.endsWith('back') ? -1 : 1 }),
 });
 
 function freeze(state: State): State {
-  if (state.debug !== null) return askDebugger(state, { type: 'run-or-pause' });
+  if (state.debug !== null) return sendToDebugger(state, { type: 'run-or-pause' });
   if (state.moment !== null && !state.replay) return returnToLive(state);
   return emit(state, { type: 'travel', move: state.replay ? 'end' : 'here' });
 }
@@ -56,7 +56,7 @@ export const TRAVEL_KEYS: readonly Binding[] = [
     run: (state) =>
       state.debug === null
         ? emit(state, { type: 'save-recording', file: null })
-        : askDebugger(state, { type: 'save', file: null }),
+        : sendToDebugger(state, { type: 'save', file: null }),
   },
 ];
 

@@ -1,7 +1,4 @@
-/**
- * Renders a stored value as terminal rows: indented JSON, bytes as a hex dump, other text escaped. The
- * number of rows is limited.
- */
+/** Renders a stored value in a limited number of rows. JSON is indented, bytes are shown in hex, and text is escaped. */
 
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';

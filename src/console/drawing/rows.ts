@@ -93,26 +93,26 @@ export function rowWidth(line: Row): number {
 export function truncateRow(line: Row, width: number, ellipsis: string): Row {
   if (width <= 0) return EMPTY_ROW;
   if (rowWidth(line) <= width) return line;
-  const kept: Span[] = [];
+  const visible: Span[] = [];
   let room = width - 1;
   for (const each of line) {
     if (each.cells > room) {
-      kept.push(withText(each, cutText(each.text, room, ellipsis)));
+      visible.push(withText(each, cutText(each.text, room, ellipsis)));
       break;
     }
-    kept.push(each);
+    visible.push(each);
     room -= each.cells;
   }
-  return kept;
+  return visible;
 }
 
 /** Leaves out an index or revision of a restored cluster that does not fit: its first digits would read as another number. */
 function cutText(text: string, width: number, ellipsis: string): string {
-  const kept = textPrefixOfWidth(text, width);
-  const start = kept.lastIndexOf(' ') + 1;
+  const visible = textPrefixOfWidth(text, width);
+  const start = visible.lastIndexOf(' ') + 1;
   const number = /^\d(?:,?\d){12,15}\b/.exec(text.slice(start))?.[0] ?? '';
-  if (start + number.length <= kept.length) return kept + ellipsis;
-  return kept.slice(0, start) + ellipsis + ' '.repeat(kept.length - start);
+  if (start + number.length <= visible.length) return visible + ellipsis;
+  return visible.slice(0, start) + ellipsis + ' '.repeat(visible.length - start);
 }
 
 /** Truncates a terminal row, or pads it with spaces, to exactly `width` cells. */

@@ -41,7 +41,7 @@ export function table<T>(
   glyphs: Glyphs,
   cursor?: number,
 ): readonly Row[] {
-  let kept = columns
+  let visible = columns
     .filter((each) => each !== false)
     .map(({ title, cell, style, minWidth = 0, growTo = Infinity, shrinkTo = Infinity, ...rest }, x) => {
       const isMarked = x === 0 && cursor !== undefined;
@@ -54,19 +54,19 @@ export function table<T>(
       const natural = Math.min(growTo, Math.max(minWidth, ...cells.map(rowWidth)));
       return { ...rest, cells, natural, least: Math.min(natural, shrinkTo) };
     });
-  const needed = (): number => kept.reduce((sum, { least }) => sum + least + 2, -2);
-  while (kept.length > 1 && needed() > width) {
-    const lowest = Math.min(...kept.map(({ keep }) => keep));
-    kept = kept.filter(({ keep }) => keep !== lowest);
+  const needed = (): number => visible.reduce((sum, { least }) => sum + least + 2, -2);
+  while (visible.length > 1 && needed() > width) {
+    const lowest = Math.min(...visible.map(({ keep }) => keep));
+    visible = visible.filter(({ keep }) => keep !== lowest);
   }
   let spare = width - needed();
-  const widths = kept.map(({ least, natural }) => {
+  const widths = visible.map(({ least, natural }) => {
     const more = Math.min(spare, natural - least);
     spare -= more;
     return least + more;
   });
   return Array.from({ length: items.length + 1 }, (_, y) =>
-    kept.flatMap(({ cells, align }, x) => [
+    visible.flatMap(({ cells, align }, x) => [
       ...(x === 0 ? [] : [span('  ')]),
       ...alignCell(cells[y] ?? [], widths[x] ?? 0, align, glyphs),
     ]),

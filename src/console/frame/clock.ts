@@ -1,4 +1,4 @@
-/** Computes when the screen next changes through the passage of time alone. Pure. */
+/** Computes when the screen next changes through the passage of time alone. */
 
 import { electionTimer, lateAfterMs } from '../state/liveness.ts';
 import { overlayOf, viewOf } from '../state/pane.ts';

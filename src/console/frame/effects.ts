@@ -55,36 +55,36 @@ const MAX_SHOWN = 200;
 
 export class EffectRunner {
   readonly traffic: TrafficGenerator;
-  readonly #world: EffectContext;
+  readonly #deps: EffectContext;
   readonly #controls: ConsoleControls = {
-    saveRecording: (file) => this.#world.saveRecording(file),
-    setTheme: (theme) => this.#world.dispatch({ type: 'theme', theme }),
+    saveRecording: (file) => this.#deps.saveRecording(file),
+    setTheme: (theme) => this.#deps.dispatch({ type: 'theme', theme }),
     setWritable: (on) => {
       this.#openGate(on);
-      this.#world.dispatch({ type: 'writable', on });
+      this.#deps.dispatch({ type: 'writable', on });
     },
     isTrafficRunning: () => this.traffic.isRunning,
     setTraffic: async (setting) => {
       if (setting === 'off') return this.traffic.stop();
-      if (this.#world.state().lesson !== null)
+      if (this.#deps.state().lesson !== null)
         throw new UsageError('a lesson needs a quiet cluster', { next: 'Q leaves the lesson' });
       return this.traffic.start(setting === 'on' ? undefined : setting);
     },
-    openLesson: (name) => this.#stopTrafficFor(name).then(() => this.#world.openLesson(name)),
-    previewPlay: async (kind, name) => (await this.#world.previewPlay?.(kind, name)) ?? null,
-    playScenario: (name) => this.#stopTrafficFor(name).then(() => this.#world.playScenario(name)),
+    openLesson: (name) => this.#stopTrafficFor(name).then(() => this.#deps.openLesson(name)),
+    previewPlay: async (kind, name) => (await this.#deps.previewPlay?.(kind, name)) ?? null,
+    playScenario: (name) => this.#stopTrafficFor(name).then(() => this.#deps.playScenario(name)),
   };
   readonly #output = createOutputFormatSetting({ json: false });
   #running = new AbortController();
   readonly #injecting = new Set<Promise<unknown>>();
   readonly #tasks = new Map<string, AbortController>();
 
-  constructor(world: EffectContext) {
-    this.#world = world;
-    this.traffic = new TrafficGenerator(world.driver.kv, (report) => {
+  constructor(deps: EffectContext) {
+    this.#deps = deps;
+    this.traffic = new TrafficGenerator(deps.driver.kv, (report) => {
       const message = { type: 'traffic', report } as const;
-      if (report.isRunning === world.state().traffic.isRunning) world.take(message);
-      else world.dispatch(message);
+      if (report.isRunning === deps.state().traffic.isRunning) deps.take(message);
+      else deps.dispatch(message);
     });
   }
 
@@ -95,7 +95,7 @@ export class EffectRunner {
 
   /** Traffic deletes its keys before the gate closes. The console refuses other changes meanwhile. */
   #openGate(on: boolean): void {
-    const { driver, state } = this.#world;
+    const { driver, state } = this.#deps;
     if (on || !this.traffic.isRunning) driver.gate?.setOpen(on);
     else defer(() => void this.traffic.stop().then(() => driver.gate?.setOpen(state().writable)));
   }
@@ -106,7 +106,7 @@ export class EffectRunner {
   }
 
   carryOut(effect: Effect): unknown {
-    const world = this.#world;
+    const deps = this.#deps;
     switch (effect.type) {
       case 'run-line':
         return this.#runLine(effect);
@@ -127,39 +127,39 @@ export class EffectRunner {
       case 'travel':
         return this.#travel(effect.move);
       case 'present':
-        return world.navigator.return();
+        return deps.navigator.return();
       case 'record':
-        return world.record(effect.event);
+        return deps.record(effect.event);
       case 'save-recording':
         return this.#save(effect.file);
       case 'lesson':
-        return world.lesson(effect.input);
+        return deps.lesson(effect.input);
       case 'open-gate':
         return this.#openGate(effect.on);
       case 'suspend':
       case 'redraw':
-        return world[effect.type]();
+        return deps[effect.type]();
       case 'copy':
-        return world.copy(effect.text);
+        return deps.copy(effect.text);
       case 'quit':
-        return world.quit(effect.detach);
+        return deps.quit(effect.detach);
       default:
         return assertUnreachable(effect);
     }
   }
 
   async #runTask(task: Task): Promise<void> {
-    const { driver, openEditor, clock, state } = this.#world;
+    const { driver, openEditor, clock, state } = this.#deps;
     const running = new AbortController();
     this.#tasks.get(task.name)?.abort();
     this.#tasks.set(task.name, running);
     const result = await task.run({ driver, signal: running.signal, openEditor });
     const message = { type: 'task-done', task, result, now: clock.now(), wall: clock.wall() } as const;
-    this.#world[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
+    this.#deps[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
   }
 
   async #debug(request: DebuggerRequest): Promise<void> {
-    const { dispatch, driver } = this.#world;
+    const { dispatch, driver } = this.#deps;
     try {
       const text = (await driver.debugger?.request(request)) ?? '';
       if (text !== '') dispatch({ type: 'flash', text, severity: 'info' });
@@ -169,39 +169,39 @@ export class EffectRunner {
   }
 
   #remember(line: string): void {
-    const { dispatch, history } = this.#world;
+    const { dispatch, history } = this.#deps;
     history.add(line);
     defer(() => dispatch({ type: 'history', lines: history.lines }));
   }
 
   #travel(move: TimeStep): void {
-    const moment = this.#world.navigator.go(move);
-    const { begins } = this.#world.navigator;
-    defer(() => this.#world.dispatch({ type: 'moment', move, moment, begins }));
+    const moment = this.#deps.navigator.go(move);
+    const { begins } = this.#deps.navigator;
+    defer(() => this.#deps.dispatch({ type: 'moment', move, moment, begins }));
   }
 
   async #save(file: string | null): Promise<void> {
-    const notice = await this.#world.saveRecording(file).then(
+    const notice = await this.#deps.saveRecording(file).then(
       (path) => ({ text: `Saved ${path}. Open it with: raftkv-tui replay`, severity: 'info' as const }),
       (error: unknown) => ({
         text: `Not saved: ${errorMessageOf(error)}`,
         severity: 'error' as const,
       }),
     );
-    this.#world.dispatch({ type: 'flash', ...notice });
+    this.#deps.dispatch({ type: 'flash', ...notice });
   }
 
   async #complete({ line, cursor }: Effect & { type: 'complete' }): Promise<void> {
-    const completion = await completeCommandLine(line, cursor, this.#world.driver, 'console');
-    this.#world.dispatch({ type: 'completed', line, completion });
+    const completion = await completeCommandLine(line, cursor, this.#deps.driver, 'console');
+    this.#deps.dispatch({ type: 'completed', line, completion });
   }
 
   #context(marked: readonly NodeId[], cursor: NodeId | null): CommandContext {
-    const { moment, status, events, lastFailure, ...state } = this.#world.state();
-    const { driver: present } = this.#world;
+    const { moment, status, events, lastFailure, ...state } = this.#deps.state();
+    const { driver: present } = this.#deps;
     const driver =
       moment === null ? present : new RecordedClusterDriver(status, events.items, clientAt(state, moment, present.kv));
-    const readOnly = readOnlyReason({ ...state, moment });
+    const reason = readOnlyReason({ ...state, moment });
     return {
       driver,
       marked,
@@ -211,31 +211,31 @@ export class EffectRunner {
       output: this.#output,
       ...(moment === null ? { lastFailure } : { wall: moment.wall, lastFailure: recentFailure(moment.wall, lastFailure) }),
       ...(present.debugger === undefined ? {} : { wall: state.wall }),
-      ...(readOnly === null ? {} : { readOnly }),
+      ...(reason === null ? {} : { readOnlyReason: reason }),
     };
   }
 
   async #runLine(effect: Effect & { type: 'run-line' }): Promise<void> {
     const { id, line, where } = effect;
-    const batcher = new OutputBatcher((lines) => this.#world.dispatch({ type: 'output', id, lines }));
-    const { moment } = this.#world.state();
+    const batcher = new OutputBatcher((lines) => this.#deps.dispatch({ type: 'output', id, lines }));
+    const { moment } = this.#deps.state();
     const context = { ...this.#context(effect.marked, effect.cursor), emit: batcher.emit };
     const prepared = parseShellLineToCommand(line, context, 'console');
     const finish = (result: CommandResult, change: string | null = null): void =>
-      this.#world.dispatch({ type: 'finished', id, line, result, where, change });
+      this.#deps.dispatch({ type: 'finished', id, line, result, where, change });
     if (!prepared.ok) return defer(() => finish(prepared.problem));
-    const { action, question, spec } = prepared.line;
+    const { action, question, spec } = prepared.command;
     const consequence = effect.isConfirmed ? null : await question('prompt');
     if (consequence !== null) {
-      return defer(() => this.#world.dispatch({ type: 'ask', id, line, action, consequence, where }));
+      return defer(() => this.#deps.dispatch({ type: 'ask', id, line, action, consequence, where }));
     }
-    const changes = prepared.line.effect !== 'reads' && spec?.group !== 'views';
+    const changes = prepared.command.effect !== 'reads' && spec?.group !== 'views';
     if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
-    const result = await this.#serialize(action, () => runTypedLine(prepared.line, line, context));
+    const result = await this.#serialize(action, () => runTypedLine(prepared.command, line, context));
     batcher.flush();
     finish(
       markAsPast(result, spec, moment),
-      changes ? redactCommand(line, this.#world.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
+      changes ? redactCommand(line, this.#deps.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
     );
   }
 
@@ -249,26 +249,26 @@ export class EffectRunner {
   }
 
   #reportTarget(line: string): void {
-    const { state, dispatch } = this.#world;
+    const { state, dispatch } = this.#deps;
     const text = `${line}: changes appear here and in the shell (${keyFor(state().keymap, 'view-shell')}). Ctrl-C stops it.`;
     defer(() => dispatch({ type: 'flash', text, severity: 'info' }));
   }
 
   async #act({ id, line, action, where }: Effect & { type: 'act' }): Promise<void> {
-    const result = await this.#serialize(action, () => runAction(this.#world.driver, action)).catch((error: unknown) =>
+    const result = await this.#serialize(action, () => runAction(this.#deps.driver, action)).catch((error: unknown) =>
       commandResultFromError(error, true),
     );
-    this.#world.dispatch({ type: 'finished', id, line, result, where, change: line });
+    this.#deps.dispatch({ type: 'finished', id, line, result, where, change: line });
   }
 
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {
     const notice = (text: string, severity: 'info' | 'warn'): void =>
-      defer(() => this.#world.dispatch({ type: 'previewed', line, text, severity }));
+      defer(() => this.#deps.dispatch({ type: 'previewed', line, text, severity }));
     const hint = remainingArgumentsHint(line, 'console');
     const prepared = line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor), 'console');
-    if (prepared?.ok === true && prepared.line.consequence !== null) {
-      const { level, text } = prepared.line.consequence;
-      notice(withTargets(line, prepared.line.action, text), level > 0 ? 'warn' : 'info');
+    if (prepared?.ok === true && prepared.command.consequence !== null) {
+      const { level, text } = prepared.command.consequence;
+      notice(withTargets(line, prepared.command.action, text), level > 0 ? 'warn' : 'info');
     } else notice(hint, 'info');
   }
 }

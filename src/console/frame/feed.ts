@@ -25,10 +25,10 @@ const ACTIVE_MS = 5_000;
 const QUIET_MS = 1_000;
 const DRAW_QUIET_MS = 5_000;
 /** The interval between frames is this many times their cost, which limits the processor time. */
-const SHARE = 20;
+const COST_FACTOR = 20;
 
 export function frameIntervalMs(frameCostMs: number): number {
-  return clamp(frameCostMs * SHARE, FRAME_MS, 5 * FRAME_MS);
+  return clamp(frameCostMs * COST_FACTOR, FRAME_MS, 5 * FRAME_MS);
 }
 
 const runningInterval = (liveMs: number): number => clamp(2 * liveMs, RUNNING_MS, 5 * FRAME_MS);

@@ -1,4 +1,4 @@
-/** Draws the whole screen: exactly as many rows as the terminal has, none wider than it is. Pure. */
+/** Draws the whole screen: exactly as many rows as the terminal has, none wider than it is. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapTextByWord } from '../../base/text/cell-width.ts';

@@ -45,7 +45,7 @@ function goBack(state: State): State {
   return state.flash === null ? goTo(state, homeOf(state)) : { ...state, flash: null };
 }
 
-/** Ctrl-C closes the overlay, else clears typed text, else stops running commands, else asks for a second press to quit. */
+/** Ctrl-C does the first that applies: close the overlay, clear typed text, stop commands, ask for a second press to quit. */
 export function interrupt(state: State): State {
   if (state.overlay !== null) return overlayOf(state)?.cancel?.(state, state.overlay) ?? closed(state);
   const cleared = viewOf(state).onKey?.(state, { type: 'key', name: 'ctrl-c' }) ?? null;

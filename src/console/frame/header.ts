@@ -28,7 +28,7 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   if (status.isReplaced) return spread([name], [span('REPLACED ', 'bad')], width, glyphs.ellipsis);
   const label = state.debug === null ? renderLiveness(state) : renderDebugLabel(state.debug);
   const faults = status.faults.length === 0 ? [] : [span(`${formatCountWithNoun(status.faults.length, 'fault')}  `, 'warn')];
-  const broken = isBroken(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
+  const broken = isViolated(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
   const stop = whyWritesStop(status);
   // In the debugger, an election is the subject and not an alarm.
   if (stop !== null && !(state.debug !== null && awaitsElection(status))) {
@@ -73,7 +73,7 @@ function summaryParts(state: State, glyphs: Glyphs): Row {
 }
 
 /** Whether any invariant is violated, so that the header must show an alarm; view 9 shows which. */
-function isBroken({ checks }: State): boolean {
+function isViolated({ checks }: State): boolean {
   if (checks === null) return false;
   return checks.traffic.verdict === 'not-linearizable' || checks.promises.some(({ state }) => state === 'broken');
 }

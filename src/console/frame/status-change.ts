@@ -1,7 +1,4 @@
-/**
- * Classifies how much two cluster statuses differ, which determines how soon the console redraws. Small fluctuations of
- * measurements are ignored. Pure.
- */
+/** Classifies a change of status, to decide how soon the console redraws. Small fluctuations are ignored. */
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { type MemberStatus, problemSignature } from '../../store/replica/status.ts';
 

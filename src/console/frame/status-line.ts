@@ -1,4 +1,4 @@
-/** The row above the footer: a prompt or question, else the latest notice, else the health of the cluster. */
+/** The row above the footer. In order of priority, it shows a prompt, the latest notice or the cluster's health. */
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge } from '../../base/text/duration.ts';

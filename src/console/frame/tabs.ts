@@ -21,6 +21,6 @@ export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
         view: view.id,
       });
     });
-  const whole = [...draw(true), dim(' more')];
-  return truncateRow(rowWidth(whole) <= width ? whole : draw(false), width, glyphs.ellipsis);
+  const full = [...draw(true), dim(' more')];
+  return truncateRow(rowWidth(full) <= width ? full : draw(false), width, glyphs.ellipsis);
 }

@@ -16,12 +16,12 @@ import { setTheme, setWritable } from './general-keys.ts';
 import { takeClick, takeKey } from './input.ts';
 import { applyDebugStatus } from './virtual-time.ts';
 
-const NEWS: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'];
+const DATA_MESSAGES: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'];
 
 export function update(before: State, message: Message): Step {
   let state = apply('now' in message ? expireNotice({ ...before, now: message.now, wall: message.wall }) : before, message);
   for (const pane of registry.get(state).all) state = pane.update?.(state, message, before) ?? state;
-  const isNew = NEWS.includes(message.type) || state.view !== before.view || state.moment !== before.moment;
+  const isNew = DATA_MESSAGES.includes(message.type) || state.view !== before.view || state.moment !== before.moment;
   state = viewOf(state).load?.(state, isNew) ?? state;
   if (state.overlay !== null) state = overlayOf(state)?.load?.(state, state.overlay) ?? state;
   return takeEffects(state);

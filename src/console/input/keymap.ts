@@ -12,7 +12,7 @@ export interface KeyBinding {
   /** Null for all views. */
   readonly views: readonly string[] | null;
   readonly needs?: DriverCapability;
-  /** The user has chosen the keys. They win over every default, also those of menus and lessons. */
+  /** The user has chosen the keys. They override all defaults, even in menus and lessons. */
   readonly isOwn?: true;
 }
 

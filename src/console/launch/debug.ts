@@ -24,7 +24,7 @@ export async function runDebugCommand(
   preloadConsole(invocation);
   const session = new DebugSession(await open());
   const driver = new DebugDriver(session);
-  const timers = { ...SYSTEM_TIMERS, wall: () => session.timeline.run.world.now };
+  const timers = { ...SYSTEM_TIMERS, wall: () => session.timeline.run.env.now };
   try {
     return await runFullScreenConsole(invocation, driver, { timers });
   } finally {

@@ -1,7 +1,7 @@
 /** Runs a lesson in the console, on a cluster that was started for it. */
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
-import type { LiveEnvironment } from '../../lab/scenario/live-world.ts';
+import type { LiveEnvironment } from '../../lab/scenario/live-environment.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
 import { runFullScreenConsole } from './open-console.ts';
@@ -10,10 +10,10 @@ import { withoutDetach } from './own-cluster.ts';
 export async function runLessonInConsole(
   invocation: CliCommandInvocation,
   lesson: Lesson,
-  world: LiveEnvironment,
+  env: LiveEnvironment,
   language: LessonLanguage,
 ): Promise<number> {
-  const driver = withoutDetach(world.driver);
+  const driver = withoutDetach(env.driver);
   let say: (text: string | null) => void = () => {};
   const onOver = ({ title }: Lesson, error: Error | null): void => {
     const endText = bilingual(

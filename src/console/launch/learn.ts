@@ -14,7 +14,7 @@ import { LessonProgressStore } from '../../lab/commands/lesson-progress.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { findLesson } from '../../lab/lesson/lessons.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
-import type { LiveEnvironment } from '../../lab/scenario/live-world.ts';
+import type { LiveEnvironment } from '../../lab/scenario/live-environment.ts';
 import { canPromptUser, promptForLine } from '../../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -22,7 +22,7 @@ import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { resolveLessonLanguage } from './lesson-controller.ts';
 import { hasInteractiveTerminal } from './open-console.ts';
 
-const INTERRUPTED = 130;
+const EXIT_INTERRUPTED = 130;
 
 export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>): Promise<number> {
   const { args } = invocation;
@@ -91,19 +91,19 @@ async function runLesson(
     io.err.write(
       bilingual(`starting ${formatCountWithNoun(lesson.nodes, 'node')}\n`, `正在启动 ${lesson.nodes} 个节点\n`)[language],
     );
-    const world = await openEnvironment(invocation, lesson, interrupt.signal);
+    const env = await openEnvironment(invocation, lesson, interrupt.signal);
     try {
       if (isPlain) {
         const { runPlainTextLesson } = await import('../../lab/commands/learn-plain.ts');
-        return await runPlainTextLesson(invocation, { lesson, world, progress, language, signal: interrupt.signal });
+        return await runPlainTextLesson(invocation, { lesson, env, progress, language, signal: interrupt.signal });
       }
       const { runLessonInConsole } = await import('./learn-console.ts');
-      return await runLessonInConsole(invocation, lesson, world, language);
+      return await runLessonInConsole(invocation, lesson, env, language);
     } finally {
-      await world.close();
+      await env.close();
     }
   } catch (error) {
-    if (interrupt.signal.aborted) return INTERRUPTED;
+    if (interrupt.signal.aborted) return EXIT_INTERRUPTED;
     throw error;
   } finally {
     interrupt.done();

@@ -115,18 +115,18 @@ export class ConsoleLessonController implements LessonController {
     const leaving = new AbortController();
     assertPlayable(this.#driver.status(), 'lesson', onOwnCluster(lesson.name));
     this.#assertSize(lesson);
-    const world = await environmentOf(this.#driver, leaving.signal);
+    const env = await environmentOf(this.#driver, leaving.signal);
     const { LessonRun } = await import('../../lab/lesson/run.ts');
     const { INITIAL_LESSON_PROGRESS } = await import('../../lab/lesson/progress.ts');
-    const kept = progress.of(lesson);
+    const saved = progress.of(lesson);
     const run = new LessonRun({
       lesson,
-      world,
+      env,
       language,
-      progress: this.#invocation.flags.restart ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
+      progress: this.#invocation.flags.restart ? { ...INITIAL_LESSON_PROGRESS, done: saved.done } : saved,
       signal: leaving.signal,
       onShown: (shown) => this.#publish(shown),
-      onProgress: (now) => progress.keep(lesson.name, now),
+      onProgress: (updated) => progress.save(lesson.name, updated),
     });
     this.#class = { run, leaving, over: this.#runLesson(lesson, run, leaving.signal) };
   }

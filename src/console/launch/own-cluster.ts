@@ -1,7 +1,7 @@
 /** What a lesson and a scenario both need to run on the console's cluster. */
 
 import { UsageError } from '../../base/usage-error.ts';
-import type { ScenarioEnvironment } from '../../lab/scenario/world.ts';
+import type { ScenarioEnvironment } from '../../lab/scenario/environment.ts';
 import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { driverWith } from '../../ops/cluster/driver-with.ts';
 
@@ -14,7 +14,7 @@ export function assertPlayable({ dir, nodes, faults }: ClusterStatus, what: 'les
 
 export async function environmentOf(driver: ClusterDriver, signal: AbortSignal): Promise<ScenarioEnvironment> {
   const { readAccessToken } = await import('../../ops/cluster/files/directory.ts');
-  const { LiveEnvironment } = await import('../../lab/scenario/live-world.ts');
+  const { LiveEnvironment } = await import('../../lab/scenario/live-environment.ts');
   const token = await readAccessToken(driver.status().dir ?? '', 'client');
   return new LiveEnvironment({ driver, token, signal, close: () => Promise.resolve() });
 }

@@ -2,9 +2,9 @@
 
 import { toError } from '../../base/cluster-error.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
+import type { ScenarioEnvironmentFactory } from '../../lab/scenario/environment.ts';
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
-import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { ScenarioNarrator } from './narrator.ts';
 import { runFullScreenConsole } from './open-console.ts';
@@ -26,11 +26,11 @@ export async function runScenarioInConsole(
   const { io } = invocation;
   const { open, speed, leaving } = options;
   io.err.write(`starting ${formatCountWithNoun(script.shape.nodes, 'node')}\n`);
-  const world = await open(script.shape);
+  const env = await open(script.shape);
   const narrator = new ScenarioNarrator(speed, leaving.signal);
-  const driver = withoutDetach(world.driver, { onEvent: narrator.eventsOf(world.driver) });
+  const driver = withoutDetach(env.driver, { onEvent: narrator.eventsOf(env.driver) });
   try {
-    const playing = runScenarioScript(script, () => Promise.resolve(world), { audience: narrator.audience, keepsWorld: true });
+    const playing = runScenarioScript(script, () => Promise.resolve(env), { audience: narrator.audience, keepsEnv: true });
     playing.then(
       ({ failure }) => narrator.end(failure),
       (error: unknown) => narrator.end(toError(error)),
@@ -44,6 +44,6 @@ export async function runScenarioInConsole(
     if (result.failure !== null) io.err.write(`${result.failure.message}\n`);
     return result;
   } finally {
-    await world.close();
+    await env.close();
   }
 }

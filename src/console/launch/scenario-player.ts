@@ -9,7 +9,7 @@ import { listVoters } from '../../ops/explain/connectivity.ts';
 import { ScenarioNarrator } from './narrator.ts';
 import { assertPlayable, environmentOf } from './own-cluster.ts';
 
-/** Milliseconds for which the result of a scenario stays in the console. */
+/** How long the console shows the result. */
 const RESULT_MS = 15_000;
 
 interface RunningScenario {
@@ -84,11 +84,11 @@ export class ConsoleScenarioPlayer {
     const { runScenarioScript } = await import('../../lab/scenario/run.ts');
     const leaving = new AbortController();
     const driver = this.#driver;
-    const world = await environmentOf(driver, leaving.signal);
+    const env = await environmentOf(driver, leaving.signal);
     this.narrator.begin(leaving.signal);
-    const run = runScenarioScript(script, () => Promise.resolve(world), {
+    const run = runScenarioScript(script, () => Promise.resolve(env), {
       audience: this.narrator.audience,
-      keepsWorld: true,
+      keepsEnv: true,
     });
     const over = run
       .then(

@@ -13,20 +13,20 @@ import {
   type NarrationPacer,
   NO_NARRATION_DELAY,
 } from '../../lab/commands/scenario-pace.ts';
+import type { ScenarioEnvironmentFactory } from '../../lab/scenario/environment.ts';
 import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
 import { replaceExpectedOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
 import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
-import { VirtualEnvironment } from '../../lab/scenario/virtual-world.ts';
-import type { ScenarioEnvironmentFactory } from '../../lab/scenario/world.ts';
+import { VirtualEnvironment } from '../../lab/scenario/virtual-environment.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { hasInteractiveTerminal } from './open-console.ts';
 import { runScenarioInConsole } from './scenario-console.ts';
 
-const BROKEN = 5;
+const EXIT_VIOLATION = 5;
 const SCRIPT_ERROR_EXIT = 2;
-const INTERRUPTED = 130;
+const EXIT_INTERRUPTED = 130;
 
 interface ScenarioRun {
   readonly script: ScenarioScript;
@@ -57,7 +57,7 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
     const pace = stepping?.pace ?? createPacer(invocation);
     return await playAll(invocation, { open, pace, signal: interrupt.signal });
   } catch (error) {
-    if (interrupt.signal.aborted) return INTERRUPTED;
+    if (interrupt.signal.aborted) return EXIT_INTERRUPTED;
     throw error;
   } finally {
     stepping?.close();
@@ -103,7 +103,7 @@ async function openerOf(
   return async (shape) => adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);
 }
 
-/** The pauses between sentences: by --speed, else at reading speed for --live on a terminal, else none. */
+/** --speed sets the pauses between sentences. Without it, only --live on a terminal pauses, at reading speed. */
 function createPacer({ io, flags }: CliCommandInvocation<'scenario'>): NarrationPacer {
   if (flags.speed !== null) return createReadingPacer(flags.speed);
   return flags.live && io.out.isTTY === true ? createReadingPacer(1) : NO_NARRATION_DELAY;
@@ -161,5 +161,5 @@ function runJson({ script, result: { failure }, tookMs }: ScenarioRun): object {
 function exitCodeOf(runs: readonly Pick<ScenarioRun, 'result'>[]): number {
   const failures = runs.map(({ result: { failure } }) => failure);
   if (failures.some((failure) => failure instanceof ScenarioScriptError)) return SCRIPT_ERROR_EXIT;
-  return failures.some((failure) => failure !== null) ? BROKEN : 0;
+  return failures.some((failure) => failure !== null) ? EXIT_VIOLATION : 0;
 }

@@ -18,9 +18,9 @@ export async function runScreenReaderConsole(
   driver: ClusterDriver,
   writable: boolean,
 ): Promise<number> {
-  const readOnly = writable ? {} : { readOnly: 'Read-only. To allow changes: attach --write' };
+  const limits = writable ? {} : { readOnlyReason: 'Read-only. To allow changes: attach --write' };
   const session = new InteractiveShell(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
-    ...readOnly,
+    ...limits,
     spoken: true,
   });
   const speaker = new ScreenReaderAnnouncer(driver, (text) => session.announce(text));
@@ -84,9 +84,9 @@ export class ScreenReaderAnnouncer {
   }
 
   #announce(): void {
-    const news = this.#pending.filter(({ time }) => !this.#predictions.explains(time));
+    const unexpected = this.#pending.filter(({ time }) => !this.#predictions.explains(time));
     this.#pending = [];
-    for (const event of news) this.#say(describeEvent(event));
+    for (const event of unexpected) this.#say(describeEvent(event));
     // While the outcome of a fault is pending, the screen reader announces the cluster state only after it.
     if (this.#predictions.isMeasuring()) this.#settle();
     else this.#sayState();

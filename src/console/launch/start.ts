@@ -24,7 +24,7 @@ import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts'
 import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
 import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/write-access.ts';
 
-const INTERRUPTED = 130;
+const EXIT_INTERRUPTED = 130;
 const RESPONSE_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
 
@@ -49,7 +49,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
     if (!interrupt.signal.aborted) throw error;
     line.end();
     io.err.write('interrupted: stopped the nodes that had started\n');
-    return INTERRUPTED;
+    return EXIT_INTERRUPTED;
   } finally {
     line.end();
     interrupt.done();

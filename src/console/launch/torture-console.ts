@@ -19,7 +19,7 @@ export type RunTortureTestFunction = (
   signal: AbortSignal,
 ) => Promise<CompletedTortureRun>;
 
-const INTERRUPTED = 130;
+const EXIT_INTERRUPTED = 130;
 const REPORT_EVERY_MS = 450;
 
 /** Resolves when the user leaves the console, which ends the run. Rejects if the run cannot start or be recorded. */
@@ -53,7 +53,7 @@ export async function runTortureInConsole(
   }
   const done = await running;
   // If the user ended the torture run by leaving and the console itself failed, the console's exit code is used.
-  return { done, exit: done.report.exit === INTERRUPTED && left !== 0 ? left : done.report.exit };
+  return { done, exit: done.report.exit === EXIT_INTERRUPTED && left !== 0 ? left : done.report.exit };
 }
 
 function endOf({ report, folder }: CompletedTortureRun): TortureRunOutcome {

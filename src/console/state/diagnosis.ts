@@ -1,4 +1,4 @@
-/** The findings of the cluster that the console shows. Pure. */
+/** The findings of the cluster that the console shows. */
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
 import { formatRemedy, type RemedyTarget } from '../../ops/commands/remedy.ts';

@@ -1,6 +1,6 @@
 /**
  * Merges events into rows: all steps of an election take one, and so do repeated pre-votes, which a node that cannot win asks for
- * once a second. Pure.
+ * once a second.
  */
 
 import type { NodeId } from '../../base/brand.ts';

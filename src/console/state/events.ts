@@ -11,10 +11,10 @@ const CLOSE_MS = 2_000;
 const MAX_MOVED = 200;
 
 export function addEvents(items: readonly ClusterEvent[], fresh: readonly ClusterEvent[]): readonly ClusterEvent[] {
-  const news = fresh.filter(
+  const added = fresh.filter(
     (event) => event.kind !== 'fault' || !items.some((each) => each.kind === 'command' && isSetting(event, each.fault)),
   );
-  return news.length === 0 ? items : mergeEvents(items, news).slice(-LIMITS.eventRing);
+  return added.length === 0 ? items : mergeEvents(items, added).slice(-LIMITS.eventRing);
 }
 
 /** Each node reports separately, so the events of one election arrive out of order. */

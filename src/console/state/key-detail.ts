@@ -61,7 +61,7 @@ function isOld({ at, loadedAt, history, answers }: KeyDetail, state: State): boo
   return isStoreNewer(state, seen) || [...answers.values()].some((answer) => 'problem' in answer || answer.revision < seen);
 }
 
-interface AskedNode {
+interface QueriedNode {
   readonly id: NodeId;
   readonly state: NodeProcessState;
   /** Absent for the newest revision; null if the revision at the past moment is unknown. */
@@ -74,7 +74,7 @@ const MAX_VERSIONS = 200;
 
 export async function readDetail(driver: ClusterDriver, key: string, at: Revisions | null): Promise<LoadedKeyDetail> {
   const nodes = at?.nodes ?? driver.status().nodes.map(({ id, state }) => ({ id, state }));
-  const answers = nodes.map(async (node) => [node.id, await askReplica(driver, node, key)] as const);
+  const answers = nodes.map(async (node) => [node.id, await readReplica(driver, node, key)] as const);
   const read = await readOrStale(driver.kv, at?.revision ?? null, (kv, options) =>
     kv.history(key, { limit: MAX_VERSIONS }, options),
   );
@@ -82,7 +82,11 @@ export async function readDetail(driver: ClusterDriver, key: string, at: Revisio
   return { ...history, answers: new Map(await Promise.all(answers)) };
 }
 
-async function askReplica({ kv }: ClusterDriver, { id, state, revision: past }: AskedNode, key: string): Promise<ReplicaAnswer> {
+async function readReplica(
+  { kv }: ClusterDriver,
+  { id, state, revision: past }: QueriedNode,
+  key: string,
+): Promise<ReplicaAnswer> {
   if (state !== 'up') return { problem: state };
   if (past === null) return { problem: 'not known' };
   const asOf = past === undefined ? {} : { revision: past };

@@ -7,10 +7,7 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 /** Milliseconds after which a running node's last status response counts as late, so that the console shows its age. */
 const LATE_MS = 2_000;
 
-/**
- * Milliseconds after which the last response of a polled node counts as late. Idle or slow nodes are polled only every few
- * seconds.
- */
+/** The age at which a node's last response counts as late. Idle or slow nodes are polled only every few seconds. */
 const LATE_WHEN_POLLED_MS = 10_000;
 
 export function lateAfterMs({ polling }: ClusterStatus): number {

@@ -82,11 +82,11 @@ export function loadLogs(before: State, wanted: readonly LogRange[] = []): State
   const ranges = all.map(({ node, first, count }) => `${node} ${first} ${count} ${lastTermOf(status, node)}`).join();
   if (logEntries.get(state).ranges === ranges) return state;
   const lastTerms = new Map(status.nodes.map(({ id }) => [id, lastTermOf(status, id)]));
-  const kept = [...logsOf(state).loaded].filter(([id]) => status.nodes.some((node) => node.id === id && node.state !== 'up'));
+  const retained = [...logsOf(state).loaded].filter(([id]) => status.nodes.some((node) => node.id === id && node.state !== 'up'));
   return load(state, logEntries, {
     name: 'logs',
     run: ({ driver }) => readRanges(driver, all),
-    done: (later, loaded) => logEntries.set(later, { loaded: new Map([...kept, ...loaded]), lastTerms, ranges }),
+    done: (later, loaded) => logEntries.set(later, { loaded: new Map([...retained, ...loaded]), lastTerms, ranges }),
   });
 }
 

@@ -1,4 +1,4 @@
-/** The cluster's metrics over time, one sample a second, derived from cluster statuses. Pure. */
+/** The cluster's metrics over time, one sample a second, derived from cluster statuses. */
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { addPhase, type Phase } from './outage.ts';

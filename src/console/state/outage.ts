@@ -1,4 +1,4 @@
-/** Why writes fail, and the phases of the cluster that the timeline draws. Pure. */
+/** Why writes fail, and the phases of the cluster that the timeline draws. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';

@@ -1,4 +1,4 @@
-/** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. Pure. */
+/** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
@@ -6,20 +6,14 @@ import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanat
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
 
-/**
- * For this many milliseconds after a fault, commits do not contradict the forecast that writes stop: they may be proposals from
- * before the fault.
- */
+/** Commits this soon after a fault may be earlier proposals, so they do not contradict a forecast that writes stop. */
 const GRACE_MS = 1_000;
 /**
  * Minimum milliseconds for which entries must have waited without a commit before writes count as stopped. A forecast that a
  * fault causes no election is confirmed after the same time.
  */
 const SETTLED_MS = 2_500;
-/**
- * Gaps between commits shorter than this many milliseconds are not reported as an effect of a fault: statuses arrive only five
- * times a second.
- */
+/** Shorter gaps between commits are not blamed on a fault, because statuses arrive only five times a second. */
 const STEADY_GAP_MS = 400;
 
 export interface PredictionOutcome {
@@ -116,10 +110,7 @@ function contradictions(seen: Observation): readonly string[] {
   return deviations;
 }
 
-/**
- * Returns the time since which entries wait without any commit, if that is long enough to count writes as stopped; null
- * otherwise.
- */
+/** Returns when commits stopped while entries were waiting, or null if the gap is too short to count. */
 function stoppedSince({ prediction, grown, waits, waitsSince, end }: Observation): number | null {
   const from = Math.max(grown.at(-1) ?? 0, waitsSince, prediction.fault.since);
   return waits && end - from > Math.max(SETTLED_MS, prediction.forecast.withinMs + GRACE_MS) ? from : null;

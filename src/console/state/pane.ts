@@ -132,8 +132,8 @@ export interface View extends Pane {
   /** In the order of the footer and the help. */
   readonly keys: readonly Binding[];
   render(state: State, area: Area, glyphs: Glyphs): readonly Row[] | Drawing;
-  /** Requests the data that are missing. `isNews` is false for a key press within the view. */
-  load?(state: State, isNews: boolean): State;
+  /** Requests the data that are missing. `hasNewData` is false for a key press within the view. */
+  load?(state: State, hasNewData: boolean): State;
   /** The milliseconds until the view changes through time alone. */
   dueInMs?(state: State): number | null;
   /** The view shows measurements, so it is redrawn while nothing else changes. */

@@ -1,4 +1,4 @@
-/** Observes the effects of each injected fault, to compare them with the forecast made before it. Pure. */
+/** Observes the effects of each injected fault, to compare them with the forecast made before it. */
 import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { canForecastWith, type FaultForecast, forecastFault } from '../../ops/explain/forecast.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
@@ -42,8 +42,8 @@ export const NO_PREDICTIONS: Predictions = { list: [], samples: [], statuses: []
 export function updatePredictions(predictions: Predictions, status: ClusterStatus, wall: number): Predictions {
   const samples = withCommit(predictions.samples, status, wall);
   const last = predictions.statuses.at(-1)?.status ?? null;
-  const kept = predictions.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
-  const statuses = last === status ? predictions.statuses : [...kept, { at: wall, status }];
+  const recent = predictions.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
+  const statuses = last === status ? predictions.statuses : [...recent, { at: wall, status }];
   const open = predictions.list.map((prediction) => addSamples(prediction, samples, status, wall));
   const begun = last === null || last.faults === status.faults ? [] : begin({ ...predictions, samples }, last, status);
   const changed = begun.length > 0 || open.some((prediction, i) => prediction !== predictions.list[i]);

@@ -12,7 +12,7 @@ const STEADY_PER_SECOND = 10;
 export const isUnderSteadyLoad = ({ rate, moment }: State): boolean => rate.perSecond >= STEADY_PER_SECOND && moment === null;
 
 /** The number of entries by which the statuses of healthy nodes differ under steady load; otherwise 0. */
-export const loadSlack = (state: State): number => (isUnderSteadyLoad(state) ? Math.ceil(state.rate.perSecond) : 0);
+export const normalLagOf = (state: State): number => (isUnderSteadyLoad(state) ? Math.ceil(state.rate.perSecond) : 0);
 
 export function updateRate(state: State): State {
   const commit = highestCommit(state);
@@ -21,8 +21,8 @@ export function updateRate(state: State): State {
   if (newest !== undefined && newest.commit === commit && samples.length === 1) return state;
   const windowMs = state.status.polling === undefined ? WINDOW_MS.subscribed : WINDOW_MS.polled;
   // 0 means that no node had reported: the step from there is the whole log.
-  const kept = samples.filter((sample) => sample.commit > 0 && state.now - sample.at <= windowMs);
-  const all = newest !== undefined && state.now - newest.at < 50 ? kept : [...kept, { at: state.now, commit }];
+  const recent = samples.filter((sample) => sample.commit > 0 && state.now - sample.at <= windowMs);
+  const all = newest !== undefined && state.now - newest.at < 50 ? recent : [...recent, { at: state.now, commit }];
   const first = all[0];
   const last = all.at(-1);
   if (first === undefined || last === undefined || last.commit <= first.commit) {
@@ -32,9 +32,7 @@ export function updateRate(state: State): State {
   return { ...state, rate: { perSecond, samples: all } };
 }
 
-/**
- * Returns the commit index that the console shows for the cluster: the leader's, or without a leader the highest of all nodes.
- */
+/** The leader's commit index or, without a leader, the highest of all nodes. */
 export function clusterCommit({ status }: Pick<State, 'status'>): number {
   return findLeaderNode(status)?.status?.commitIndex ?? highestCommit({ status });
 }

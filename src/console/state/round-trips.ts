@@ -1,7 +1,4 @@
-/**
- * Keeps the round-trip times that the console shows unchanged while they only fluctuate, so that an idle console has nothing to
- * repaint. Pure.
- */
+/** Ignores small fluctuations of the displayed round-trip times, so that an idle console has nothing to repaint. */
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 
 /** A refresh ignores changes up to this size, or up to half of the old value. */

@@ -40,7 +40,7 @@ export const NO_TRAFFIC: TrafficReport = { run: 0, isRunning: false, rate: 50, s
 const TICKS_PER_SAMPLE = 10;
 const MAX_SAMPLES = 1_200;
 /** Few, so that the user's own keys stay among the recently changed ones. */
-const KEYS = 6;
+const KEY_COUNT = 6;
 const WRITES_PER_READ = 4;
 /** Longer than an election after a crash, and short enough to show an outage immediately. */
 const DEADLINE_MS = 1_000;
@@ -137,7 +137,7 @@ class Run {
       this.#writes += 1;
       this.#track(this.#write(`#${this.#writes}`));
       if (this.#writes % WRITES_PER_READ === 0)
-        this.#track(this.#kv.get(this.#key(randomInt(KEYS)), { deadlineMs: DEADLINE_MS }));
+        this.#track(this.#kv.get(this.#key(randomInt(KEY_COUNT)), { deadlineMs: DEADLINE_MS }));
     }
     if (this.ticks % TICKS_PER_RENEWAL === 0) this.#track(this.#renew());
   }
@@ -149,7 +149,7 @@ class Run {
     try {
       if (lease != null) await this.#kv.revokeLease(lease, options);
       else if (this.#lease !== null)
-        await Promise.all(Array.from({ length: KEYS }, (_, i) => this.#kv.delete(this.#key(i), options)));
+        await Promise.all(Array.from({ length: KEY_COUNT }, (_, i) => this.#kv.delete(this.#key(i), options)));
       return 'Its keys are deleted.';
     } catch {
       return lease != null
@@ -164,7 +164,7 @@ class Run {
     try {
       const lease = await granted;
       isSent = true;
-      const params = { key: this.#key(randomInt(KEYS)), value, ...(lease !== undefined && { lease }) };
+      const params = { key: this.#key(randomInt(KEY_COUNT)), value, ...(lease !== undefined && { lease }) };
       await this.#kv.call('kv.put', params, { deadlineMs: DEADLINE_MS, isBackground: true });
       this.totals.acknowledged += 1;
     } catch (error) {

@@ -1,4 +1,4 @@
-/** Edits a text in the user's editor: `$VISUAL`, else `$EDITOR`, else vi. The caller releases the terminal meanwhile. */
+/** Edits a text in `$VISUAL`, `$EDITOR` or vi, in that order. The caller releases the terminal meanwhile. */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** Applies the user's key bindings. Pure. The error for a conflict names the action that already uses the key. */
+/** Applies the user's key bindings. The error for a conflict names the action that already uses the key. */
 
 import { FIXED_ACTIONS, type KeyBinding, type Keymap, keyLabel } from '../input/keymap.ts';
 import { DEFAULT_KEYMAP, VIEWS } from '../panes/all.ts';

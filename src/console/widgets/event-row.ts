@@ -39,8 +39,8 @@ export function renderEvent(event: EventRow, { shown, width, wraps, hasDetails }
   const room = Math.max(1, width - rowWidth(head) - 1);
   const text = sanitizeUntrustedText(event.text, width * MAX_LINES);
   // A command shows what the user typed, so it is never shortened or wrapped.
-  const isWhole = (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
-  const lines = isWhole ? [text] : wraps ? wrap(text, room, glyphs) : [shorten(text, room)];
+  const showsAll = (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
+  const lines = showsAll ? [text] : wraps ? wrap(text, room, glyphs) : [shorten(text, room)];
   const steps = dim(isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '');
   return lines.map((line, i) => {
     const row = [...(i === 0 ? head : [blanks(rowWidth(head))]), span(line, severityStyle(event))];
@@ -58,8 +58,8 @@ function wrap(text: string, width: number, { ellipsis }: Glyphs): readonly strin
 function shorten(text: string, width: number): string {
   const beginnings = [...text.matchAll(CLAUSES)].map(({ index }) => text.slice(0, index));
   // A beginning must not end within brackets or within a list of names.
-  const isWhole = (each: string): boolean => !/\([^)]*$/.test(each) && !/^, \S+(,| and) /.test(text.slice(each.length));
-  return firstFitting(beginnings.filter(isWhole).toReversed(), width) || text;
+  const showsAll = (each: string): boolean => !/\([^)]*$/.test(each) && !/^, \S+(,| and) /.test(text.slice(each.length));
+  return firstFitting(beginnings.filter(showsAll).toReversed(), width) || text;
 }
 
 function severityStyle({ severity, kind, raft }: ClusterEvent): Style {

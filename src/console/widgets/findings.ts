@@ -22,8 +22,8 @@ const styleOf = ({ severity }: Finding): Style => (severity === 'error' ? 'bad' 
 
 /** Whether the overview needs the panel. The status line is enough for elections and for the effects of injected faults. */
 export function hasUnexplainedProblem(state: State): boolean {
-  const isNews = (finding: Finding): boolean => finding.remedy.length > 0 && (finding.faults ?? []).length === 0;
-  return problemsOf(state).some((finding) => !isAdvice(finding) && !isOutage(finding) && isNews(finding));
+  const needsAttention = (finding: Finding): boolean => finding.remedy.length > 0 && (finding.faults ?? []).length === 0;
+  return problemsOf(state).some((finding) => !isAdvice(finding) && !isOutage(finding) && needsAttention(finding));
 }
 
 /** Draws the problems in at most `height` rows. The title counts those that do not fit. */
@@ -32,7 +32,7 @@ export function renderFindingsPanel(state: State, width: number, height: number,
   if (height < 2) return [];
   const rows: Row[] = [];
   let shown = 0;
-  // The header has the outage.
+  // Outages are shown in the header.
   for (const finding of problems.filter((each) => !isOutage(each))) {
     const remedy = formatRemedy(finding.remedy, remedyTarget(state));
     const next = [

@@ -30,7 +30,7 @@ const WORDS: Readonly<Record<ReplicaVerdict, string>> = {
 /** With more changed rows, none are marked, because the comparison would take too long. */
 const MAX_ROW_CHANGES = 400;
 
-/** Draws the version of a key that each node has: one row for each node if `roomy`, else one row for all. */
+/** Draws the version of a key that each node has: in one row, or with `roomy` in a row for each node. */
 export function renderReplicas(detail: KeyDetail | null, width: number, glyphs: Glyphs, roomy: boolean): readonly Row[] {
   const rows = detail === null ? [] : compareReplicas(detail);
   const title = panelTitle('ON EACH NODE', width, glyphs, detail?.loadedAt == null ? [dim('loading')] : []);

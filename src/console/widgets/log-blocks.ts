@@ -26,7 +26,7 @@ export interface LogScene {
   /** The index that the ruler marks. A click on a block then selects its last entry. */
   readonly cursor?: number | null;
   /** Under load, the number of entries by which the statuses of healthy nodes differ. */
-  readonly slack?: number;
+  readonly normalLag?: number;
 }
 
 type Block = LogColumn & LogMatrixCell;
@@ -36,13 +36,13 @@ export function drawLogBlocks(
   scene: LogScene,
   nodes: readonly ObservedNode[],
 ): { readonly ruler: Row; readonly rows: readonly Row[] } {
-  const { logs, width, cursor = null, slack = 0 } = scene;
+  const { logs, width, cursor = null, normalLag = 0 } = scene;
   const wanted = (index: number): number => {
     const cells = nodes.map((node) => cellAt(node, index, logs));
     const labels = cells.map((cell) => `${cell.state === 'doomed' ? 'x ' : ''}${entryLabels(scene, index, cell)[0] ?? ''}`);
     return 3 + Math.max(String(index).length - 1, ...labels.map(measureTextWidth));
   };
-  const columns = planLogColumns(logs, { width, cursor, slack, wanted });
+  const columns = planLogColumns(logs, { width, cursor, normalLag, wanted });
   const starts = new Set<number>();
   const rows = nodes.map((node) => {
     const blocks = blocksOf(node, columns, logs);
@@ -111,7 +111,7 @@ function shortCommand({ kind, text }: LogRow): string {
 }
 
 function stretchLabels(
-  { glyphs, slack = 0 }: LogScene,
+  { glyphs, normalLag = 0 }: LogScene,
   { status }: ObservedNode,
   { first, last, state, term, type }: Block,
 ): readonly string[] {
@@ -124,18 +124,22 @@ function stretchLabels(
     ...[entries, formatWithCommas(count)].map((text) => `T${term} ${glyphs.dot} ${text}`),
   ];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
-  if (state === 'committed') return [...(slack > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
+  if (state === 'committed') return [...(normalLag > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
   return [...(type === 'tip' ? [`${count} more`] : counted), `T${term}`, String(term)];
 }
 
-function remarksOf({ logs: { status }, slack = 0 }: LogScene, node: ObservedNode, blocks: readonly Block[]): readonly string[] {
+function remarksOf(
+  { logs: { status }, normalLag = 0 }: LogScene,
+  node: ObservedNode,
+  blocks: readonly Block[],
+): readonly string[] {
   if (node.status === null) return [node.seenAt === null ? 'no data yet' : 'no answer'];
   if (lacksSnapshot(node, status)) return ['needs the snapshot'];
   // A node lacks the committed entries in the places of its conflicting ones too.
   const doomed = blocks.find(({ state }) => state === 'doomed');
   const commit = findLeaderNode(status)?.status?.commitIndex ?? 0;
   const lag = doomed === undefined ? countLaggingEntries(node, status) : commit - doomed.first + 1;
-  const behind = lag > slack ? [`${formatWithCommas(lag)} behind`] : [];
+  const behind = lag > normalLag ? [`${formatWithCommas(lag)} behind`] : [];
   if (blocks.at(-1)?.state !== 'doomed') return behind;
   const conflict = 'conflicts with committed entries';
   return [[conflict, ...behind].join('; '), conflict, 'conflicts'];

@@ -1,4 +1,4 @@
-/** Divides the logs into columns: stretches in which no node's log changes, and single entries at the end or the cursor. Pure. */
+/** Divides the logs into columns: stretches in which no node's log changes, and single entries at the end or the cursor. */
 import { clamp } from '../../base/numbers.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
@@ -23,7 +23,7 @@ export interface LogPlan {
   readonly width: number;
   readonly cursor: number | null;
   /** Under load, the number of entries by which the statuses of healthy nodes differ; otherwise 0. */
-  readonly slack: number;
+  readonly normalLag: number;
   /** The cells that the entry at an index would like to have. */
   readonly wanted: (index: number) => number;
 }
@@ -85,12 +85,12 @@ function listStarts(logs: ClusterStatusWithLogEntries, end: number): readonly nu
 }
 
 /** Under load, the first entry that a node close to the leader does not know to be committed. */
-function findTip(logs: ClusterStatusWithLogEntries, { slack, cursor }: LogPlan): number | null {
+function findTip(logs: ClusterStatusWithLogEntries, { normalLag, cursor }: LogPlan): number | null {
   const leader = findLeaderNode(logs.status);
   const led = leader?.status;
-  if (slack === 0 || cursor !== null || leader === null || led == null) return null;
+  if (normalLag === 0 || cursor !== null || leader === null || led == null) return null;
   const commits = logs.status.nodes.flatMap((node) => (followsLeader(node, leader) ? (node.status?.commitIndex ?? []) : []));
-  const settled = Math.min(led.commitIndex, ...commits.filter((commit) => commit >= led.commitIndex - slack));
+  const settled = Math.min(led.commitIndex, ...commits.filter((commit) => commit >= led.commitIndex - normalLag));
   const isBefore = (node: ObservedNode): boolean =>
     followsLeader(node, leader) || (node.status?.lastTerm ?? 0) === led.term || (node.status?.lastIndex ?? 0) <= settled;
   return cellAt(leader, settled, logs).term === led.term && logs.status.nodes.every(isBefore) ? settled + 1 : null;

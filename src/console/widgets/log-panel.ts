@@ -6,7 +6,7 @@ import { clickable, plainText, type Row, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { visibleNodes } from '../state/filter.ts';
 import { logsOf } from '../state/logs.ts';
-import { loadSlack } from '../state/rate.ts';
+import { normalLagOf } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
 import { blanks } from './box.ts';
 import { drawLogBlocks } from './log-blocks.ts';
@@ -14,7 +14,7 @@ import { groupNodes } from './node-groups.ts';
 import { nodeState } from './node-state.ts';
 import { cursorAndMark, nodeLabel } from './nodes.ts';
 
-/** With too few rows the ruler is left out, and then nodes with equal rows share one. `cursor` is the index under the cursor. */
+/** If space is short, the ruler is hidden first. Then nodes with identical logs share a row. `cursor` is a log index. */
 export function drawLogs(
   state: State,
   width: number,
@@ -31,10 +31,10 @@ export function drawLogs(
   const names = nodes.map(({ id }) => nodeLabel(state, id, glyphs, 12));
   const nameCells = Math.max(0, ...names.map(({ length }) => length)) + (isShared ? 4 : 1);
   const indent = nameCells + (cursor === null ? 1 : 4);
-  const slack = loadSlack(state);
+  const normalLag = normalLagOf(state);
   // Under load the newest entry has no block of its own.
-  const marked = slack > 0 && isFollowing ? null : cursor;
-  const scene = { logs: logsOf(state), glyphs, width: width - indent, cursor: marked, slack };
+  const marked = normalLag > 0 && isFollowing ? null : cursor;
+  const scene = { logs: logsOf(state), glyphs, width: width - indent, cursor: marked, normalLag };
   const { ruler, rows } = drawLogBlocks(scene, nodes);
   const keyOf = (row: Row): string => `${plainText(row)} ${row.map(({ style }) => style)}`;
   const groups = Map.groupBy(nodes.entries(), ([i]) => (isShared ? keyOf(rows[i] ?? []) : i));

@@ -38,7 +38,7 @@ export interface NodesScene {
   /** A status of this age is late. */
   readonly lateMs?: number;
   /** Under load, the number of entries by which the statuses of healthy nodes differ. */
-  readonly slack?: number;
+  readonly normalLag?: number;
 }
 
 /** Alternatives for one statement, the longest first. */
@@ -111,10 +111,10 @@ const renderPhrase = ({ texts, style }: Phrase, width: number): Row => textRow(f
 function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phrase {
   const leads = nodes.some(({ id }) => id === status.leader);
   // With bad links within it, a majority may be unable to do either.
-  const isWhole = nodes.every((from) =>
+  const isConnected = nodes.every((from) =>
     nodes.every((to) => findNewestLinkFault(status, from.id, to.id) === null && !isCut(status, from.id, to.id)),
   );
-  if (hasQuorum && (!isWhole || (leads && whyWritesStop(status) !== null))) return { texts: ['majority'], style: 'warn' };
+  if (hasQuorum && (!isConnected || (leads && whyWritesStop(status) !== null))) return { texts: ['majority'], style: 'warn' };
   if (hasQuorum && leads) return { texts: ['majority: serves reads and writes', 'majority: serves', 'majority'], style: 'good' };
   if (hasQuorum) return { texts: ['majority: elects a leader', 'majority'], style: 'warn' };
   return { texts: [`minority: cannot ${leads ? 'commit' : 'elect a leader'}`, 'minority: cut off', 'minority'], style: 'warn' };
@@ -159,7 +159,7 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     span(value, node.state === 'up' ? 'plain' : 'dim'),
   ];
   const [role, votes, own] = [roleOf(scene, node), countVotes(node), problemOf(scene, node)];
-  // A narrow card has its votes in the bottom line, unless a trouble needs that.
+  // A narrow card has its votes in the bottom line, unless a problem is shown there.
   const isSplit = votes !== null && own === null && measureTextWidth(role.texts[0] ?? '') > room;
   const problem: Phrase | null = isSplit ? { texts: [formatTally(...votes, glyphs), votes.join('/')], style } : own;
   const rows = [
@@ -236,7 +236,7 @@ function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   if (fault !== undefined) return warn(fault.label, `${faultWord(fault)} fault`, faultWord(fault));
   if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;
   if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
-  return lag > Math.max(CLOSE_ENTRIES, scene.slack ?? 0) ? behind : null;
+  return lag > Math.max(CLOSE_ENTRIES, scene.normalLag ?? 0) ? behind : null;
 }
 
 function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: number, height: number): readonly Row[] {

@@ -1,4 +1,4 @@
-/** Groups the nodes by which of them can exchange messages. Pure. */
+/** Groups the nodes by which of them can exchange messages. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';

@@ -84,9 +84,7 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
   return [panelTitle(title, width, glyphs, most), ...area, axisRow(state, cells, perCell, label, glyphs)];
 }
 
-/**
- * Draws the time axis under a plot. It marks where faults were injected (`!`) and healed (`+`), and where a leader was elected.
- */
+/** Draws the time axis under a plot, with marks for injected faults (`!`), healed faults (`+`) and elections. */
 function axisRow(state: State, cells: number, perCell: number, label: number, glyphs: Glyphs): Row {
   const last = Math.floor(state.wall / 1_000) - 1;
   const marks = new Map<number, readonly [string, Style]>();

@@ -50,8 +50,8 @@ function renderRemark(progress: TortureProgress | null, end: TortureRunOutcome |
 }
 
 function leftText(ms: number): string {
-  const whole = Math.ceil(ms / 1_000);
-  return ms <= 0 ? 'time is up' : `${whole < 60 ? `${whole} s` : formatElapsedTime(whole * 1_000)} left`;
+  const seconds = Math.ceil(ms / 1_000);
+  return ms <= 0 ? 'time is up' : `${seconds < 60 ? `${seconds} s` : formatElapsedTime(seconds * 1_000)} left`;
 }
 
 function renderCounts(progress: TortureProgress): readonly Row[] {

@@ -43,7 +43,7 @@ export interface BenchmarkCallbacks {
 const PREFIX = 'bench:';
 const RANGE_ROWS = 100;
 const DEADLINE_MS = 10_000;
-const FILLERS = 64;
+const FILL_WORKERS = 64;
 const LEASE_TTL_MS = 60_000;
 
 export type BenchmarkOperation = (kv: BenchmarkTarget) => Promise<unknown>;
@@ -62,7 +62,7 @@ export async function prefillBenchmarkKeys(
       onProgress(next);
     }
   };
-  await Promise.all(Array.from({ length: FILLERS }, worker));
+  await Promise.all(Array.from({ length: FILL_WORKERS }, worker));
 }
 
 export async function runBenchmarkLoad(

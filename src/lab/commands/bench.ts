@@ -37,11 +37,11 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation<'benc
     const first = await io.open(globals, { watch: false });
     drivers.push(first);
     for (let i = 1; i < connections; i += 1) drivers.push(await io.open(globals, { watch: false }));
-    const asked = loadSettings(load, connections, first.status().nodes.length);
-    if (baseline !== null && baselineFile !== null) assertSameBenchmarkLoad(asked, baseline, baselineFile);
+    const requested = loadSettings(load, connections, first.status().nodes.length);
+    if (baseline !== null && baselineFile !== null) assertSameBenchmarkLoad(requested, baseline, baselineFile);
     const { measured, usage } = await measure(drivers, first, load, progress);
     progress.end();
-    const result = resultOf(asked, measured, usage);
+    const result = resultOf(requested, measured, usage);
     const compared = baseline === null ? {} : { comparedWith: baselineFile, ratios: computeBenchmarkRatios(result, baseline) };
     if (out !== null) writeFileSync(out, `${stringifyTerminalSafeJson(result)}\n`);
     const lines = formatBenchmarkReport(result, measured, !isUtf8Locale(io.env));
@@ -108,14 +108,14 @@ function loadSettings(
 }
 
 function resultOf(
-  asked: BenchmarkLoadSettings,
+  requested: BenchmarkLoadSettings,
   measured: BenchmarkMeasurements,
   usage: ResourceUsageReport | null,
 ): BenchmarkResult {
   const { errors, latency, lateness, neverSent, operations, perSecond, seconds, slices } = measured;
   const at = Object.fromEntries(LATENCY_PERCENTILES.map(([name, fraction]) => [name, round(latency.percentile(fraction))]));
   return {
-    ...asked,
+    ...requested,
     machine: describeLocalMachine(),
     operations,
     seconds: round(seconds),

@@ -35,8 +35,8 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
     const history = await read(path, io, progress);
     const report = await runChecker(history, budget, progress);
     progress.end();
-    const facts = statisticsOf(history, report, performance.now() - startedAt);
-    const summary = summaryLines(report, facts, budget);
+    const stats = statisticsOf(history, report, performance.now() - startedAt);
+    const summary = summaryLines(report, stats, budget);
     await pageFile?.writeFile(renderTimelineHtml(report, { title: path, lines: summary }));
     const timeline = renderTimelineText(report, {
       width: io.out.columns ?? PLAIN_WIDTH,
@@ -44,7 +44,7 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
     });
     const drawn = timeline.length === 0 ? [] : ['', ...timeline];
     const lines = [...summary, ...(page === null ? [] : [`the timeline was saved to ${page}`]), ...drawn];
-    await printLinesOrJson(io, globals, lines, { file: path, ...reportJson(report), ...facts, html: page });
+    await printLinesOrJson(io, globals, lines, { file: path, ...reportJson(report), ...stats, html: page });
     return EXIT[report.verdict];
   } finally {
     progress.end();
@@ -123,19 +123,19 @@ function statisticsOf(
   };
 }
 
-function summaryLines(report: LinearizabilityReport, facts: Statistics, budget: number): readonly string[] {
+function summaryLines(report: LinearizabilityReport, stats: Statistics, budget: number): readonly string[] {
   const asides = [
-    facts.unknown > 0 ? `${formatWithCommas(facts.unknown)} with unknown outcome` : null,
-    facts.failed > 0 ? `${formatWithCommas(facts.failed)} failed` : null,
-    facts.stale > 0 ? `${formatWithCommas(facts.stale)} allowed to be stale` : null,
+    stats.unknown > 0 ? `${formatWithCommas(stats.unknown)} with unknown outcome` : null,
+    stats.failed > 0 ? `${formatWithCommas(stats.failed)} failed` : null,
+    stats.stale > 0 ? `${formatWithCommas(stats.stale)} allowed to be stale` : null,
   ].filter((aside) => aside !== null);
   return [
     verdictLine(report, budget),
     ...report.violations.map(({ rule, text }) => `  ${rule}: ${text}`),
-    `${formatCountWithNoun(facts.operations, 'operation')} of ${formatCountWithNoun(facts.processes, 'process', 'processes')} on ${formatCountWithNoun(facts.keys, 'key')}${
+    `${formatCountWithNoun(stats.operations, 'operation')} of ${formatCountWithNoun(stats.processes, 'process', 'processes')} on ${formatCountWithNoun(stats.keys, 'key')}${
       asides.length > 0 ? `, including ${asides.join(', ')}` : ''
     }`,
-    `${formatCountWithNoun(report.groups, 'group')} of keys, ${formatCountWithNoun(report.states, 'state')} searched; ${formatCountWithNoun(report.revisions, 'operation')} replayed by revision; ${formatElapsedTime(facts.seconds * 1_000)}`,
+    `${formatCountWithNoun(report.groups, 'group')} of keys, ${formatCountWithNoun(report.states, 'state')} searched; ${formatCountWithNoun(report.revisions, 'operation')} replayed by revision; ${formatElapsedTime(stats.seconds * 1_000)}`,
   ];
 }
 

@@ -1,7 +1,4 @@
-/**
- * Runs a lesson as plain text: prints each page once, and reads one line for each answer. With --json, prints one document at the
- * end.
- */
+/** Runs a lesson as plain text, and reads one line for each answer. With --json, it prints one document at the end. */
 import { createInterface, type Interface } from 'node:readline';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
@@ -11,16 +8,16 @@ import { INITIAL_LESSON_PROGRESS } from '../lesson/progress.ts';
 import { LessonRun } from '../lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../lesson/shown.ts';
 import type { LessonLanguage } from '../lesson/text.ts';
-import type { ScenarioEnvironment } from '../scenario/world.ts';
+import type { ScenarioEnvironment } from '../scenario/environment.ts';
 import { LessonPagePrinter, lessonTranscriptJson } from './lesson-print.ts';
 import type { LessonProgressStore } from './lesson-progress.ts';
 
-const LEFT = 130;
-const BROKEN = 5;
+const EXIT_INTERRUPTED = 130;
+const EXIT_STEP_FAILED = 5;
 
 export interface PlainTextLessonOptions {
   readonly lesson: Lesson;
-  readonly world: ScenarioEnvironment;
+  readonly env: ScenarioEnvironment;
   readonly progress: LessonProgressStore;
   readonly language: LessonLanguage;
   readonly signal: AbortSignal;
@@ -35,16 +32,16 @@ export async function runPlainTextLesson(
   plain: PlainTextLessonOptions,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
-  const { lesson, world, language } = plain;
+  const { lesson, env, language } = plain;
   const list = flags.answers !== null ? flags.answers.split(',') : null;
-  const isAlone = globals.json || list !== null;
-  const lines = isAlone ? null : new Lines(createInterface({ input: io.input }));
+  const isScripted = globals.json || list !== null;
+  const answers = isScripted ? null : new AnswerReader(createInterface({ input: io.input }));
   const pages = new Map<number, LessonPage>();
   const printer = new LessonPagePrinter((text) => (globals.json ? Promise.resolve() : printLinesOrJson(io, globals, text, null)));
   try {
     const exit = await runPages(plain, {
-      restart: flags.restart || isAlone,
-      answer: lines === null ? fromList(list ?? []) : (page) => lines.answer(page),
+      restart: flags.restart || isScripted,
+      answer: answers === null ? fromList(list ?? []) : (page) => answers.answer(page),
       onShown: (page) => {
         pages.set(page.page, page);
         printer.show(page);
@@ -55,8 +52,8 @@ export async function runPlainTextLesson(
       await printLinesOrJson(io, globals, [], lessonTranscriptJson(lesson, language, exit === 0, [...pages.values()]));
     return exit;
   } finally {
-    lines?.close();
-    await restoreClusterAfterLesson(world, lesson);
+    answers?.close();
+    await restoreClusterAfterLesson(env, lesson);
   }
 }
 
@@ -67,28 +64,28 @@ interface PlayOptions {
 }
 
 async function runPages(
-  { lesson, world, progress, language, signal }: PlainTextLessonOptions,
+  { lesson, env, progress, language, signal }: PlainTextLessonOptions,
   options: PlayOptions,
 ): Promise<number> {
   const leaving = new AbortController();
-  const kept = progress.of(lesson);
-  let exit = LEFT;
-  let asked = '';
+  const saved = progress.of(lesson);
+  let exit = EXIT_INTERRUPTED;
+  let lastTurn = '';
   const run = new LessonRun({
     lesson,
-    world,
+    env,
     language,
-    progress: options.restart ? { ...INITIAL_LESSON_PROGRESS, done: kept.done } : kept,
+    progress: options.restart ? { ...INITIAL_LESSON_PROGRESS, done: saved.done } : saved,
     signal: AbortSignal.any([signal, leaving.signal]),
-    onProgress: (now) => progress.keep(lesson.name, now),
+    onProgress: (updated) => progress.save(lesson.name, updated),
     onShown: (page) => {
       options.onShown(page);
       const turn = `${page.page} ${page.kind} ${page.past}`;
-      if (page.kind === 'busy' || turn === asked) return;
-      asked = turn;
+      if (page.kind === 'busy' || turn === lastTurn) return;
+      lastTurn = turn;
       void options.answer(page).then((input) => {
         if (input !== null) return void setImmediate(() => run.input(input));
-        if (page.kind === 'trouble') exit = BROKEN;
+        if (page.kind === 'trouble') exit = EXIT_STEP_FAILED;
         leaving.abort();
       });
     },
@@ -107,8 +104,8 @@ function fromList(list: readonly string[]): Answer {
   let at = 0;
   return (page) => {
     if (page.kind === 'trouble') return Promise.resolve(null);
-    const isAsked = page.kind === 'ask' || page.kind === 'guess';
-    const word = isAsked ? (list[at++] ?? '') : '';
+    const isQuestion = page.kind === 'ask' || page.kind === 'guess';
+    const word = isQuestion ? (list[at++] ?? '') : '';
     return Promise.resolve(parseLessonInput(word, page) ?? { type: 'next' });
   };
 }
@@ -126,8 +123,8 @@ function parseLessonInput(line: string, { kind, choices }: LessonPage): LessonUs
   return kind === 'guess' && /^\d{1,6}$/.test(word) ? { type: 'guess', value: Number(word) } : null;
 }
 
-/** One line for each page. After the end of the input, a question ends the lesson and other pages continue. */
-class Lines {
+/** Reads one line for each page. After the input ends, a failed step ends the lesson and other pages continue. */
+class AnswerReader {
   readonly #reader: Interface;
   readonly #waiting: string[] = [];
   #isOver = false;

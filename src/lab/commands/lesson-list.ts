@@ -12,7 +12,7 @@ import { EXERCISES } from './scenario-files.ts';
 const DONE = bilingual('done', '已完成');
 const NEW = bilingual('not started', '未开始');
 
-const WIDEST = 74;
+const MAX_CELLS = 74;
 
 const LESSONS_HEAD = bilingual(
   'Lessons: predict what real nodes will do, then watch them.',
@@ -51,7 +51,7 @@ export function formatLessonList(progress: LessonProgressStore, language: Lesson
   const widest = Math.max(...states.map(measureTextWidth));
   return LESSONS.flatMap(({ name, title, summary }, i) => [
     `${i + 1} ${name.padEnd(names)}  ${padEndToWidth(states[i] ?? '', widest)}  ${title[language]}`,
-    ...wrapMultilingualText(summary[language], WIDEST, '').map((line) => `    ${line}`),
+    ...wrapMultilingualText(summary[language], MAX_CELLS, '').map((line) => `    ${line}`),
     ...LESSON_FAQ_ENTRIES.filter(({ lesson }) => lesson === name).map(({ question }) => `    ? ${question[language]}`),
   ]);
 }
@@ -81,7 +81,7 @@ export function lessonListJson(progress: LessonProgressStore, language: LessonLa
   });
 }
 
-/** The lesson to suggest to the user: one that was begun, else the first that was never completed, else the first. */
+/** Suggests a lesson. It prefers one that was begun, then the first that was never completed. */
 export function suggestNextLesson(progress: LessonProgressStore): Lesson {
   const begun = LESSONS.find((lesson) => isLessonStarted(progress.of(lesson)));
   const first = begun ?? LESSONS.find((lesson) => !progress.of(lesson).done) ?? LESSONS[0];

@@ -7,7 +7,7 @@ import type { LessonPage } from '../lesson/shown.ts';
 import { bilingual, type LessonLanguage } from '../lesson/text.ts';
 import { describeVerdict, LESSON_PANE_TEXTS } from '../lesson/wording.ts';
 
-const WIDTH = 80;
+const LINE_CELLS = 80;
 
 const PROMPTS = {
   ask: bilingual('[letter: your prediction, Enter: skip, back, q]', '[输入字母作预测，Enter 跳过，back 上一页，q 退出]'),
@@ -55,10 +55,10 @@ function headOf(page: LessonPage): readonly string[] {
   const judged = describeVerdict(page);
   const lasting = remember === null ? [] : [`${LESSON_PANE_TEXTS.remember[language]}${remember}`];
   const paragraphs = [...(judged === null ? [] : [judged]), ...lasting, text, ...(because === null ? [] : [because])].flatMap(
-    (each) => wrapMultilingualText(each, WIDTH, '…'),
+    (each) => wrapMultilingualText(each, LINE_CELLS, '…'),
   );
   const answers = choices.flatMap((choice, i) =>
-    wrapMultilingualText(choice.text, WIDTH - 5, '…').map((line, row) =>
+    wrapMultilingualText(choice.text, LINE_CELLS - 5, '…').map((line, row) =>
       row === 0 ? `  ${'abcd'.charAt(i)}  ${line}` : `     ${line}`,
     ),
   );

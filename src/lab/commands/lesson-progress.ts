@@ -27,7 +27,7 @@ export class LessonProgressStore {
   }
 
   /** Saves the user's progress in a lesson. Errors are ignored: without the file, a lesson begins at its first page. */
-  keep(name: LessonName, progress: LessonProgressState): void {
+  save(name: LessonName, progress: LessonProgressState): void {
     try {
       this.#store?.set(name, progress);
     } catch {

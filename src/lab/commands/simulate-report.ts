@@ -53,9 +53,9 @@ export function simulationVerdict({
   return historiesGivenUp > 0 ? 'gave-up' : 'kept';
 }
 
-/** For a run without violations. `givenUp` is the number of histories that may remain undecided. */
-export function hasSimulationPassed(totals: SimulationTotals, givenUp: number): boolean {
-  return ['kept', 'gave-up'].includes(simulationVerdict(totals)) && totals.historiesGivenUp <= givenUp;
+/** For a run without violations. `maxUndecided` is the number of histories that may remain undecided. */
+export function hasSimulationPassed(totals: SimulationTotals, maxUndecided: number): boolean {
+  return ['kept', 'gave-up'].includes(simulationVerdict(totals)) && totals.historiesGivenUp <= maxUndecided;
 }
 
 const VERDICT_WORDS: Readonly<Record<SimulationVerdict, string>> = {
@@ -89,7 +89,7 @@ export function sumSimulationResults(
   }
   const windows = sumWindowCounts(results.map(({ figures }) => figures.windows));
   const expectsAll = results.length >= MIN_SEEDS_FOR_WINDOWS && overrides.nodes === undefined && overrides.seconds === undefined;
-  const givenUp = results.filter(({ figures }) => figures.historyChecked !== true);
+  const maxUndecided = results.filter(({ figures }) => figures.historyChecked !== true);
   return {
     seeds: results.length,
     jobs,
@@ -108,8 +108,8 @@ export function sumSimulationResults(
     repairsDone: sum(({ figures }) => figures.repairs.done),
     snapshotsTaken: sum(({ figures }) => figures.snapshots.taken),
     snapshotsInstalled: sum(({ figures }) => figures.snapshots.installed),
-    historiesGivenUp: givenUp.length,
-    givenUpSeeds: givenUp.slice(0, GIVEN_UP_NAMED).map(({ options }) => options.seed),
+    historiesGivenUp: maxUndecided.length,
+    givenUpSeeds: maxUndecided.slice(0, GIVEN_UP_NAMED).map(({ options }) => options.seed),
     slowest,
     recoveryP99Ms: computeSimRecoveryP99Ms(results),
     recoveryLimitMs: results.length < MIN_SEEDS_FOR_RECOVERY_P99 ? null : RECOVERY_P99_LIMIT_MS,

@@ -23,17 +23,17 @@ import {
 } from './simulate-report.ts';
 import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './simulation-workers.ts';
 
-/** No invariant was violated, but recovery was slow, a window was missed or histories are undecided. */
-const NOT_PASSED = 1;
-const BROKEN = 5;
-const INTERRUPTED = 130;
+/** No invariant was violated, but recovery was slow, histories are undecided, or no fault hit one of the critical `WINDOWS`. */
+const EXIT_NOT_PASSED = 1;
+const EXIT_VIOLATION = 5;
+const EXIT_INTERRUPTED = 130;
 
 interface Settings {
   readonly seed: number;
   readonly seeds: number;
   readonly jobs: number;
-  /** Number of histories whose linearizability check may be stopped without a result. With more, the simulation run fails. */
-  readonly givenUp: number;
+  /** The run fails if the linearizability check of more histories ends without a result. */
+  readonly maxUndecided: number;
   readonly overrides: SimOptionOverrides;
   readonly trace: string | null;
 }
@@ -52,8 +52,8 @@ export async function runSimulationCommand({ io, globals, flags }: CliCommandInv
   if (failed !== undefined) return reportFailure(failed, settings, { io, globals });
   const totals = sumSimulationResults(results, { elapsedMs, jobs: settings.jobs, overrides: settings.overrides });
   await printLinesOrJson(io, globals, formatSimulationResults(results, totals), simulationResultsJson(results, totals));
-  if (interrupted) return INTERRUPTED;
-  return hasSimulationPassed(totals, settings.givenUp) ? 0 : NOT_PASSED;
+  if (interrupted) return EXIT_INTERRUPTED;
+  return hasSimulationPassed(totals, settings.maxUndecided) ? 0 : EXIT_NOT_PASSED;
 }
 
 /** Stops at the first violation or at an interruption. Finished seeds count in either case. */
@@ -83,7 +83,7 @@ function parseSettings(flags: ProgramFlags['simulate']): Settings {
     seed: flags.seed ?? randomInt(2 ** 32),
     seeds,
     jobs: Math.min(seeds, flags.jobs ?? availableParallelism()),
-    givenUp: flags.givenUp,
+    maxUndecided: flags.givenUp,
     overrides: {
       ...(nodes === null ? {} : { nodes }),
       ...(seconds === null ? {} : { seconds }),
@@ -121,19 +121,22 @@ async function reportFailure(
   { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
 ): Promise<number> {
   if (!globals.quiet) io.err.write('an invariant was violated; searching for the faults that cause it\n');
-  const setting: SimRunOptions = { options: failed.options };
-  const shrunk = shrinkFaultSchedule(setting, failed);
-  const replay = replayOf(failed.options.seed, settings.overrides);
+  const runOptions: SimRunOptions = { options: failed.options };
+  const shrunk = shrinkFaultSchedule(runOptions, failed);
+  const replay = formatReplayCommand(failed.options.seed, settings.overrides);
   await printLinesOrJson(
     io,
     globals,
     formatSimulationFailure(failed, shrunk, replay),
     simulationFailureJson(failed, shrunk, replay),
   );
-  return BROKEN;
+  return EXIT_VIOLATION;
 }
 
-function replayOf(seed: number, { nodes, seconds, changeMembers, distant, transactions, etcdApi }: SimOptionOverrides): string {
+function formatReplayCommand(
+  seed: number,
+  { nodes, seconds, changeMembers, distant, transactions, etcdApi }: SimOptionOverrides,
+): string {
   const more = [
     nodes === undefined ? '' : ` --nodes ${nodes}`,
     seconds === undefined ? '' : ` --seconds ${seconds}`,

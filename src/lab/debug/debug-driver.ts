@@ -16,7 +16,7 @@ import {
 } from '../../ops/cluster/driver.ts';
 import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../store/raft/invariants/invariant-list.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
-import { MEAN_ROUND_TRIP_MS, type VirtualEnvironment } from '../scenario/virtual-world.ts';
+import { MEAN_ROUND_TRIP_MS, type VirtualEnvironment } from '../scenario/virtual-environment.ts';
 import { formatAction } from './moves.ts';
 import type { DebugSession } from './session.ts';
 
@@ -27,7 +27,7 @@ export class DebugDriver implements ClusterDriver {
   readonly capabilities: ReadonlySet<DriverCapability>;
   readonly ownsNodes = false;
   readonly kv = new KvClient({
-    call: (method, params, options) => this.#world.peek(options.node ?? null)(method, params, options),
+    call: (method, params, options) => this.#env.peek(options.node ?? null)(method, params, options),
     watch: () => {
       throw new ClusterError('In virtual time, only the command watch can watch.');
     },
@@ -36,22 +36,22 @@ export class DebugDriver implements ClusterDriver {
 
   constructor(session: DebugSession) {
     this.debugger = session;
-    this.capabilities = new Set([...this.#world.driver.capabilities, 'virtual-time']);
+    this.capabilities = new Set([...this.#env.driver.capabilities, 'virtual-time']);
   }
 
-  get #world(): VirtualEnvironment {
-    return this.debugger.timeline.run.world;
+  get #env(): VirtualEnvironment {
+    return this.debugger.timeline.run.env;
   }
 
   status(): ClusterStatus {
-    const status = this.#world.driver.status();
+    const status = this.#env.driver.status();
     const linksOf = (id: NodeId): MemberStatus['links'] =>
       status.nodes
         .filter((peer) => peer.id !== id)
         .map(({ id: peer, state }) => ({ peer, connected: state !== 'down', rttMs: MEAN_ROUND_TRIP_MS, queuedBytes: 0 }));
     // Simulated nodes do not ping each other, so their links are filled in from the network's settings.
     const nodes = status.nodes.map((node) => {
-      const known = node.status ?? this.#world.driver.storedStatus(node.id);
+      const known = node.status ?? this.#env.driver.storedStatus(node.id);
       return { ...node, status: known && { ...known, links: linksOf(node.id) } };
     });
     return { ...status, nodes };
@@ -77,27 +77,27 @@ export class DebugDriver implements ClusterDriver {
 
   /** The simulator's monitor checks after every turn of every node. */
   checks(): SafetyChecks {
-    const { violation, world } = this.debugger.timeline.run;
+    const { violation, env } = this.debugger.timeline.run;
     const promises = CLUSTER_INVARIANTS.map((invariant) => {
-      const checked = world.invariants.checked(invariant.id);
+      const checked = env.invariants.checked(invariant.id);
       const detail =
         violation instanceof ClusterInvariantViolation && violation.promise === invariant.id ? violation.message : null;
       const state = detail !== null ? 'broken' : checked > 0 ? 'holds' : 'not-yet';
-      return { ...invariant, state, checked, lastAt: checked > 0 ? asWallClockTime(world.now) : null, detail } as const;
+      return { ...invariant, state, checked, lastAt: checked > 0 ? asWallClockTime(env.now) : null, detail } as const;
     });
-    const coverage = { from: 1, to: world.invariants.commitIndex, behind: 0, skipped: 0 };
+    const coverage = { from: 1, to: env.invariants.commitIndex, behind: 0, skipped: 0 };
     return { promises, coverage, traffic: { verdict: 'none', ...NO_TRAFFIC } };
   }
 
   async logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
-    const { driver } = this.#world;
+    const { driver } = this.#env;
     return driver
       .readLog(node, from, limit)
       .map((row) => ({ ...row, time: asWallClockTime(Math.floor(driver.appendedAt(row))) }));
   }
 
   async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
-    return this.#world.driver.usageThrough(this.kv, prefix);
+    return this.#env.driver.usageThrough(this.kv, prefix);
   }
 
   async act(action: ClusterAction): Promise<ClusterActionResult> {

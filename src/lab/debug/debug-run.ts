@@ -9,21 +9,21 @@ import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { MessageLog } from '../../ops/cluster/trace/message-log.ts';
 import { RaftEventFormatter } from '../../ops/cluster/watch/event-formatter.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
-import { faultSetBy } from '../../ops/commands/command.ts';
+import { injectedFaultId } from '../../ops/commands/command.ts';
 import type { ScenarioCondition } from '../scenario/condition.ts';
+import { ScenarioContext } from '../scenario/context.ts';
+import type { ScenarioInterpreter } from '../scenario/interpreter.ts';
 import { isScenarioConditionMet } from '../scenario/judge.ts';
-import type { ScenarioInterpreter } from '../scenario/player.ts';
 import { beginScenario } from '../scenario/run.ts';
-import { ScenarioContext } from '../scenario/stage.ts';
 import { parseScenarioStatement } from '../scenario/statement.ts';
-import { LONGEST_STEP_MS, VirtualEnvironment } from '../scenario/virtual-world.ts';
+import { LONGEST_STEP_MS, VirtualEnvironment } from '../scenario/virtual-environment.ts';
 import { type Move, STEP } from './moves.ts';
 
 export class DebugRun {
-  readonly world: VirtualEnvironment;
+  readonly env: VirtualEnvironment;
   log = new MessageLog();
   readonly #words = new RaftEventFormatter();
-  #begun: { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } | null = null;
+  #begun: { readonly interpreter: ScenarioInterpreter; readonly context: ScenarioContext } | null = null;
   readonly events: ClusterEvent[] = [];
   #seq = 0;
   /** The requests without an answer: their lines, by name. */
@@ -35,7 +35,7 @@ export class DebugRun {
   movedAt = 0;
   waitedMs = 0;
   /** Whether the last move was more than heartbeats. */
-  hasNews = true;
+  isNotable = true;
   narration: string | null = null;
   /** What the last move did, if it was a large step. */
   summary: string | null = null;
@@ -46,15 +46,15 @@ export class DebugRun {
   result: CommandResult | null = null;
 
   private constructor(shape: ConstructorParameters<typeof VirtualEnvironment>[0]) {
-    this.world = new VirtualEnvironment(shape);
-    this.world.onRecord = (record) => {
+    this.env = new VirtualEnvironment(shape);
+    this.env.onRecord = (record) => {
       if (record.type === 'role' && record.role === 'down') this.#words.forget(record.node);
       const row = this.log.add(record);
-      this.hasNews ||= row.type !== 'message' || !row.isRoutine;
+      this.isNotable ||= row.type !== 'message' || !row.isRoutine;
     };
-    this.world.driver.onEvent(({ node, time, raft }) => {
+    this.env.driver.onEvent(({ node, time, raft }) => {
       if (node === null || raft === undefined) return;
-      const words = this.#words.describe(node, time, raft, this.world.countVoters(node));
+      const words = this.#words.describe(node, time, raft, this.env.countVoters(node));
       if (words !== null) this.#emit({ ...words, node, fault: null, raft });
     });
   }
@@ -64,13 +64,13 @@ export class DebugRun {
     const statement = parseScenarioStatement(cluster);
     if (statement.type !== 'cluster') throw new UsageError('a scenario begins with its cluster');
     const run = new DebugRun(statement.shape);
-    await run.world.start();
-    const { player, stage } = await beginScenario(run.world, statement.leader, new Set());
-    run.#begun = { player, stage: new ScenarioContext(run.world.untouched(), stage.names) };
-    run.movedAt = run.world.now;
-    run.preludeIndex = stage.status.nodes[0]?.status?.lastIndex ?? 0;
+    await run.env.start();
+    const { interpreter, context } = await beginScenario(run.env, statement.leader, new Set());
+    run.#begun = { interpreter, context: new ScenarioContext(run.env.untouched(), context.names) };
+    run.movedAt = run.env.now;
+    run.preludeIndex = context.status.nodes[0]?.status?.lastIndex ?? 0;
     for (const move of setup) await run.play(move);
-    const { leader, term } = stage.status;
+    const { leader, term } = context.status;
     run.step = 0;
     run.summary = null;
     run.outputs.clear();
@@ -80,13 +80,13 @@ export class DebugRun {
     return run;
   }
 
-  get player(): ScenarioInterpreter {
-    return this.#scenario.player;
+  get interpreter(): ScenarioInterpreter {
+    return this.#scenario.interpreter;
   }
 
   /** Leaves the cluster untouched. */
   holds(condition: ScenarioCondition): Promise<boolean> {
-    return isScenarioConditionMet(condition, this.#scenario.stage);
+    return isScenarioConditionMet(condition, this.#scenario.context);
   }
 
   /**
@@ -96,10 +96,10 @@ export class DebugRun {
   async play(move: Move, budgetMs = Number.POSITIVE_INFINITY): Promise<boolean> {
     const dueMs = move === STEP ? LONGEST_STEP_MS : move.waitMs;
     const waitMs = clamp(dueMs, this.waitedMs, budgetMs);
-    this.hasNews = false;
+    this.isNotable = false;
     this.summary = null;
     try {
-      const hasStepped = waitMs > this.waitedMs && (await this.world.step(this.movedAt + waitMs));
+      const hasStepped = waitMs > this.waitedMs && (await this.env.step(this.movedAt + waitMs));
       this.waitedMs = waitMs;
       if (!hasStepped && waitMs < dueMs) return false;
       if (move !== STEP) await this.#execute(move.line);
@@ -110,41 +110,41 @@ export class DebugRun {
     }
     this.#noteAnswers();
     this.step += 1;
-    this.movedAt = this.world.now;
+    this.movedAt = this.env.now;
     this.waitedMs = 0;
     return true;
   }
 
   /** Plays moves again without tracing them, since tracing takes a third of the time. `log` is the trace that they gave before. */
   async replayUntraced(moves: readonly Move[], log: MessageLog): Promise<void> {
-    this.world.flights.isCountingOnly = true;
+    this.env.flights.isCountingOnly = true;
     for (const move of moves) await this.play(move);
-    this.world.flights.isCountingOnly = false;
+    this.env.flights.isCountingOnly = false;
     this.log = log.copy();
   }
 
-  get #scenario(): { readonly player: ScenarioInterpreter; readonly stage: ScenarioContext } {
+  get #scenario(): { readonly interpreter: ScenarioInterpreter; readonly context: ScenarioContext } {
     if (this.#begun === null) throw new Error('the run has not begun');
     return this.#begun;
   }
 
   async #execute(line: string): Promise<void> {
     const statement = parseScenarioStatement(line);
-    this.hasNews = true;
+    this.isNotable = true;
     if (statement.type === 'cluster') throw new UsageError('a scenario has one cluster');
     if (statement.type === 'say') {
       this.narration = statement.text;
-      this.log.note(this.world.now, statement.text);
+      this.log.note(this.env.now, statement.text);
       this.#emit({ kind: 'note', severity: 'info', text: statement.text, node: null, fault: null });
       return;
     }
-    const [at, time] = [this.events.length, this.world.now];
+    const [at, time] = [this.events.length, this.env.now];
     const text = line
       .replace(/^begin \S+: /, '')
       .replace(/^nominate (.*)/, '$1 tries to win an election')
       .replace(/^propose /, 'write ');
     const takeBack = statement.type === 'flight' ? null : this.log.note(time, `> ${text}`);
-    const played = await this.player.play(statement).catch((error: unknown) => {
+    const played = await this.interpreter.play(statement).catch((error: unknown) => {
       takeBack?.();
       throw error;
     });
@@ -161,7 +161,7 @@ export class DebugRun {
     this.result = result;
     this.summary = summary;
     if (lines.length > 0) this.outputs.set(this.step, lines);
-    const fault = result === null ? null : faultSetBy(result);
+    const fault = result === null ? null : injectedFaultId(result);
     // The command comes before the events that it caused.
     this.events.splice(at, 0, {
       seq: ++this.#seq,
@@ -176,15 +176,15 @@ export class DebugRun {
 
   #noteAnswers(): void {
     for (const [name, text] of this.#requests) {
-      const { outcome } = this.player.begun(name);
+      const { outcome } = this.interpreter.begun(name);
       if (outcome === null) continue;
       this.#requests.delete(name);
-      this.hasNews = true;
-      this.log.note(this.world.now, `< ${text}: ${outcome.lines[0] ?? 'done'}`);
+      this.isNotable = true;
+      this.log.note(this.env.now, `< ${text}: ${outcome.lines[0] ?? 'done'}`);
     }
   }
 
   #emit(event: Omit<ClusterEvent, 'seq' | 'time'> & { readonly node: NodeId | null }): void {
-    if (this.events.push({ ...event, seq: ++this.#seq, time: this.world.now }) > LIMITS.eventRing) this.events.shift();
+    if (this.events.push({ ...event, seq: ++this.#seq, time: this.env.now }) > LIMITS.eventRing) this.events.shift();
   }
 }

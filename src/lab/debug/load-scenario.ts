@@ -1,7 +1,7 @@
 /** Turns a scenario into moves, so that its waits can be taken step by step. What it shows and expects is left out. */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { SCENARIO_TIMEOUT_MS } from '../scenario/player.ts';
+import { SCENARIO_TIMEOUT_MS } from '../scenario/interpreter.ts';
 import type { ScenarioLine, ScenarioScript } from '../scenario/script.ts';
 import { specOfCommand } from '../scenario/statement.ts';
 import { Exercise } from './exercise.ts';
@@ -55,7 +55,7 @@ async function loadAll(timeline: Timeline, file: string, sentences: readonly Sce
 
 async function load(timeline: Timeline, { statement, text }: ScenarioLine): Promise<unknown> {
   const finish = (name: string): Promise<boolean> =>
-    timeline.until(() => timeline.run.player.begun(name).outcome !== null, ANSWER_MS);
+    timeline.until(() => timeline.run.interpreter.begun(name).outcome !== null, ANSWER_MS);
   switch (statement.type) {
     case 'cluster':
     case 'show':

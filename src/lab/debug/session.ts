@@ -11,7 +11,7 @@ import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import { parseScenarioCondition } from '../scenario/condition.ts';
-import { SCENARIO_TIMEOUT_MS } from '../scenario/player.ts';
+import { SCENARIO_TIMEOUT_MS } from '../scenario/interpreter.ts';
 import { parseScenarioStatement, specOfCommand } from '../scenario/statement.ts';
 import { formatFlightStatement } from '../scenario/virtual-statement.ts';
 import { describeChange } from './change.ts';
@@ -26,7 +26,7 @@ const DWELL_MS = 40;
 const LONGEST_DWELL_MS = 2_000;
 const READING_MS_PER_CHARACTER = 50;
 /** How far a step that skips heartbeats looks: two of the longest election timeouts. */
-const NEWS_MS = 2_000;
+const NOTABLE_MS = 2_000;
 /** How far `next-change` looks. */
 const CHANGE_MS = 5_000;
 /** More entries of a log than the widest screen shows. */
@@ -75,17 +75,17 @@ export class DebugSession implements ClusterDebugger {
 
   status(): DebuggerStatus {
     const { run, moves, rewinds, title, exercise } = this.timeline;
-    const cluster = run.world.driver.status();
+    const cluster = run.env.driver.status();
     const waiting = [...this.#pending].findLast(({ at }) => at === run.step - 1);
     const sent = waiting && `Sent ${waiting.line}. Its answer comes when time passes.`;
     return {
-      timeMs: run.world.now,
+      timeMs: run.env.now,
       step: run.step,
       lastStep: moves.length,
       rewinds,
       isRunning: this.#isRunning,
       speed: this.#speed,
-      flights: run.world.flights.list(),
+      flights: run.env.flights.list(),
       title,
       narration: run.narration,
       violation: run.violation?.message ?? null,
@@ -185,7 +185,7 @@ export class DebugSession implements ClusterDebugger {
         this.#speed = request.speed;
         return `Speed ${request.speed}x: a virtual second takes at least ${formatElapsedTime(1_000 / request.speed)}.`;
       case 'flight': {
-        const flights = timeline.run.world.flights.list();
+        const flights = timeline.run.env.flights.list();
         const flight = flights.find(({ id }) => id === request.id);
         if (flight === undefined) throw new UsageError('That message is no longer in flight.');
         await this.#act(formatFlightStatement(request.verb, flight, flights));
@@ -194,13 +194,13 @@ export class DebugSession implements ClusterDebugger {
         return '';
       }
       case 'timeout': {
-        const before = timeline.run.world.driver.status();
+        const before = timeline.run.env.driver.status();
         await this.#act(`timeout ${request.node}`);
         const wasLeader = before.nodes.find(({ id }) => id === request.node)?.status?.role === 'leader';
         this.#summary =
           wasLeader && before.nodes.length > 1
             ? `The clock of ${request.node} skipped a whole timeout, in which it heard no follower. Such a leader steps down; this check is not in the paper.`
-            : describeChange(before, timeline.run.world.driver.status(), timeline.run.log);
+            : describeChange(before, timeline.run.env.driver.status(), timeline.run.log);
         return '';
       }
       case 'nominate':
@@ -246,7 +246,7 @@ export class DebugSession implements ClusterDebugger {
 
   async #nextChange(): Promise<string> {
     const { timeline } = this;
-    const { driver } = timeline.run.world;
+    const { driver } = timeline.run.env;
     const before = driver.status();
     const { narration } = timeline.run;
     const hasGoalChanged = this.#watchGoal();
@@ -270,7 +270,7 @@ export class DebugSession implements ClusterDebugger {
   }
 
   async #propose(chosen: NodeId | null, write = this.#nextWrite): Promise<string> {
-    const { leader, nodes } = this.timeline.run.world.driver.status();
+    const { leader, nodes } = this.timeline.run.env.driver.status();
     const node = nodes.find(({ id }) => id === chosen)?.status?.role === 'leader' ? chosen : leader;
     if (node === null) throw new UsageError('Only a leader accepts a write, and there is none. Hold an election first.');
     await this.#act(write.includes(' ') ? `propose ${write}` : `propose ${write} to ${node}`);
@@ -284,7 +284,7 @@ export class DebugSession implements ClusterDebugger {
   }
 
   async #killOrRestart(node: NodeId): Promise<string> {
-    const isDown = this.timeline.run.world.driver.status().nodes.find(({ id }) => id === node)?.state === 'down';
+    const isDown = this.timeline.run.env.driver.status().nodes.find(({ id }) => id === node)?.state === 'down';
     await this.#act(`${isDown ? 'restart' : 'kill'} ${node}`);
     this.#summary = isDown
       ? `${node} restarts as a follower, with the term, the vote and the log from its disk. It must learn again what is committed.`
@@ -293,9 +293,9 @@ export class DebugSession implements ClusterDebugger {
   }
 
   #logOf(node: NodeId, lastIndex: number | undefined): readonly LogRow[] {
-    const { preludeIndex, world } = this.timeline.run;
-    const last = lastIndex ?? world.driver.storedStatus(node)?.lastIndex ?? 0;
-    return world.driver.readLog(node, asLogIndex(Math.max(preludeIndex, last - SHOWN_ENTRIES) + 1), SHOWN_ENTRIES);
+    const { preludeIndex, env } = this.timeline.run;
+    const last = lastIndex ?? env.driver.storedStatus(node)?.lastIndex ?? 0;
+    return env.driver.readLog(node, asLogIndex(Math.max(preludeIndex, last - SHOWN_ENTRIES) + 1), SHOWN_ENTRIES);
   }
 
   async #goForward({ unit, count }: GoRequest): Promise<string> {
@@ -305,18 +305,18 @@ export class DebugSession implements ClusterDebugger {
     const goal = run.step + count;
     if (unit === 'second') await timeline.until(() => this.#closed, 1_000 * count);
     else if (unit === 'step') await timeline.until(() => run.step >= goal || this.#closed, Number.POSITIVE_INFINITY);
-    else if (!(await timeline.until(() => run.step >= goal && run.hasNews, NEWS_MS)))
-      return `Nothing but heartbeats for ${NEWS_MS / 1_000} s.`;
+    else if (!(await timeline.until(() => run.step >= goal && run.isNotable, NOTABLE_MS)))
+      return `Nothing but heartbeats for ${NOTABLE_MS / 1_000} s.`;
     return '';
   }
 
   async #goBack({ unit, count }: GoRequest): Promise<string> {
-    const { step, waitedMs, world } = this.timeline.run;
+    const { step, waitedMs, env } = this.timeline.run;
     if (step === 0 && waitedMs === 0) return 'This is the beginning.';
     this.#summary = null;
-    await this.timeline.back(({ hasNews, timeMs }, at) => {
-      if (unit === 'second') return timeMs <= world.now + 1_000 * count;
-      return unit === 'news' ? hasNews : at <= step + count;
+    await this.timeline.back(({ isNotable, timeMs }, at) => {
+      if (unit === 'second') return timeMs <= env.now + 1_000 * count;
+      return unit === 'news' ? isNotable : at <= step + count;
     });
     return '';
   }
@@ -324,17 +324,17 @@ export class DebugSession implements ClusterDebugger {
   async #until(text: string): Promise<string> {
     const condition = parseScenarioCondition(text);
     const { run } = this.timeline;
-    const { step, world } = run;
-    const from = world.now;
+    const { step, env } = run;
+    const from = env.now;
     this.#pause();
     this.#leave();
     if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_TIMEOUT_MS)))
       return `Gave up on "${text}" after ${SCENARIO_TIMEOUT_MS / 1_000} s. To return: back ${run.step - step}`;
-    return run.step === step ? `Already true: ${text}.` : `After ${formatElapsedTime(world.now - from)}: ${text}.`;
+    return run.step === step ? `Already true: ${text}.` : `After ${formatElapsedTime(env.now - from)}: ${text}.`;
   }
 
   async #save(file: string | null): Promise<string> {
-    const hash = this.timeline.run.world.hash();
+    const hash = this.timeline.run.env.hash();
     const path = file ?? `raftkv-debug-${hash.slice(-6)}.txt`;
     await writeFile(path, this.timeline.toScenario(), { flag: 'wx' }).catch((error: unknown) => {
       const exists = systemErrorCodeOf(error) === 'EEXIST';
@@ -359,7 +359,7 @@ export class DebugSession implements ClusterDebugger {
     const { run } = this.timeline;
     if (!this.#isRunning || run.violation !== null) return this.#pause();
     const { narration, step } = run;
-    const dwells = (): boolean => run.step > step && run.hasNews && (this.#speed < 1 || run.narration !== narration);
+    const dwells = (): boolean => run.step > step && run.isNotable && (this.#speed < 1 || run.narration !== narration);
     const hasGoalChanged = this.#watchGoal();
     const hasStopped = await this.timeline.until(
       () => dwells() || hasGoalChanged() || run.violation !== null,
@@ -375,7 +375,7 @@ export class DebugSession implements ClusterDebugger {
     for (const pending of this.#pending) {
       if (moves[pending.at] !== pending.move) this.#end(pending, noAnswer('Cancelled by another action.'));
       else if (run.step > pending.at) {
-        const { emitted, outcome } = run.player.begun(pending.name);
+        const { emitted, outcome } = run.interpreter.begun(pending.name);
         if (emitted.length > pending.emitted) pending.emit(emitted.slice(pending.emitted));
         pending.emitted = Math.max(pending.emitted, emitted.length);
         if (outcome !== null) this.#end(pending, outcome);

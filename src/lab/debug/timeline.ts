@@ -20,7 +20,7 @@ const TRACE_COPIES = 16;
 /** The facts about a position that need no replay. */
 export interface Mark {
   readonly timeMs: number;
-  readonly hasNews: boolean;
+  readonly isNotable: boolean;
 }
 
 export class Timeline {
@@ -40,7 +40,7 @@ export class Timeline {
     this.#cluster = cluster;
     this.setup = setup;
     this.#run = run;
-    this.#marks = [{ timeMs: run.movedAt, hasNews: true }];
+    this.#marks = [{ timeMs: run.movedAt, isNotable: true }];
   }
 
   /** `cluster` is the first statement of a scenario. */
@@ -69,7 +69,7 @@ export class Timeline {
 
   /** Goes forward until `condition`, for at most `ms`. */
   async until(condition: () => Promise<boolean> | boolean, ms: number): Promise<boolean> {
-    const end = this.#run.world.now + ms;
+    const end = this.#run.env.now + ms;
     while (!(await condition())) if (!(await this.forward(end))) return condition();
     return true;
   }
@@ -84,7 +84,7 @@ export class Timeline {
     return move;
   }
 
-  /** Goes back to the newest earlier position that `isGoal` accepts, else to the beginning. */
+  /** Goes back to the latest position that `isGoal` accepts, or to the beginning. */
   async back(isGoal: (mark: Mark, step: number) => boolean): Promise<void> {
     const found = this.#marks.findLastIndex(
       (mark, step) => (step < this.#run.step || (step === this.#run.step && this.#run.waitedMs > 0)) && isGoal(mark, step),
@@ -106,7 +106,7 @@ export class Timeline {
 
   /** A scenario that ends at this position, and checks that by its hash. */
   toScenario(): string {
-    const { outputs, step, waitedMs, world } = this.#run;
+    const { outputs, step, waitedMs, env } = this.#run;
     const moves = formatMoves(this.#moves.slice(0, step), outputs);
     const lines = [
       `# Saved by raftkv-tui debug${this.exercise === null ? '' : ` in the exercise ${basename(this.exercise.file, '.txt')}`}.`,
@@ -116,15 +116,15 @@ export class Timeline {
       ...formatWait(waitedMs),
       'hash',
       '----',
-      world.hash(),
+      env.hash(),
     ];
     return `${lines.join('\n')}\n`;
   }
 
   async #note(move: Move): Promise<void> {
-    const { step, movedAt, hasNews } = this.#run;
+    const { step, movedAt, isNotable } = this.#run;
     this.#moves[step - 1] = move;
-    this.#marks[step] = { timeMs: movedAt, hasNews };
+    this.#marks[step] = { timeMs: movedAt, isNotable };
     this.#copyTrace(this.#run);
     await this.exercise?.update(this.#run);
   }

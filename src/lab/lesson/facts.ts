@@ -32,7 +32,7 @@ export interface ElectionCandidateVotes {
 
 type EventOf<Type extends RaftEvent['type']> = RaftEvent & { readonly type: Type };
 
-export class LessonObservations {
+export class LessonFacts {
   readonly #status: () => ClusterStatus;
   readonly #fill: (text: string) => string;
   readonly #events: ClusterEvent[] = [];
@@ -90,11 +90,11 @@ export class LessonObservations {
     return this.#notes.get(name) ?? null;
   }
 
-  keep(name: string, words: readonly string[]): void {
+  save(name: string, words: readonly string[]): void {
     this.#words.set(name, words);
   }
 
-  kept(name: string): readonly string[] {
+  saved(name: string): readonly string[] {
     return this.#words.get(name) ?? [];
   }
 

@@ -3,8 +3,8 @@
  * with the outcome.
  */
 
-import type { ScenarioEnvironment } from '../scenario/world.ts';
-import type { LessonObservations } from './facts.ts';
+import type { ScenarioEnvironment } from '../scenario/environment.ts';
+import type { LessonFacts } from './facts.ts';
 import type { LessonDrawing } from './figure.ts';
 import type { BilingualText } from './text.ts';
 
@@ -71,7 +71,7 @@ export interface PredictionChoice {
 
 export interface ChoicePredictionStep extends StepOf<'ask'> {
   readonly id: string;
-  readonly choices: readonly PredictionChoice[] | ((facts: LessonObservations) => readonly PredictionChoice[]);
+  readonly choices: readonly PredictionChoice[] | ((facts: LessonFacts) => readonly PredictionChoice[]);
 }
 
 export interface NumberPredictionStep extends StepOf<'guess'> {
@@ -87,7 +87,7 @@ export interface LessonActionStep extends StepOf<'do'> {
 
 /** Waits for conditions such as `all agree`, or until a function of the recorded events returns true. */
 export interface LessonWaitStep extends StepOf<'observe'> {
-  readonly until: readonly string[] | ((facts: LessonObservations) => boolean);
+  readonly until: readonly string[] | ((facts: LessonFacts) => boolean);
   /** Statements that the lesson executes as soon as the awaited conditions hold, for example `let first = leader`. */
   readonly statements?: readonly string[];
 }
@@ -95,7 +95,7 @@ export interface LessonWaitStep extends StepOf<'observe'> {
 export interface PredictionCheckStep extends StepOf<'compare'> {
   readonly of: string;
   /** Returns what has happened on the cluster, to judge the learner's prediction; null if it is not known yet. */
-  readonly outcome: (facts: LessonObservations) => LessonActualOutcome | null;
+  readonly outcome: (facts: LessonFacts) => LessonActualOutcome | null;
 }
 
 export interface LessonActualOutcome {
@@ -109,14 +109,14 @@ export interface LessonAnimationStep extends StepOf<'watch'> {
   readonly play: (play: LessonAnimationContext) => AsyncGenerator<LessonDrawing, void>;
 }
 
-export function resolveChoices(step: ChoicePredictionStep, facts: LessonObservations): readonly PredictionChoice[] {
+export function resolveChoices(step: ChoicePredictionStep, facts: LessonFacts): readonly PredictionChoice[] {
   return typeof step.choices === 'function' ? step.choices(facts) : step.choices;
 }
 
 /** The context of a lesson's animation: the cluster, the recorded events, and pauses. */
 export interface LessonAnimationContext {
-  readonly world: ScenarioEnvironment;
-  readonly facts: LessonObservations;
+  readonly env: ScenarioEnvironment;
+  readonly facts: LessonFacts;
   readonly signal: AbortSignal;
   /** Waits between two drawings of a lesson's animation. Resolves immediately if the learner has asked to see its end. */
   readonly pause: (ms: number) => Promise<void>;

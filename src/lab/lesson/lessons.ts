@@ -32,8 +32,8 @@ export function findLesson(word: string): Lesson {
   if (found !== undefined) return found;
   const names = LESSONS.map(({ name }) => name);
   const [topic] = findLessonFaqEntries(word);
-  const asked = topic === undefined ? null : `the lesson ${topic.lesson} answers: ${topic.question.en}`;
+  const hint = topic === undefined ? null : `the lesson ${topic.lesson} answers: ${topic.question.en}`;
   throw new UsageError(`there is no lesson "${word}"`, {
-    next: didYouMean(word, names) ?? asked ?? `one of ${names.join(', ')}`,
+    next: didYouMean(word, names) ?? hint ?? `one of ${names.join(', ')}`,
   });
 }

@@ -3,12 +3,12 @@ import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
+import { ScenarioContext } from '../scenario/context.ts';
+import type { ScenarioEnvironment } from '../scenario/environment.ts';
+import { ScenarioInterpreter, type ScenarioStatementResult } from '../scenario/interpreter.ts';
 import { ScenarioNodeNames } from '../scenario/names.ts';
-import { ScenarioInterpreter, type ScenarioStatementResult } from '../scenario/player.ts';
-import { ScenarioContext } from '../scenario/stage.ts';
 import { parseScenarioStatement } from '../scenario/statement.ts';
-import type { ScenarioEnvironment } from '../scenario/world.ts';
-import { LessonObservations } from './facts.ts';
+import { LessonFacts } from './facts.ts';
 import type { Lesson, LessonPart } from './lesson.ts';
 
 const START_TIMEOUT_MS = 15_000;
@@ -19,31 +19,31 @@ export type LessonClusterSize = Pick<Lesson, 'nodes' | 'anySize'>;
 export const LESSON_KEY_PREFIX = 'lesson:';
 
 export class LessonPartRunner {
-  readonly #world: ScenarioEnvironment;
+  readonly #env: ScenarioEnvironment;
   readonly #lesson: LessonClusterSize;
   readonly #names: ScenarioNodeNames;
-  readonly #player: ScenarioInterpreter;
-  readonly #end: () => void;
-  readonly facts: LessonObservations;
+  readonly #interpreter: ScenarioInterpreter;
+  readonly #unsubscribe: () => void;
+  readonly facts: LessonFacts;
   /** The leader and the newest log index at the last preparation, to detect changes since. */
   #prepared: { readonly leader: NodeId | null; readonly newest: number } | null = null;
 
-  constructor(world: ScenarioEnvironment, lesson: LessonClusterSize) {
-    const present = (): readonly NodeId[] => world.driver.status().nodes.map(({ id }) => id);
-    this.#world = world;
+  constructor(env: ScenarioEnvironment, lesson: LessonClusterSize) {
+    const present = (): readonly NodeId[] => env.driver.status().nodes.map(({ id }) => id);
+    this.#env = env;
     this.#lesson = lesson;
     // Names that the lesson gives to nodes. Command output shows the nodes' ids instead, because the learner sees these ids in
     // the console.
     this.#names = new ScenarioNodeNames(present, new Set(present()));
-    this.#player = new ScenarioInterpreter(world);
-    this.facts = new LessonObservations(
-      () => world.driver.status(),
+    this.#interpreter = new ScenarioInterpreter(env);
+    this.facts = new LessonFacts(
+      () => env.driver.status(),
       (text) => this.#names.fill(text),
     );
     // True while `onEvent` delivers the remembered events, which it does synchronously at the start. They belong to earlier parts
     // of the lesson and are ignored.
     let isPast = true;
-    this.#end = world.driver.onEvent((event) => {
+    this.#unsubscribe = env.driver.onEvent((event) => {
       if (!isPast) this.facts.addEvent(event);
     });
     isPast = false;
@@ -51,13 +51,13 @@ export class LessonPartRunner {
 
   /** Heals all faults, removes added nodes and waits until all nodes agree. Resolves with a problem, or null. */
   async prepare({ leader }: LessonPart): Promise<string | null> {
-    const { driver } = this.#world;
+    const { driver } = this.#env;
     try {
-      await this.#world.poll();
-      if (driver.status().faults.length > 0) await this.#world.run(driver.act({ type: 'heal', fault: null }));
-      await removeJoinedNodes(this.#world, this.#lesson);
-      await this.#player.prepare(leader === null ? null : this.#nodeOf(leader), START_TIMEOUT_MS);
-      this.#player.enter(new ScenarioContext(this.#world, this.#names));
+      await this.#env.poll();
+      if (driver.status().faults.length > 0) await this.#env.run(driver.act({ type: 'heal', fault: null }));
+      await removeJoinedNodes(this.#env, this.#lesson);
+      await this.#interpreter.prepare(leader === null ? null : this.#nodeOf(leader), START_TIMEOUT_MS);
+      this.#interpreter.enter(new ScenarioContext(this.#env, this.#names));
       this.#prepared = { leader: driver.status().leader, newest: newestVisibleLogIndex(driver.status()) };
       return null;
     } catch (error) {
@@ -67,19 +67,19 @@ export class LessonPartRunner {
 
   /** Whether there is no fault, no new leader and no write since the preparation. */
   get isAsPrepared(): boolean {
-    const status = this.#world.driver.status();
-    const isWhole = status.faults.length === 0 && status.nodes.every(({ state }) => state === 'up');
-    return isWhole && status.leader === this.#prepared?.leader && newestVisibleLogIndex(status) === this.#prepared.newest;
+    const status = this.#env.driver.status();
+    const isHealthy = status.faults.length === 0 && status.nodes.every(({ state }) => state === 'up');
+    return isHealthy && status.leader === this.#prepared?.leader && newestVisibleLogIndex(status) === this.#prepared.newest;
   }
 
   /** Records the command's output and times. Errors are returned as `problem`; only an AbortError is thrown. */
   async play(text: string): Promise<ScenarioStatementResult> {
-    const from = this.#world.wall();
+    const from = this.#env.wall();
     try {
       const statement = parseScenarioStatement(text);
       if (statement.type === 'say' || statement.type === 'cluster') throw new UsageError(`"${text}" cannot be used in a lesson`);
-      const played = await this.#player.play(statement);
-      this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#world.wall() });
+      const played = await this.#interpreter.play(statement);
+      this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#env.wall() });
       return played;
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') throw error;
@@ -87,38 +87,38 @@ export class LessonPartRunner {
     }
   }
 
-  until(condition: (facts: LessonObservations) => boolean, timeoutMs: number): Promise<boolean> {
-    return this.#world.until(() => Promise.resolve(condition(this.facts)), timeoutMs);
+  until(condition: (facts: LessonFacts) => boolean, timeoutMs: number): Promise<boolean> {
+    return this.#env.until(() => Promise.resolve(condition(this.facts)), timeoutMs);
   }
 
   close(): void {
-    this.#end();
+    this.#unsubscribe();
   }
 
   #nodeOf(name: string): NodeId {
-    const found = this.#world.driver.status().nodes.find(({ id }) => id === name);
+    const found = this.#env.driver.status().nodes.find(({ id }) => id === name);
     if (found === undefined) throw new Error(`there is no node ${name}`);
     return found.id;
   }
 }
 
 /** Removes the nodes that a lesson has added. Node names are never reused, so the added nodes have the highest numbers. */
-async function removeJoinedNodes(world: ScenarioEnvironment, { anySize, nodes: count }: LessonClusterSize): Promise<void> {
+async function removeJoinedNodes(env: ScenarioEnvironment, { anySize, nodes: count }: LessonClusterSize): Promise<void> {
   if (anySize === true) return;
   const numberOf = (id: NodeId): number => Number(id.slice(1));
-  const ids = world.driver.status().nodes.map(({ id }) => id);
+  const ids = env.driver.status().nodes.map(({ id }) => id);
   const joined = ids.toSorted((a, b) => numberOf(a) - numberOf(b)).slice(count);
-  for (const node of joined) await world.run(world.driver.act({ type: 'remove-member', node, force: false }));
+  for (const node of joined) await env.run(env.driver.act({ type: 'remove-member', node, force: false }));
 }
 
 /** Heals all faults, and removes the lesson's nodes and keys. Ignores errors, since the cluster may have stopped. */
-export async function restoreClusterAfterLesson(world: ScenarioEnvironment, lesson: LessonClusterSize): Promise<void> {
-  const { driver } = world;
+export async function restoreClusterAfterLesson(env: ScenarioEnvironment, lesson: LessonClusterSize): Promise<void> {
+  const { driver } = env;
   try {
-    if (driver.status().faults.length > 0) await world.run(driver.act({ type: 'heal', fault: null }));
-    await removeJoinedNodes(world, lesson);
-    const { kvs } = await world.run(driver.kv.range({ start: LESSON_KEY_PREFIX, prefix: LESSON_KEY_PREFIX, keysOnly: true }));
-    for (const { key } of kvs) await world.run(driver.kv.delete(key));
+    if (driver.status().faults.length > 0) await env.run(driver.act({ type: 'heal', fault: null }));
+    await removeJoinedNodes(env, lesson);
+    const { kvs } = await env.run(driver.kv.range({ start: LESSON_KEY_PREFIX, prefix: LESSON_KEY_PREFIX, keysOnly: true }));
+    for (const { key } of kvs) await env.run(driver.kv.delete(key));
   } catch {
     // Errors while cleaning up after a lesson are ignored. The next lesson, or the key H, heals the remaining faults.
   }

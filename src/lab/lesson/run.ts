@@ -1,6 +1,6 @@
 /** Runs a lesson on a cluster. It shows one page after another, each when the learner or the cluster is ready. */
 import { Cast } from '../scenario/cast.ts';
-import type { ScenarioEnvironment } from '../scenario/world.ts';
+import type { ScenarioEnvironment } from '../scenario/environment.ts';
 import type { LessonActualOutcome } from './lesson.ts';
 import {
   type ChoicePredictionStep,
@@ -23,7 +23,7 @@ import { LESSON_INTERFACE_TEXTS } from './wording.ts';
 
 export interface LessonRunOptions {
   readonly lesson: Lesson;
-  readonly world: ScenarioEnvironment;
+  readonly env: ScenarioEnvironment;
   readonly language: LessonLanguage;
   readonly progress: LessonProgressState;
   readonly signal: AbortSignal;
@@ -53,13 +53,13 @@ export class LessonRun {
 
   constructor(start: LessonRunOptions) {
     const { progress } = start;
-    const cast = new Cast(start.world.driver.status());
-    this.#start = { ...start, world: cast.environment(start.world) };
+    const cast = new Cast(start.env.driver.status());
+    this.#start = { ...start, env: cast.environment(start.env) };
     this.#book = new LessonPageHistory((page) => start.onShown(cast.toNodes(page)));
     this.#predictions = { ...progress.predictions };
     this.#verdicts = { ...progress.verdicts };
     this.#isDone = progress.done;
-    this.#runner = new LessonPartRunner(this.#start.world, start.lesson);
+    this.#runner = new LessonPartRunner(this.#start.env, start.lesson);
   }
 
   get shown(): LessonPage | null {
@@ -93,7 +93,7 @@ export class LessonRun {
   }
 
   restoreCluster(): Promise<void> {
-    return restoreClusterAfterLesson(this.#start.world, this.#start.lesson);
+    return restoreClusterAfterLesson(this.#start.env, this.#start.lesson);
   }
 
   async #execute(index: number, first: number): Promise<void> {
@@ -104,7 +104,7 @@ export class LessonRun {
     this.#step = first;
     this.#turnPage({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
     this.#runner.close();
-    this.#runner = new LessonPartRunner(this.#start.world, lesson);
+    this.#runner = new LessonPartRunner(this.#start.env, lesson);
     this.#hasBegun = false;
     await this.#prepare();
     for (const step of part.steps.slice(0, first)) await this.#replay(step);
@@ -287,9 +287,9 @@ export class LessonRun {
   }
 
   #play(): Parameters<LessonAnimationStep['play']>[0] {
-    const { world, signal } = this.#start;
-    const pause = (ms: number): Promise<void> => (this.#skipsPauses ? Promise.resolve() : world.pass(ms));
-    return { world, facts: this.#runner.facts, signal, pause };
+    const { env, signal } = this.#start;
+    const pause = (ms: number): Promise<void> => (this.#skipsPauses ? Promise.resolve() : env.pass(ms));
+    return { env, facts: this.#runner.facts, signal, pause };
   }
 
   /** After this, the learner can only repeat the part. `problem` is null if an awaited condition timed out. */

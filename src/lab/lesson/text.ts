@@ -23,9 +23,12 @@ export function formatBilingualNameList(names: readonly string[]): BilingualText
   return bilingual(`${others.join(', ')} and ${last}`, `${others.join('、')} 和 ${last}`);
 }
 
-/** The language asked for if it is supported, else that of the locale: Chinese for zh*, English for all others. */
-export function detectUserLanguage(asked: string | undefined, env: Readonly<Record<string, string | undefined>>): LessonLanguage {
-  const known = LESSON_LANGUAGES.find((each) => each === asked);
+/** The requested language if it is supported. Otherwise Chinese for a zh* locale, and English for all others. */
+export function detectUserLanguage(
+  requested: string | undefined,
+  env: Readonly<Record<string, string | undefined>>,
+): LessonLanguage {
+  const known = LESSON_LANGUAGES.find((each) => each === requested);
   if (known !== undefined) return known;
   const locale = env['LC_ALL'] || env['LC_MESSAGES'] || env['LANG'] || '';
   return /^zh/i.test(locale) ? 'zh' : 'en';

@@ -7,7 +7,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { driverWith } from '../../ops/cluster/driver-with.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
-import type { ScenarioEnvironment } from './world.ts';
+import type { ScenarioEnvironment } from './environment.ts';
 
 const NODE_NAME = /\bn\d+\b/g;
 /** Begins the part of a node that the script must not see. */
@@ -40,8 +40,8 @@ export class Cast {
   }
 
   /** The cluster as the script sees it. A node that joins gets the next part. */
-  environment(world: ScenarioEnvironment): ScenarioEnvironment {
-    const { driver } = world;
+  environment(env: ScenarioEnvironment): ScenarioEnvironment {
+    const { driver } = env;
     const toParts = <T>(data: T): T => {
       for (const { id } of driver.status().nodes) if (!this.#parts.has(id)) this.#assign(id, `n${++this.#count}`);
       return this.#renames ? rename(data, this.#parts) : data;
@@ -63,14 +63,14 @@ export class Cast {
         ),
       }),
       // Virtual nodes have the names of their parts.
-      ...(world.virtual === undefined ? {} : { virtual: world.virtual }),
-      at: (node) => world.at(this.toNodes(node)),
-      run: (work) => world.run(work),
-      pass: (ms) => world.pass(ms),
-      until: (condition, timeoutMs) => world.until(condition, timeoutMs),
-      wall: () => world.wall(),
-      poll: () => world.poll(),
-      close: () => world.close(),
+      ...(env.virtual === undefined ? {} : { virtual: env.virtual }),
+      at: (node) => env.at(this.toNodes(node)),
+      run: (work) => env.run(work),
+      pass: (ms) => env.pass(ms),
+      until: (condition, timeoutMs) => env.until(condition, timeoutMs),
+      wall: () => env.wall(),
+      poll: () => env.poll(),
+      close: () => env.close(),
     };
   }
 

@@ -26,7 +26,7 @@ export type ScenarioCondition =
   | { readonly type: 'would-vote'; readonly nodes: string; readonly candidate: string }
   | { readonly type: 'split-vote' };
 
-export const SCENARIO_CONDITION_HELP: readonly (readonly [form: string, meaning: string])[] = [
+export const SCENARIO_CONDITION_HELP: readonly (readonly [syntax: string, meaning: string])[] = [
   ['a leader, a leader in NODES', 'one of them leads the newest term and has committed an entry in it'],
   ['an elected leader', 'a running node leads, even if it has not committed an entry yet'],
   ['no leader', 'no running node leads'],

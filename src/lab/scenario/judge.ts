@@ -7,67 +7,69 @@ import { listVoters } from '../../ops/explain/connectivity.ts';
 import { isLogAtLeastAsUpToDate } from '../../store/raft/log/log.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioCondition, ScenarioNodeState } from './condition.ts';
-import { describeEntry, type ScenarioContext } from './stage.ts';
+import { describeEntry, type ScenarioContext } from './context.ts';
 
 const READ_MS = 500;
 
 /** Throws a UsageError if the condition's node selector is invalid. */
-export async function isScenarioConditionMet(condition: ScenarioCondition, stage: ScenarioContext): Promise<boolean> {
+export async function isScenarioConditionMet(condition: ScenarioCondition, context: ScenarioContext): Promise<boolean> {
   switch (condition.type) {
     case 'leader':
-      return isLed(stage, stage.nodes(condition.among));
+      return isLed(context, context.nodes(condition.among));
     case 'no-leader':
-      return stage.status.leader === null;
+      return context.status.leader === null;
     case 'elected':
-      return stage.status.leader !== null;
+      return context.status.leader !== null;
     case 'agree':
-      return agree(stage.views(condition.nodes));
+      return agree(context.views(condition.nodes));
     case 'follow': {
-      const leader = stage.node(condition.leader);
-      return stage
+      const leader = context.node(condition.leader);
+      return context
         .views(condition.nodes)
         .every((node) => isNodeInScenarioState(node, 'follower') && node.status?.leader === leader);
     }
     case 'standing':
-      return stage.views(condition.nodes).every((node) => isNodeInScenarioState(node, condition.standing) !== condition.not);
+      return context.views(condition.nodes).every((node) => isNodeInScenarioState(node, condition.standing) !== condition.not);
     case 'snapshot':
-      return stage.views(condition.nodes).every(({ status }) => (status?.snapshotIndex ?? 0) > 0 !== condition.not);
+      return context.views(condition.nodes).every(({ status }) => (status?.snapshotIndex ?? 0) > 0 !== condition.not);
     case 'entries':
       return holdsOnAll(
-        stage.views(condition.nodes),
-        async ({ id, status }) => status !== null && (await stage.entries(id))?.length === condition.count,
+        context.views(condition.nodes),
+        async ({ id, status }) => status !== null && (await context.entries(id))?.length === condition.count,
       );
     case 'in-log': {
       const test = async (id: NodeId): Promise<boolean> =>
-        (await stage.entries(id))?.some((row) => describeEntry(row) === condition.entry) === !condition.not;
-      return condition.nodes === null ? holdsOnMajority(stage, test) : holdsOnAll(stage.nodes(condition.nodes), test);
+        (await context.entries(id))?.some((row) => describeEntry(row) === condition.entry) === !condition.not;
+      return condition.nodes === null ? holdsOnMajority(context, test) : holdsOnAll(context.nodes(condition.nodes), test);
     }
     case 'committed':
-      return !(await holdsOnAll(stage.status.nodes, async ({ id, status }) => {
+      return !(await holdsOnAll(context.status.nodes, async ({ id, status }) => {
         const isCommitted = (row: LogRow): boolean =>
           row.index <= (status?.commitIndex ?? 0) && describeEntry(row) === condition.entry;
-        return (await stage.entries(id))?.some(isCommitted) !== true;
+        return (await context.entries(id))?.some(isCommitted) !== true;
       }));
     case 'can-win':
-      return holdsOnAll(stage.nodes(condition.nodes), (id) => holdsOnMajority(stage, (voter) => wouldVote(stage, voter, id)));
+      return holdsOnAll(context.nodes(condition.nodes), (id) =>
+        holdsOnMajority(context, (voter) => wouldVote(context, voter, id)),
+      );
     case 'would-vote':
-      return holdsOnAll(stage.nodes(condition.nodes), (voter) => wouldVote(stage, voter, stage.node(condition.candidate)));
+      return holdsOnAll(context.nodes(condition.nodes), (voter) => wouldVote(context, voter, context.node(condition.candidate)));
     case 'split-vote':
-      return describeSplitVote(stage.status) !== null;
+      return describeSplitVote(context.status) !== null;
     case 'value':
       return holdsOnAll(
-        stage.nodes(condition.nodes),
-        async (id) => (await valueAt(stage, id, condition.key)) === condition.value,
+        context.nodes(condition.nodes),
+        async (id) => (await valueAt(context, id, condition.key)) === condition.value,
       );
     default:
       return assertUnreachable(condition);
   }
 }
 
-/** Whether one of `among` leads the newest term and has committed an entry in it. */
-function isLed({ status: cluster }: ScenarioContext, among: readonly NodeId[]): boolean {
+/** Whether one of `candidates` leads the newest term and has committed an entry in it. */
+function isLed({ status: cluster }: ScenarioContext, candidates: readonly NodeId[]): boolean {
   const leader = cluster.nodes.find(({ id }) => id === cluster.leader)?.status ?? null;
-  if (leader === null || !among.includes(leader.id)) return false;
+  if (leader === null || !candidates.includes(leader.id)) return false;
   const newest = Math.max(...cluster.nodes.filter(({ state }) => state === 'up').map(({ status }) => status?.term ?? 0));
   return leader.term === newest && leader.tail.terms[leader.commitIndex - leader.tail.first] === leader.term;
 }
@@ -101,24 +103,24 @@ export function isNodeInScenarioState({ state, status }: ObservedNode, standing:
 }
 
 /** Reads a key from one node, possibly stale. Null if the key does not exist, undefined if the node does not respond. */
-async function valueAt(stage: ScenarioContext, node: NodeId, key: string): Promise<string | null | undefined> {
+async function valueAt(context: ScenarioContext, node: NodeId, key: string): Promise<string | null | undefined> {
   try {
-    const { kv } = await stage.world.run(stage.kvAt(node).get(key, { consistency: 'stale', deadlineMs: READ_MS }));
+    const { kv } = await context.env.run(context.kvAt(node).get(key, { consistency: 'stale', deadlineMs: READ_MS }));
     return kv?.value ?? null;
   } catch {
     return undefined;
   }
 }
 
-async function wouldVote(stage: ScenarioContext, voter: NodeId, candidate: NodeId): Promise<boolean> {
+async function wouldVote(context: ScenarioContext, voter: NodeId, candidate: NodeId): Promise<boolean> {
   // The logs were equal before the scenario added its first entry.
   const start = { index: asLogIndex(0), term: asTerm(0) };
-  const [own, other] = [await stage.entries(voter), await stage.entries(candidate)];
+  const [own, other] = [await context.entries(voter), await context.entries(candidate)];
   return own !== null && other !== null && isLogAtLeastAsUpToDate(other.at(-1) ?? start, own.at(-1) ?? start);
 }
 
-async function holdsOnMajority(stage: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
-  const voters = listVoters(stage.status);
+async function holdsOnMajority(context: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
+  const voters = listVoters(context.status);
   const results = await Promise.all(voters.map(test));
   return 2 * results.filter(Boolean).length > voters.length;
 }

@@ -10,15 +10,15 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { RaftEvent, VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { FlightGate } from '../sim/machine/flights.ts';
-import { describeEntry, type ScenarioContext } from './stage.ts';
-import type { VirtualControls } from './world.ts';
+import { describeEntry, type ScenarioContext } from './context.ts';
+import type { VirtualControls } from './environment.ts';
 
 type Vote = Extract<RaftEvent, { readonly type: 'vote-received' }>;
 
 /** A node that is behind learns the current term from its first attempt, so it gets a second one. */
-const ATTEMPTS = 2;
+const MAX_ATTEMPTS = 2;
 /** A leader repeats a lost append only with its next heartbeat. */
-const HEARTBEATS = 3;
+const MAX_HEARTBEATS = 3;
 
 const REFUSALS: Readonly<Record<VoteRefusalReason, (candidate: NodeId) => string>> = {
   'older-term': (candidate) => `${candidate} is in an older term`,
@@ -30,35 +30,35 @@ const REFUSALS: Readonly<Record<VoteRefusalReason, (candidate: NodeId) => string
   'storage-stalled': () => 'the disk cannot store a vote',
 };
 
-function statusOf(stage: ScenarioContext, node: NodeId): MemberStatus | null {
-  return stage.status.nodes.find(({ id, state }) => id === node && state === 'up')?.status ?? null;
+function statusOf(context: ScenarioContext, node: NodeId): MemberStatus | null {
+  return context.status.nodes.find(({ id, state }) => id === node && state === 'up')?.status ?? null;
 }
 
-function assertRuns(stage: ScenarioContext, node: NodeId): void {
-  const state = stage.status.nodes.find(({ id }) => id === node)?.state;
+function assertRuns(context: ScenarioContext, node: NodeId): void {
+  const state = context.status.nodes.find(({ id }) => id === node)?.state;
   if (state !== 'up') throw new UsageError(`${node} is ${state}. ${state === 'paused' ? 'Resume' : 'Restart'} it first.`);
 }
 
-export function assertLeads(stage: ScenarioContext, node: NodeId): void {
-  if (statusOf(stage, node)?.role !== 'leader') throw new UsageError(`${node} is not a leader, so it accepts no write.`);
+export function assertLeads(context: ScenarioContext, node: NodeId): void {
+  if (statusOf(context, node)?.role !== 'leader') throw new UsageError(`${node} is not a leader, so it accepts no write.`);
 }
 
-export async function nominate(stage: ScenarioContext, virtual: VirtualControls, node: NodeId): Promise<string> {
-  assertRuns(stage, node);
-  const role = statusOf(stage, node)?.role;
+export async function nominate(context: ScenarioContext, virtual: VirtualControls, node: NodeId): Promise<string> {
+  assertRuns(context, node);
+  const role = statusOf(context, node)?.role;
   if (role === 'leader') throw new UsageError(`${node} is already a leader. Choose another node, or kill this one.`);
   if (role === 'learner') throw new UsageError(`${node} is a learner, so it cannot be elected.`);
   const gate: FlightGate = ({ kind, from, to }) =>
     (kind.endsWith('vote') && from === node) || (kind.endsWith('vote-reply') && to === node);
-  const leads = (): boolean => statusOf(stage, node)?.role === 'leader';
+  const leads = (): boolean => statusOf(context, node)?.role === 'leader';
   let round: { readonly isPreVote: boolean; readonly votes: Vote[] } | null = null;
-  const stop = stage.world.driver.onEvent(({ node: id, raft }) => {
+  const stop = context.env.driver.onEvent(({ node: id, raft }) => {
     if (id === node && raft?.type === 'election') round = { isPreVote: raft.preVote, votes: [] };
     if (id === node && raft?.type === 'vote-received') round?.votes.push(raft);
   });
   const refusals = new Map<NodeId, VoteRefusalReason>();
   // A winner does not count late answers, so the refusals are taken from the voters.
-  const stopVoters = stage.world.driver.onEvent(({ node: id, raft }) => {
+  const stopVoters = context.env.driver.onEvent(({ node: id, raft }) => {
     if (id === null || raft?.type !== 'vote-cast' || raft.to !== node) return;
     if (raft.refusal === null) refusals.delete(id);
     else refusals.set(id, raft.refusal);
@@ -66,32 +66,32 @@ export async function nominate(stage: ScenarioContext, virtual: VirtualControls,
   try {
     // An election that the node has already begun may be enough.
     await virtual.runOnly(gate);
-    for (let attempt = 0; attempt < ATTEMPTS && !leads() && statusOf(stage, node) !== null; attempt += 1) {
-      const term = statusOf(stage, node)?.term;
+    for (let attempt = 0; attempt < MAX_ATTEMPTS && !leads() && statusOf(context, node) !== null; attempt += 1) {
+      const term = statusOf(context, node)?.term;
       refusals.clear();
       await virtual.timeOut(node);
       await virtual.runOnly(gate);
-      if (statusOf(stage, node)?.term === term || statusOf(stage, node)?.votedFor === node) break;
+      if (statusOf(context, node)?.term === term || statusOf(context, node)?.votedFor === node) break;
     }
   } finally {
     stop();
     stopVoters();
   }
-  return describeElection(stage, node, round, refusals);
+  return describeElection(context, node, round, refusals);
 }
 
 function describeElection(
-  stage: ScenarioContext,
+  context: ScenarioContext,
   node: NodeId,
   round: { readonly isPreVote: boolean; readonly votes: readonly Vote[] } | null,
   refusals: ReadonlyMap<NodeId, VoteRefusalReason>,
 ): string {
-  const status = statusOf(stage, node);
+  const status = statusOf(context, node);
   const reasons = [...Map.groupBy([...refusals].sort(), ([, reason]) => reason)].map(
     ([reason, group]) => `${joinWithConjunction(group.map(([id]) => id))} refused: ${REFUSALS[reason](node)}.`,
   );
   if (status?.role === 'leader') {
-    const voters = stage.status.nodes.flatMap(({ id, status: each }) =>
+    const voters = context.status.nodes.flatMap(({ id, status: each }) =>
       id !== node && each?.term === status.term && each.votedFor === node ? id : [],
     );
     const votes = voters.length === 0 ? [] : [`${joinWithConjunction(voters)} voted for it.`];
@@ -100,7 +100,7 @@ function describeElection(
   if (status === null || round === null) return `${node} did not start an election: its disk or its data do not allow it.`;
   const { voters } = status.configuration;
   const answered = [node, ...refusals.keys(), ...round.votes.map(({ from }) => from)];
-  const silent = voters.filter((id) => !answered.includes(id) && (reasons.length === 0 || statusOf(stage, id) === null));
+  const silent = voters.filter((id) => !answered.includes(id) && (reasons.length === 0 || statusOf(context, id) === null));
   return [
     `${node} lost the ${round.isPreVote ? 'pre-vote' : 'election'}.`,
     ...reasons,
@@ -109,30 +109,30 @@ function describeElection(
   ].join(' ');
 }
 
-export async function replicate(stage: ScenarioContext, virtual: VirtualControls, node: NodeId): Promise<string> {
-  const { leader } = stage.status;
+export async function replicate(context: ScenarioContext, virtual: VirtualControls, node: NodeId): Promise<string> {
+  const { leader } = context.status;
   if (leader === null) throw new UsageError('Only a leader replicates its log, and there is none. Hold an election first.');
   if (leader === node) throw new UsageError(`${node} is the leader. Choose the follower that should get its log.`);
-  assertRuns(stage, node);
-  const before = (await stage.entries(node)) ?? [];
-  const committed = statusOf(stage, leader)?.commitIndex ?? 0;
+  assertRuns(context, node);
+  const before = (await context.entries(node)) ?? [];
+  const committed = statusOf(context, leader)?.commitIndex ?? 0;
   const gate: FlightGate = ({ from, to }) => (from === leader && to === node) || (from === node && to === leader);
-  const leads = (): boolean => statusOf(stage, leader)?.role === 'leader';
+  const leads = (): boolean => statusOf(context, leader)?.role === 'leader';
   const isCurrent = (): boolean => {
-    const [own, other] = [statusOf(stage, leader), statusOf(stage, node)];
+    const [own, other] = [statusOf(context, leader), statusOf(context, node)];
     return (
       own?.peers.find(({ id }) => id === node)?.matchIndex === own?.lastIndex &&
       (other?.commitIndex ?? 0) >= (own?.commitIndex ?? 0)
     );
   };
   await virtual.runOnly(gate);
-  for (let beat = 0; beat < HEARTBEATS && leads() && !isCurrent(); beat += 1) {
+  for (let beat = 0; beat < MAX_HEARTBEATS && leads() && !isCurrent(); beat += 1) {
     virtual.skip(leader, LIMITS.heartbeatMs);
     await virtual.runOnly(gate);
   }
-  const status = statusOf(stage, leader);
+  const status = statusOf(context, leader);
   if (status?.role !== 'leader') return `${leader} stepped down: it has seen a newer term, or has not heard from a majority.`;
-  const change = describeLogChange(node, before, (await stage.entries(node)) ?? []);
+  const change = describeLogChange(node, before, (await context.entries(node)) ?? []);
   if (!isCurrent()) return `${change ?? ''} ${leader} got no acknowledgement from ${node}. Check the faults.`.trim();
   const { commitIndex, lastIndex, peers, configuration } = status;
   const copies = 1 + peers.filter(({ matchIndex }) => matchIndex === lastIndex).length;

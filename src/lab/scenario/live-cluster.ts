@@ -8,8 +8,8 @@ import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
-import { LiveEnvironment } from './live-world.ts';
-import type { ScenarioClusterSpec } from './world.ts';
+import type { ScenarioClusterSpec } from './environment.ts';
+import { LiveEnvironment } from './live-environment.ts';
 
 const NAME = 'scenario';
 const REFRESH_MS = 1_000;

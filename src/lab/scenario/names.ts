@@ -85,7 +85,7 @@ export class ScenarioNodeNames {
     return label === null ? null : (this.#groups().find((group) => group.label === label) ?? null);
   }
 
-  /** The id if the scenario uses it, else the newest name given to this node alone, else the newest shared name. */
+  /** Prefers the id if the scenario uses it, then the node's newest unshared name, then its newest shared name. */
   #labelOf(id: NodeId): string | null {
     if (this.#literal.has(id)) return id;
     const given = [...this.#given].filter(([, nodes]) => nodes.includes(id)).reverse();

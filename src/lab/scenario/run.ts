@@ -3,13 +3,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { InvariantViolation } from '../../base/assert.ts';
 import { Cast } from './cast.ts';
+import { ScenarioContext } from './context.ts';
+import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './environment.ts';
+import { ScenarioInterpreter } from './interpreter.ts';
 import { ScenarioNodeNames } from './names.ts';
-import { ScenarioInterpreter } from './player.ts';
 import type { ScenarioBlock, ScenarioLine, ScenarioScript } from './script.ts';
 import { ScenarioFailure, ScenarioScriptError } from './script-error.ts';
 import { describeRoles } from './show.ts';
-import { ScenarioContext } from './stage.ts';
-import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './world.ts';
 
 /** Callbacks of a running scenario. The scenario waits for the promise that a callback returns. */
 export interface ScenarioCallbacks {
@@ -17,7 +17,7 @@ export interface ScenarioCallbacks {
   readonly onOutput?: (lines: readonly string[]) => Promise<void> | void;
   /** Pauses are allowed only here and at `say`, since other statements may have to follow each other quickly. */
   readonly onParagraph?: (lines: readonly string[]) => Promise<void> | void;
-  readonly onWorld?: (world: ScenarioEnvironment) => void;
+  readonly onEnv?: (env: ScenarioEnvironment) => void;
 }
 
 export interface ScenarioResult {
@@ -30,7 +30,7 @@ export interface ScenarioRunOptions {
   /** Collects the output without comparing it, so that it can be written into the file as the expected output. */
   readonly update?: boolean;
   /** True if the caller closes the scenario's cluster. Otherwise it is closed at the end of the run. */
-  readonly keepsWorld?: boolean;
+  readonly keepsEnv?: boolean;
 }
 
 export async function runScenarioScript(
@@ -39,11 +39,11 @@ export async function runScenarioScript(
   options: ScenarioRunOptions = {},
 ): Promise<ScenarioResult> {
   const outputs: (readonly string[])[] = [];
-  const world = await open(script.shape);
+  const env = await open(script.shape);
   try {
-    const cast = new Cast(world.driver.status());
-    const audience = withNodeNames(options.audience ?? {}, cast, world);
-    const run = new ScenarioRun(script, cast.environment(world), audience);
+    const cast = new Cast(env.driver.status());
+    const audience = withNodeNames(options.audience ?? {}, cast, env);
+    const run = new ScenarioRun(script, cast.environment(env), audience);
     for (const block of script.blocks) {
       const output = await run.block(block);
       outputs.push(output);
@@ -55,18 +55,18 @@ export async function runScenarioScript(
     if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) return { outputs, failure: error };
     throw error;
   } finally {
-    if (options.keepsWorld !== true) await world.close();
+    if (options.keepsEnv !== true) await env.close();
   }
 }
 
 /** Shows the audience the real names of the nodes. */
-function withNodeNames(audience: ScenarioCallbacks, cast: Cast, world: ScenarioEnvironment): ScenarioCallbacks {
+function withNodeNames(audience: ScenarioCallbacks, cast: Cast, env: ScenarioEnvironment): ScenarioCallbacks {
   return {
     ...audience,
     onSentence: (sentence) => audience.onSentence?.(cast.toNodes(sentence)),
     onOutput: (lines) => audience.onOutput?.(cast.toNodes(lines)),
     onParagraph: (lines) => audience.onParagraph?.(cast.toNodes(lines)),
-    onWorld: () => audience.onWorld?.(world),
+    onEnv: () => audience.onEnv?.(env),
   };
 }
 
@@ -74,32 +74,32 @@ const START_TIMEOUT_MS = 15_000;
 
 /** Executes the `cluster` statement. `literal`: the node ids that the output may use. */
 export async function beginScenario(
-  world: ScenarioEnvironment,
+  env: ScenarioEnvironment,
   leader: string | null,
   literal: ReadonlySet<string>,
-): Promise<{ readonly player: ScenarioInterpreter; readonly stage: ScenarioContext }> {
-  await world.poll();
-  const ids = () => world.driver.status().nodes.map(({ id }) => id);
+): Promise<{ readonly interpreter: ScenarioInterpreter; readonly context: ScenarioContext }> {
+  await env.poll();
+  const ids = () => env.driver.status().nodes.map(({ id }) => id);
   const first = leader === null ? null : ids().find((id) => id === leader);
   if (first === undefined) throw new Error(`there is no node ${leader}`);
-  const player = new ScenarioInterpreter(world);
-  await player.prepare(first, START_TIMEOUT_MS);
-  const stage = new ScenarioContext(world, new ScenarioNodeNames(ids, literal));
-  player.enter(stage);
-  return { player, stage };
+  const interpreter = new ScenarioInterpreter(env);
+  await interpreter.prepare(first, START_TIMEOUT_MS);
+  const context = new ScenarioContext(env, new ScenarioNodeNames(ids, literal));
+  interpreter.enter(context);
+  return { interpreter, context };
 }
 
 class ScenarioRun {
   readonly #script: ScenarioScript;
-  readonly #world: ScenarioEnvironment;
+  readonly #env: ScenarioEnvironment;
   readonly #audience: ScenarioCallbacks;
-  #player: ScenarioInterpreter | null = null;
-  #stage: ScenarioContext | null = null;
+  #interpreter: ScenarioInterpreter | null = null;
+  #context: ScenarioContext | null = null;
   #legacyOutput: string[] = [];
 
-  constructor(script: ScenarioScript, world: ScenarioEnvironment, audience: ScenarioCallbacks) {
+  constructor(script: ScenarioScript, env: ScenarioEnvironment, audience: ScenarioCallbacks) {
     this.#script = script;
-    this.#world = world;
+    this.#env = env;
     this.#audience = audience;
   }
 
@@ -127,8 +127,8 @@ class ScenarioRun {
     try {
       if (statement.type === 'say') return [];
       if (statement.type === 'cluster') return await this.#begin(statement.leader);
-      if (this.#player === null) throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
-      const { lines, legacyLines, problem } = await this.#player.play(statement);
+      if (this.#interpreter === null) throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
+      const { lines, legacyLines, problem } = await this.#interpreter.play(statement);
       if (problem !== null) throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#withRoles(lines));
       this.#legacyOutput.push(...legacyLines);
       return lines;
@@ -144,17 +144,17 @@ class ScenarioRun {
   }
 
   async #begin(leader: string | null): Promise<readonly string[]> {
-    const { player, stage } = await beginScenario(this.#world, leader, literalNames(this.#script));
-    this.#player = player;
-    this.#stage = stage;
-    this.#audience.onWorld?.(this.#world);
+    const { interpreter, context } = await beginScenario(this.#env, leader, literalNames(this.#script));
+    this.#interpreter = interpreter;
+    this.#context = context;
+    this.#audience.onEnv?.(this.#env);
     return [];
   }
 
   async #withRoles(lines: readonly string[]): Promise<readonly string[]> {
-    if (this.#stage === null) return lines;
-    await this.#world.poll();
-    return [...lines, ...describeRoles(this.#stage, 'all')];
+    if (this.#context === null) return lines;
+    await this.#env.poll();
+    return [...lines, ...describeRoles(this.#context, 'all')];
   }
 }
 

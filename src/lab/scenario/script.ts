@@ -1,8 +1,8 @@
 /** Parses a scenario file: paragraphs of statements, each followed by a line `----` and the expected output. */
 
+import type { ScenarioClusterSpec } from './environment.ts';
 import { ScenarioScriptError } from './script-error.ts';
 import { parseScenarioStatement, type ScenarioStatement } from './statement.ts';
-import type { ScenarioClusterSpec } from './world.ts';
 
 export interface ScenarioLine {
   readonly line: number;
@@ -14,7 +14,7 @@ export interface ScenarioLine {
 export interface ScenarioBlock {
   readonly sentences: readonly ScenarioLine[];
   readonly expected: readonly string[] | null;
-  /** Line number of the `----` below the block's statements; without expected output, that of the last line of the block. */
+  /** Line number of the `----` below the block's statements; the block's last line if it expects no output. */
   readonly line: number;
 }
 

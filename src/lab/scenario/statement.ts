@@ -8,11 +8,11 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { CommandSpec } from '../../ops/commands/command.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { splitArguments } from '../../ops/commands/parse-arguments.ts';
-import { assertNotElsewhere, commandNamesAndAliases, findCommand, listAvailableCommands } from '../../ops/commands/registry.ts';
+import { commandNamesAndAliases, findCommand, listAvailableCommands, rejectCliOnlyCommand } from '../../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../../ops/shell/spellings.ts';
 import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
+import type { ScenarioClusterSpec } from './environment.ts';
 import { VIRTUAL_VERBS, type VirtualStatement } from './virtual-statement.ts';
-import type { ScenarioClusterSpec } from './world.ts';
 
 export type ScenarioStatement =
   | { readonly type: 'cluster'; readonly shape: ScenarioClusterSpec; readonly leader: string | null }
@@ -222,7 +222,7 @@ function parseCommand(text: string): ScenarioCommand {
   if (first === undefined) throw new UsageError('the line is empty');
   const spec = findCommand(first.text);
   if (spec === null) {
-    assertNotElsewhere(first.text, line);
+    rejectCliOnlyCommand(first.text, line);
     const near = didYouMean(first.text, [
       ...SCENARIO_VERBS.map(({ name }) => name),
       ...commandNamesAndAliases(listAvailableCommands('shell', null)),

@@ -106,7 +106,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
       times.set(index, this.#cluster.queue.now);
   }
 
-  /** The virtual time of an entry. The time in the entry itself is that of a node's wall clock. */
+  /** The virtual time of an entry. The time in the entry itself comes from a node's wall clock. */
   appendedAt({ index, term }: LogRow): number {
     return this.#appendedAt.get(term)?.get(index) ?? 0;
   }

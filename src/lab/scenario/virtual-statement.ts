@@ -1,6 +1,6 @@
 /** The statements about single steps and messages. They need virtual time. */
 import { UsageError } from '../../base/usage-error.ts';
-import { FLIGHT_VERBS, type Flight, type FlightVerb } from '../../ops/cluster/trace/debugger.ts';
+import { FLIGHT_VERBS, type FlightVerb, type InFlightMessage } from '../../ops/cluster/trace/debugger.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { MESSAGE_KINDS } from '../../store/replica/trace.ts';
 
@@ -95,11 +95,14 @@ function parseFlight(verb: FlightVerb, rest: string): FlightStatement | undefine
   return { type: 'flight', verb, kind, place: parseIntegerInRange(place, 'the number of the message', 1, MAX_STEPS), from, to };
 }
 
-export function flightsLike(flights: readonly Flight[], like: Pick<FlightStatement, 'kind' | 'from' | 'to'>): readonly Flight[] {
+export function flightsLike(
+  flights: readonly InFlightMessage[],
+  like: Pick<FlightStatement, 'kind' | 'from' | 'to'>,
+): readonly InFlightMessage[] {
   return flights.filter(({ message: { kind, from, to } }) => kind === like.kind && from === like.from && to === like.to);
 }
 
-export function formatFlightStatement(verb: FlightVerb, flight: Flight, flights: readonly Flight[]): string {
+export function formatFlightStatement(verb: FlightVerb, flight: InFlightMessage, flights: readonly InFlightMessage[]): string {
   const { kind, from, to } = flight.message;
   const index = flightsLike(flights, flight.message).indexOf(flight) + 1;
   return `${verb} ${kind}${index > 1 ? ` ${index}` : ''} from ${from} to ${to}`;

@@ -139,7 +139,7 @@ export class SimInvariantMonitor {
       assert(entry !== undefined, 'a committed entry is in the log', () => ({ id, index: next }));
       const command = this.model.apply(entry);
       if (command !== null) this.features.committed(command, status);
-      // A lease revocation by a client has a request id; that of a leader, for an expired lease, has none.
+      // A client's revocation has a request id. A leader's revocation of an expired lease has none.
       if (command?.type === 'revoke-lease' && command.request === null) this.#onLeaseEnd(command.lease, entry);
       if (entry.kind === 'command') this.#reference.apply(entry.index, entry.data, entry.time);
       this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());

@@ -126,8 +126,8 @@ export class MembershipMonitor {
     if (previous === undefined) return;
     const { outgoing, voters } = previous.configuration;
     // Voters change only on entering a joint configuration, which keeps the former ones as its other half.
-    const kept = outgoing.length === 0 && configuration.outgoing.length > 0 ? configuration.outgoing : configuration.voters;
-    assert(previous.index <= commitIndex && isSameList(kept, voters), 'members change one step at a time', detail);
+    const oldVoters = outgoing.length === 0 && configuration.outgoing.length > 0 ? configuration.outgoing : configuration.voters;
+    assert(previous.index <= commitIndex && isSameList(oldVoters, voters), 'members change one step at a time', detail);
     const added = membersOf(configuration).filter((member) => !membersOf(previous.configuration).includes(member));
     const isReused = held.some((entry) => membersOf(entry.configuration).some((member) => added.includes(member)));
     assert(!isReused, 'the name of a former member is not used again', detail);

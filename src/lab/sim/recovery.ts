@@ -13,7 +13,7 @@ export const RECOVERY_P99_LIMIT_MS = 3_000;
 /** With fewer seeds, a handful of split votes would decide the result. */
 export const MIN_SEEDS_FOR_RECOVERY_P99 = 1_000;
 
-const SHARE = 0.99;
+const QUANTILE = 0.99;
 
 /** The recovery time of a seed, divided by the factor that its distances allow; null if it did not recover. */
 function scaledRecoveryMs({ figures, options }: Pick<SimResult, 'figures' | 'options'>): number | null {
@@ -22,6 +22,6 @@ function scaledRecoveryMs({ figures, options }: Pick<SimResult, 'figures' | 'opt
 
 export function computeSimRecoveryP99Ms(seeds: readonly Pick<SimResult, 'figures' | 'options'>[]): number | null {
   const times = seeds.flatMap((seed) => scaledRecoveryMs(seed) ?? []).sort((a, b) => a - b);
-  const slowest = times[Math.ceil(times.length * SHARE) - 1];
+  const slowest = times[Math.ceil(times.length * QUANTILE) - 1];
   return slowest === undefined ? null : Math.round(slowest);
 }

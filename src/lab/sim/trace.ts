@@ -15,7 +15,7 @@ interface TraceNote extends Omit<SimTraceLine, 'what'> {
   readonly what: string | RaftMessage;
 }
 
-const KEPT_LINES = 60;
+const MAX_LINES = 60;
 
 export class SimTrace {
   readonly #hash = new StateHasher();
@@ -40,7 +40,7 @@ export class SimTrace {
     this.#hash.text(who);
     if (typeof what === 'string') this.#hash.text(what);
     else this.#message(what);
-    this.#last[line.step % KEPT_LINES] = line;
+    this.#last[line.step % MAX_LINES] = line;
     this.#sink?.(toTraceLine(line));
   }
 
@@ -50,8 +50,8 @@ export class SimTrace {
   }
 
   last(count: number): readonly SimTraceLine[] {
-    const kept = Math.min(count, this.#last.length);
-    return Array.from({ length: kept }, (_, i) => this.#last[(this.#steps - kept + i) % KEPT_LINES])
+    const taken = Math.min(count, this.#last.length);
+    return Array.from({ length: taken }, (_, i) => this.#last[(this.#steps - taken + i) % MAX_LINES])
       .filter((line) => line !== undefined)
       .map(toTraceLine);
   }

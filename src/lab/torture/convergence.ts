@@ -1,6 +1,4 @@
-/**
- * Checks whether a cluster has converged after the faults of a torture test were healed, and reads its keys for the final check.
- */
+/** Checks that a cluster has converged after its faults were healed, and reads its keys for the final check. */
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
 
@@ -46,7 +44,7 @@ export function findStateHashMismatches({ nodes }: ClusterStatus): readonly stri
     .map(({ id, hash }) => `at index ${first.applied} ${id} has state ${hash}, ${first.id} has ${first.hash}`);
 }
 
-const PAGE = 500;
+const PAGE_KEYS = 500;
 
 /** Reads the own state of `node`, or linearizably if it is null. Rejects if the node does not respond. */
 export async function readKeysWithPrefixFromNode(
@@ -58,7 +56,7 @@ export async function readKeysWithPrefixFromNode(
   const options = node === null ? {} : { consistency: 'stale' as const, node };
   let start = '';
   for (;;) {
-    const { kvs, more } = await driver.kv.range({ prefix, start, limit: PAGE }, options);
+    const { kvs, more } = await driver.kv.range({ prefix, start, limit: PAGE_KEYS }, options);
     for (const { key, value } of kvs) found.set(key, value);
     const last = kvs.at(-1);
     if (!more || last === undefined) return found;

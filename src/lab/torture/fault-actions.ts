@@ -14,12 +14,12 @@ const DESCRIBED_DRAWS: readonly TortureDraws[] = Object.values(PROCESS_AND_LINK_
 
 /**
  * Selects the nodes for a planned fault of the torture test, and returns the action that injects it. Null when the cluster is too
- * small for the fault, or no further node may be damaged. `rotten`: the nodes whose logs were damaged before.
+ * small for the fault, or no further node may be damaged. `corrupted`: the nodes whose logs were damaged before.
  */
 export function resolvePlannedFault(
   fault: PlannedTortureFault,
   status: ClusterStatus,
-  rotten: ReadonlySet<NodeId>,
+  corrupted: ReadonlySet<NodeId>,
 ): ClusterAction | null {
   const random = createSeededRandom(fault.seed);
   const all = shuffleItems(
@@ -30,7 +30,7 @@ export function resolvePlannedFault(
   if (leader === undefined) return null;
   const followers = all.filter((id) => id !== leader);
   const minority = Math.floor((all.length - 1) / 2);
-  const targets: TortureFaultTargets = { leader, followers, all, minority, damaged: rotten, random, seed: fault.seed };
+  const targets: TortureFaultTargets = { leader, followers, all, minority, damaged: corrupted, random, seed: fault.seed };
   const [draw] = DESCRIBED_DRAWS.flatMap((draws) => draws[fault.kind] ?? []);
   return draw === undefined ? (byOperator(fault, targets) ?? onNodes(fault, targets)) : draw(targets);
 }

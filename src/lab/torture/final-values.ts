@@ -4,7 +4,7 @@ import { findLeaseKeys, possibleWrites } from '../../check/transactions.ts';
 
 export interface AllowedValues {
   readonly key: string;
-  /** First the final value, then those of writes with an unknown outcome. Null: the key may be absent. */
+  /** The final value, then the values of writes with an unknown outcome. Null means an absent key. */
   readonly allowed: readonly (string | null)[];
 }
 

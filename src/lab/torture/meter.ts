@@ -1,7 +1,7 @@
 /** Counts the operations that the cluster acknowledged in a torture test, in total and per second. */
 
 const BUCKET_MS = 50;
-const KEPT_BUCKETS = 400;
+const MAX_BUCKETS = 400;
 
 export class OperationRateMeter {
   acked = 0;
@@ -14,7 +14,7 @@ export class OperationRateMeter {
     const bucket = Math.floor(now / BUCKET_MS);
     this.#buckets.set(bucket, (this.#buckets.get(bucket) ?? 0) + 1);
     for (const [old] of this.#buckets) {
-      if (old > bucket - KEPT_BUCKETS) break;
+      if (old > bucket - MAX_BUCKETS) break;
       this.#buckets.delete(old);
     }
   }

@@ -5,7 +5,7 @@ export type TorturePhase = 'steady' | 'fault' | 'recovering' | 'reading' | 'last
 
 export interface TortureProgress {
   readonly phase: TorturePhase;
-  /** Number of the torture test's current epoch, from 1. */
+  /** Counted from 1. */
   readonly epoch: number;
   readonly faults: readonly string[];
   readonly opsPerSecond: number;

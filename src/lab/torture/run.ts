@@ -24,11 +24,11 @@ import { MAX_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
 import { LongLivedClients } from './long-lived.ts';
 import { OperationRateMeter } from './meter.ts';
+import { TortureClusterObserver } from './observer.ts';
 import type { TortureEpochReport, TortureFaultResult, TorturePhase, TortureProgress } from './progress.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
 import type { TortureOptions, TortureResult } from './result.ts';
 import { generateTortureEpochs, type TortureEpochFaultPlan } from './schedule.ts';
-import { TortureClusterObserver } from './watcher.ts';
 
 /** What a torture run needs: a cluster, clients for the load, options, and callbacks. */
 export interface TortureRunContext {
@@ -58,7 +58,7 @@ export class TortureRunner {
   readonly #parts: TortureRunContext;
   readonly #checker = new CheckWorker();
   readonly #meter = new OperationRateMeter();
-  readonly #watcher: TortureClusterObserver;
+  readonly #observer: TortureClusterObserver;
   readonly #diagnosis: DiagnosisCheck;
   readonly #recorder: OperationRecorder;
   readonly #longLived: LongLivedClients;
@@ -67,12 +67,12 @@ export class TortureRunner {
   /** Time (`performance.now()`) by which all leases of the torture test's completed epochs have expired. */
   #leasesEndBy = 0;
   readonly #epochs: TortureEpochReport[] = [];
-  readonly #broken: string[] = [];
+  readonly #violations: string[] = [];
   readonly #failed: string[] = [];
   readonly #counterexamples: HistoryVerdict[] = [];
   readonly #settled: AllowedValues[] = [];
   readonly #verdicts: Promise<void>[] = [];
-  readonly #rotten = new Set<NodeId>();
+  readonly #corrupted = new Set<NodeId>();
   #operations: RecordedOperation[] = [];
   #phase: TorturePhase = 'steady';
   #epoch = 0;
@@ -83,7 +83,7 @@ export class TortureRunner {
     this.#parts = parts;
     this.#longLived = new LongLivedClients(parts.connect);
     this.#firstMembers = this.#members;
-    this.#watcher = new TortureClusterObserver(parts.driver);
+    this.#observer = new TortureClusterObserver(parts.driver);
     this.#diagnosis = new DiagnosisCheck(parts.driver);
     this.#recorder = new OperationRecorder((operation) => {
       this.#operations.push(operation);
@@ -114,7 +114,7 @@ export class TortureRunner {
       await Promise.all(this.#verdicts);
       await this.#checker.close();
       this.#collectViolations();
-      this.#watcher.stop();
+      this.#observer.stop();
       this.#enter('over');
       clearInterval(ticking);
     }
@@ -126,7 +126,7 @@ export class TortureRunner {
   }
 
   get #isOver(): boolean {
-    return this.#aborted || this.#broken.length > 0 || this.#failed.length > 0;
+    return this.#aborted || this.#violations.length > 0 || this.#failed.length > 0;
   }
 
   get #aborted(): boolean {
@@ -135,7 +135,7 @@ export class TortureRunner {
 
   /** If so, the run stops waiting for convergence, since a node with different data never catches up. */
   get #isViolated(): boolean {
-    return this.#watcher.broken.length > 0;
+    return this.#observer.violations.length > 0;
   }
 
   async #runEpoch(planned: TortureEpochFaultPlan): Promise<void> {
@@ -168,7 +168,7 @@ export class TortureRunner {
       this.#enter('recovering');
       const { recoveryMs, convergenceMs } = await this.#heal(planned.number, injected);
       const faults = await Promise.all(injected);
-      this.#watcher.endExcuses();
+      this.#observer.clearExpectedExits();
       await this.#checkDiagnosis(planned.number);
       this.#enter('reading');
       await Promise.all([load.stop(), stopWork()]);
@@ -201,7 +201,7 @@ export class TortureRunner {
   /** Clients cannot be judged in a cluster that has not recovered. */
   async #checkLongLived(when: string): Promise<void> {
     if (this.#isOver || this.#isViolated) return;
-    this.#broken.push(...(await this.#longLived.check(this.#parts.signal)).map((text) => `${when}: ${text}`));
+    this.#violations.push(...(await this.#longLived.check(this.#parts.signal)).map((text) => `${when}: ${text}`));
   }
 
   /** Replaces the first members that are left, so that no address remains which the long-lived clients were given. */
@@ -222,9 +222,9 @@ export class TortureRunner {
 
   /** Adds what the observer has seen to the result: violations, and processes that ended without a fault. */
   #collectViolations(): void {
-    const ended = this.#watcher.ended.splice(0).map((text) => `a node ended by itself: ${text}`);
-    const broken = this.#watcher.broken.filter((text) => !this.#broken.includes(text));
-    this.#broken.push(...ended, ...broken);
+    const ended = this.#observer.unexpectedExits.splice(0).map((text) => `a node ended by itself: ${text}`);
+    const violations = this.#observer.violations.filter((text) => !this.#violations.includes(text));
+    this.#violations.push(...ended, ...violations);
   }
 
   /** Waits until the required rate is reached, and returns the rate; null if it is not reached in time. */
@@ -249,7 +249,7 @@ export class TortureRunner {
     const done: Promise<TortureFaultResult>[] = [];
     for (const fault of faults) {
       if (this.#aborted) break;
-      const action = resolvePlannedFault(fault, driver.status(), this.#rotten);
+      const action = resolvePlannedFault(fault, driver.status(), this.#corrupted);
       const { kind } = fault;
       if (action === null) {
         done.push(Promise.resolve({ kind, text: 'not possible in this cluster', hit: false }));
@@ -271,11 +271,11 @@ export class TortureRunner {
   }
 
   #expectEffects(action: ClusterAction): void {
-    if (action.type === 'remove-member' || action.type === 'update-member') this.#watcher.excuse([action.node], false);
+    if (action.type === 'remove-member' || action.type === 'update-member') this.#observer.expectExit([action.node], false);
     if (!('nodes' in action)) return;
-    if (action.type === 'rot') for (const node of action.nodes) this.#rotten.add(node);
+    if (action.type === 'rot') for (const node of action.nodes) this.#corrupted.add(node);
     const stalls = action.type === 'stall' || action.type === 'pause';
-    if (action.type !== 'isolate' && action.type !== 'clock') this.#watcher.excuse(action.nodes, stalls);
+    if (action.type !== 'isolate' && action.type !== 'clock') this.#observer.expectExit(action.nodes, stalls);
   }
 
   /** Returns the times until the required rate was reached and until all nodes had converged. */
@@ -349,7 +349,7 @@ export class TortureRunner {
         this.#epochs.push({ ...report, verdict: judgement.verdict });
         if (judgement.verdict === 'linearizable') return;
         if (judgement.verdict === 'gave-up') this.#failed.push(`epoch ${report.epoch}: the checker gave up on its history`);
-        this.#broken.push(...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`));
+        this.#violations.push(...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`));
         this.#counterexamples.push(judgement);
       },
       (error: Error) => void this.#failed.push(`epoch ${report.epoch} was not checked: ${error.message}`),
@@ -364,7 +364,7 @@ export class TortureRunner {
     await pause(this.#leasesEndBy - performance.now(), this.#parts.signal);
     const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch((error: Error) => error);
     if (found instanceof Error) this.#failed.push(`the final read failed: ${found.message}`);
-    else this.#broken.push(...describeUnexpectedValues(this.#settled, found));
+    else this.#violations.push(...describeUnexpectedValues(this.#settled, found));
     await this.#compareStates('the final check');
   }
 
@@ -381,7 +381,7 @@ export class TortureRunner {
     this.#equalState = unequal?.length === 0;
     if (this.#aborted) return;
     if (unequal === null) this.#failed.push(`${when}: the nodes never reached the same index`);
-    else this.#broken.push(...unequal.filter((text) => !this.#broken.includes(text)));
+    else this.#violations.push(...unequal.filter((text) => !this.#violations.includes(text)));
   }
 
   #elapsed(): number {
@@ -407,10 +407,10 @@ export class TortureRunner {
       acked: this.#meter.acked,
       unknown: this.#meter.unknown,
       leftMs: Math.max(0, options.seconds * 1_000 - this.#elapsed()),
-      leaderChanges: this.#watcher.leaderChanges,
+      leaderChanges: this.#observer.leaderChanges,
       judged: this.#judged,
       toJudge: this.#checker.open,
-      violations: [...new Set([...this.#broken, ...this.#watcher.broken])],
+      violations: [...new Set([...this.#violations, ...this.#observer.violations])],
     });
   }
 
@@ -421,20 +421,20 @@ export class TortureRunner {
       interrupted: this.#aborted,
       elapsedMs: Math.round(this.#elapsed()),
       epochs: this.#epochs.toSorted((a, b) => a.epoch - b.epoch),
-      broken: this.#broken,
+      broken: this.#violations,
       failed: this.#failed,
       counterexamples: this.#counterexamples,
       acked: this.#meter.acked,
       unknown: this.#meter.unknown,
       refused: this.#meter.failed,
-      leaderChanges: this.#watcher.leaderChanges,
-      longestStallMs: this.#watcher.longestStallMs,
-      snapshots: this.#watcher.snapshots,
-      promises: this.#watcher.promises,
+      leaderChanges: this.#observer.leaderChanges,
+      longestStallMs: this.#observer.longestStallMs,
+      snapshots: this.#observer.snapshots,
+      promises: this.#observer.invariants,
       longLived: this.#longLived.counts,
       membersReplaced: this.#firstMembers.filter((id) => !this.#members.includes(id)).length,
       equalState: this.#equalState,
-      events: this.#watcher.events,
+      events: this.#observer.events,
     };
   }
 }

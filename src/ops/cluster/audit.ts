@@ -10,7 +10,7 @@ import { readFolderSettings } from './files/folder-settings.ts';
 import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile, TOKEN_ROLES } from './files/operator-folder.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
-const ATTEMPTS = 4;
+const MAX_ATTEMPTS = 4;
 
 export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus, timeoutMs: number): Promise<ClusterAudit> {
   const answering = cluster.nodes.filter(({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined);
@@ -18,7 +18,7 @@ export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus,
   const errors = new Map<NodeId, RpcError['kind']>();
   await Promise.all(
     answering.map(async ({ id }) => {
-      const response = await askForCredentials(admin, id, timeoutMs);
+      const response = await fetchCredentials(admin, id, timeoutMs);
       if (response instanceof RpcError) errors.set(id, response.kind);
       else credentials.set(id, response);
     }),
@@ -31,7 +31,7 @@ export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus,
 }
 
 /** The client's own retries would also repeat a refused token until the deadline. */
-async function askForCredentials(
+async function fetchCredentials(
   admin: ClusterClient,
   id: NodeId,
   deadlineMs: number,
@@ -41,7 +41,7 @@ async function askForCredentials(
       return (await admin.admin(id, 'node.credentials', {}, { deadlineMs, retry: false })).credentials;
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      if (error.kind !== 'NO_QUORUM' || attempt === ATTEMPTS) return error;
+      if (error.kind !== 'NO_QUORUM' || attempt === MAX_ATTEMPTS) return error;
     }
   }
 }

@@ -36,7 +36,7 @@ export async function diagnoseConnection(target: ConnectionCheckTarget): Promise
     ['connection', () => describeTcpReachability(at)],
     ...(target.url.startsWith('wss:') ? [['certificate', () => describeServerCertificate(at, trust)] as const] : []),
     ['token', () => presentToken(target)],
-    ['node', () => askNode(target)],
+    ['node', () => queryNode(target)],
   ];
   return runConnectionChecks(checks, (error) => {
     const detail = error instanceof RpcError ? error.data.detail : undefined;
@@ -115,7 +115,7 @@ async function presentToken({ url, token, ca, timeoutMs }: ConnectionCheckTarget
   return 'the token is accepted';
 }
 
-async function askNode({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {
+async function queryNode({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {
   const connection = await dialNode({ url, token, ca, timeoutMs, onNotification: () => {}, onClose: () => {} });
   try {
     const status = parseRpcResult('node.status', await connection.request('node.status', {}, timeoutMs));

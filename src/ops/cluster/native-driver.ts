@@ -1,6 +1,4 @@
-/**
- * The driver for clusters of real node processes. The console and the commands control such a cluster through this one object.
- */
+/** The driver through which the console and the commands control a cluster of real node processes. */
 
 import { existsSync } from 'node:fs';
 import { assertUnreachable } from '../../base/assert.ts';
@@ -36,7 +34,7 @@ import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
 import { ClusterMonitor } from './watch/cluster-watch.ts';
 import { LiveClusterChecks } from './watch/live-checks.ts';
-import { MemberTracker } from './watch/member-follower.ts';
+import { MemberTracker } from './watch/member-tracker.ts';
 import { NO_ANSWER } from './watch/silent-nodes.ts';
 import { type ClusterNameAndNodes, ClusterStatusStore } from './watch/status-store.ts';
 import { TraceWatch } from './watch/trace-watch.ts';
@@ -91,14 +89,14 @@ export class NativeDriver implements ClusterDriver {
   readonly kv: KvClient;
   readonly #client: ClusterClient;
   readonly #checks: LiveClusterChecks;
-  readonly #keeper: ClusterStatusStore;
+  readonly #statuses: ClusterStatusStore;
   readonly #watch: ClusterMonitor;
   readonly #local: LocalDriverOptions | null;
   readonly #remote: RemoteDriverOptions | null;
   readonly #members: MemberTracker;
   readonly #watches: boolean;
   #ownsNodes: boolean;
-  #hasAsked = false;
+  #hasPolled = false;
   #closing: Promise<void> | null = null;
 
   constructor({ start, client, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
@@ -113,11 +111,11 @@ export class NativeDriver implements ClusterDriver {
     this.#remote = remote;
     this.#watches = watch;
     this.#ownsNodes = ownsNodes;
-    this.#keeper = new ClusterStatusStore(start);
+    this.#statuses = new ClusterStatusStore(start);
     const admin = local?.admin ?? remote?.admin;
     const clients = admin === undefined ? [client] : [client, admin];
-    this.#members = new MemberTracker({ clients, keeper: this.#keeper, local });
-    const options = { client, keeper: this.#keeper, members: this.#members, dir: start.dir, checks: this.#checks };
+    this.#members = new MemberTracker({ clients, statuses: this.#statuses, local });
+    const options = { client, statuses: this.#statuses, members: this.#members, dir: start.dir, checks: this.#checks };
     this.#watch = new ClusterMonitor({ ...options, onPoll: () => void this.#endDueFaults() });
     if (watch) this.#watch.start();
   }
@@ -127,7 +125,7 @@ export class NativeDriver implements ClusterDriver {
   }
 
   status(): ClusterStatus {
-    return this.#keeper.status;
+    return this.#statuses.status;
   }
 
   /** Reads the process states and the active faults on this machine. Sends no request to a node. */
@@ -138,24 +136,24 @@ export class NativeDriver implements ClusterDriver {
   /** Requests the status of all nodes. Never rejects: a node that does not respond keeps its old status. */
   async refresh(timeoutMs: number): Promise<void> {
     await this.#watch.poll();
-    await this.#askAll(timeoutMs);
+    await this.#pollAll(timeoutMs);
     // On a slow machine, the first call spends its time on loading code and connecting.
-    if (!this.#hasAsked) await this.#askAll(2 * timeoutMs, ({ silence }) => silence === NO_ANSWER);
-    this.#hasAsked = true;
-    const { leader } = this.#keeper.status;
-    const status = this.#keeper.status.nodes.find(({ id }) => id === leader)?.status ?? null;
-    if (status !== null && (await this.#members.hear(status))) await this.#askAll(timeoutMs);
+    if (!this.#hasPolled) await this.#pollAll(2 * timeoutMs, ({ silence }) => silence === NO_ANSWER);
+    this.#hasPolled = true;
+    const { leader } = this.#statuses.status;
+    const status = this.#statuses.status.nodes.find(({ id }) => id === leader)?.status ?? null;
+    if (status !== null && (await this.#members.onStatus(status))) await this.#pollAll(timeoutMs);
   }
 
-  async #askAll(timeoutMs: number, isWanted: (node: ObservedNode) => boolean = () => true): Promise<void> {
-    const askedAt = performance.now();
+  async #pollAll(timeoutMs: number, isWanted: (node: ObservedNode) => boolean = () => true): Promise<void> {
+    const sentAt = performance.now();
     await Promise.all(
-      this.#keeper.status.nodes.filter(isWanted).map(async ({ id, state }) => {
+      this.#statuses.status.nodes.filter(isWanted).map(async ({ id, state }) => {
         if (this.#local !== null && state !== 'up') return;
         try {
           this.#watch.noteStatus(id, await this.#client.status(id, { deadlineMs: timeoutMs, retry: false }));
         } catch (error) {
-          if ((this.#keeper.node(id)?.seenAt ?? 0) < askedAt) this.#watch.noteFailure(id, error);
+          if ((this.#statuses.node(id)?.seenAt ?? 0) < sentAt) this.#watch.noteFailure(id, error);
         }
       }),
     );
@@ -163,11 +161,11 @@ export class NativeDriver implements ClusterDriver {
 
   async audit(timeoutMs: number): Promise<ClusterAudit> {
     const { auditCluster } = await import('./audit.ts');
-    return auditCluster(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this.#keeper.status, timeoutMs);
+    return auditCluster(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this.#statuses.status, timeoutMs);
   }
 
   onStatus(listener: () => void): () => void {
-    return this.#keeper.onChange(listener);
+    return this.#statuses.onChange(listener);
   }
 
   onEvent(listener: (event: ClusterEvent) => void): () => void {
@@ -202,7 +200,7 @@ export class NativeDriver implements ClusterDriver {
   /** Rejects with a ClusterError, or with an RpcError from a node. */
   async act(action: ClusterAction): Promise<ClusterActionResult> {
     const local = this.#local;
-    const known = new Set(this.#keeper.status.nodes.map(({ id }) => id));
+    const known = new Set(this.#statuses.status.nodes.map(({ id }) => id));
     const stranger = nodesNamed(action).find((node) => !known.has(node));
     const mayBeGone = action.type === 'remove-member' && this.hasFolderOf(action.node);
     if (stranger !== undefined && !mayBeGone) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
@@ -271,7 +269,7 @@ export class NativeDriver implements ClusterDriver {
     try {
       if (action.type === 'transfer') return await this.#transfer(remote.admin, action.to);
       if (action.type === 'campaign') return await this.#campaign(remote.admin, action.node);
-      return await changeRemoteClusterMembers({ ...remote, nodes: () => this.#keeper.status.nodes }, action);
+      return await changeRemoteClusterMembers({ ...remote, nodes: () => this.#statuses.status.nodes }, action);
     } catch (error) {
       if (error instanceof RpcError && error.kind === 'FORBIDDEN' && error.data.reason === undefined)
         throw new ClusterError('This needs the admin token: give --token-file admin.token.');
@@ -319,13 +317,13 @@ export class NativeDriver implements ClusterDriver {
   }
 
   async #requireUp(node: NodeId, purpose: string): Promise<void> {
-    const state = (this.#local === null ? this.#keeper.node(node) : await findNodeProcess(this.#local.dir, node))?.state;
+    const state = (this.#local === null ? this.#statuses.node(node) : await findNodeProcess(this.#local.dir, node))?.state;
     if (state !== 'up') throw new ClusterError(`${node} is ${state === 'paused' ? state : 'not running'}: it cannot ${purpose}.`);
   }
 
   async #findLeader(): Promise<NodeId> {
-    if (!this.#watches || this.#keeper.status.leader === null) await this.refresh(1_000);
-    const { leader } = this.#keeper.status;
+    if (!this.#watches || this.#statuses.status.leader === null) await this.refresh(1_000);
+    const { leader } = this.#statuses.status;
     if (leader === null) throw new ClusterError('There is no leader now.');
     return leader;
   }
@@ -334,7 +332,7 @@ export class NativeDriver implements ClusterDriver {
   async #endDueFaults(): Promise<void> {
     if (this.#local === null || this.#closing !== null) return;
     const now = Date.now();
-    if (!this.#keeper.status.faults.some(({ until }) => until !== null && until <= now)) return;
+    if (!this.#statuses.status.faults.some(({ until }) => until !== null && until <= now)) return;
     await this.#local.faults.expire(now).catch(() => null);
     await this.#watch.poll();
   }

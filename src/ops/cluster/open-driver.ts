@@ -31,7 +31,7 @@ export interface OpenLocalClusterOptions {
   readonly home?: string;
   /** False for a single command: the driver subscribes to no events and connects only when it has to. Default true. */
   readonly watch?: boolean;
-  /** Owns the injected faults. Default: `cli` without `watch`, else a new console id, whose faults `close` heals. */
+  /** Owns the injected faults. Default: `cli`. With `watch` it is a new console id, whose faults `close` heals. */
   readonly owner?: string;
   /** True: this program owns the nodes and stops them when the driver closes. Default false. */
   readonly ownsNodes?: boolean;
@@ -160,11 +160,11 @@ interface NodeIdentity {
 
 /** Adds the members that the nodes reported, unless their URLs are not a safe destination for the token. */
 function withOthers(found: readonly NodeIdentity[]): readonly MemberAddress[] {
-  const asked = found.map(({ id, url }) => ({ id, url }));
+  const queried = found.map(({ id, url }) => ({ id, url }));
   const others = found
     .flatMap(({ url, members }) => members.filter((member) => isSafeTokenDestination(member.url, url)))
-    .filter(({ id }, index, all) => asked.every((each) => each.id !== id) && all.findIndex((each) => each.id === id) === index);
-  return [...asked, ...others].sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
+    .filter(({ id }, index, all) => queried.every((each) => each.id !== id) && all.findIndex((each) => each.id === id) === index);
+  return [...queried, ...others].sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 }
 
 /** Asks the node behind a URL for its id, its cluster and the other members, or returns why that failed. */

@@ -1,6 +1,6 @@
 /**
  * The settings that belong to a whole cluster. Their home is `settings` in the operator's access.json. A change that was made on
- * all machines instead is taken into it, so that the next node gets it too. Pure.
+ * all machines instead is taken into it, so that the next node gets it too.
  */
 import { LIMITS } from '../../base/limits.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';

@@ -35,7 +35,7 @@ export interface CommandParamSpec {
   readonly isPhrase?: boolean;
   readonly choices?: readonly string[];
   /** Additional words that this command parameter accepts, with their help texts. */
-  readonly also?: ReadonlyMap<string, string>;
+  readonly extraChoices?: ReadonlyMap<string, string>;
 }
 
 export interface CommandArgs<F extends Flags = Flags> {
@@ -57,7 +57,7 @@ export interface CommandContext {
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
   /** On the command line: the flags that selected the cluster, for printed remedies. */
   readonly clusterFlags?: readonly string[];
-  /** All commands, from which remedies are spelled. */
+  /** All commands, used to format remedies. */
   readonly commands?: readonly CommandSpec[];
   readonly lastFailure?: LastFailure | null;
   /**
@@ -65,8 +65,8 @@ export interface CommandContext {
    * In a simulated cluster, its virtual time. Absent for the present.
    */
   readonly wall?: number;
-  /** The reason why commands may not change the cluster; absent if they may. */
-  readonly readOnly?: string;
+  /** Absent if commands may change the cluster. */
+  readonly readOnlyReason?: string;
   /** Functions of the full-screen console that the command can call; absent elsewhere. */
   readonly console?: ConsoleControls;
   /** The output format of command results, chosen for the session. Absent: `simple`. */
@@ -90,8 +90,8 @@ export const OUTPUT_FORMATS = ['simple', 'table', 'json'] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
 export interface OutputFormatSetting {
-  form(): OutputFormat;
-  set(form: OutputFormat): void;
+  format(): OutputFormat;
+  set(format: OutputFormat): void;
 }
 
 export interface CommandResultTable {
@@ -155,7 +155,7 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly examples: readonly string[];
   readonly isHidden?: boolean;
   readonly surfaces: readonly CommandSurface[];
-  /** The cluster that it acts on: `local` on this machine, `folder` that of `init`, `any` also works with `--url`. */
+  /** `local`: a cluster on this machine. `folder`: a cluster created by `init`. `any`: also one selected with `--url`. */
   readonly cluster: 'none' | 'local' | 'folder' | 'any';
   /** The folder or configuration file of a node, if the call acts on that node's cluster instead. */
   readonly nodePath?: (args: CommandArgs<F>) => string | null;
@@ -171,7 +171,7 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly action?: (context: CommandContext, args: CommandArgs<F>) => ClusterAction | null;
   /** The result of a call that needs no cluster; null for other calls. */
   readonly withoutCluster?: (args: CommandArgs<F>) => CommandResult | null;
-  /** Absent if every call is an action, and in program-commands.ts. */
+  /** Absent if `action` handles every call. The commands in program-commands.ts have none either. */
   readonly run?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandResult>;
 }
 
@@ -196,6 +196,6 @@ export function effectOf({ effect }: CommandSpec, args: CommandArgs): Effect {
 
 export const LESSON_LANGUAGES = ['en', 'zh'] as const;
 
-export function faultSetBy({ json }: CommandResult): number | null {
+export function injectedFaultId({ json }: CommandResult): number | null {
   return typeof json === 'object' && json !== null && 'fault' in json && typeof json.fault === 'number' ? json.fault : null;
 }

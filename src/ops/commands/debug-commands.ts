@@ -156,8 +156,8 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
 
 /** Runs a typed command. In virtual time, one on keys becomes a part of the run, and ends only when time passes. */
 export async function runTypedLine(prepared: PreparedCommand, line: string, context: CommandContext): Promise<CommandResult> {
-  const { driver, emit, readOnly, signal } = context;
-  const isRefused = readOnly !== undefined && prepared.effect !== 'reads';
+  const { driver, emit, readOnlyReason, signal } = context;
+  const isRefused = readOnlyReason !== undefined && prepared.effect !== 'reads';
   const isOnKeys = prepared.spec?.group === 'keys and values' || prepared.spec === AT_COMMAND;
   if (driver.debugger === undefined || !isOnKeys || isRefused) return prepared.run();
   try {

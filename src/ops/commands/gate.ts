@@ -41,11 +41,11 @@ export interface PreparedCommand {
 
 /** Throws a UsageError for invalid arguments. */
 export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
-  const { driver, readOnly } = context;
+  const { driver, readOnlyReason } = context;
   const effect = effectOf(spec, args);
   const action = spec.action?.(context, args) ?? null;
   try {
-    if (effect !== 'reads' && readOnly !== undefined) throw new ClusterError(readOnly);
+    if (effect !== 'reads' && readOnlyReason !== undefined) throw new ClusterError(readOnlyReason);
     if (effect !== 'reads') assertWritable(driver.gate);
     if (action !== null) assertForced(driver, action);
   } catch (error) {

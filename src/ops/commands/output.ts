@@ -11,8 +11,8 @@ import {
 import { isFailedCommandResult } from './failure.ts';
 import { stringifyTerminalSafeJson } from './render-result.ts';
 
-export function isOutputFormat(form: string | undefined): form is OutputFormat {
-  return OUTPUT_FORMATS.some((known) => known === form);
+export function isOutputFormat(format: string | undefined): format is OutputFormat {
+  return OUTPUT_FORMATS.some((known) => known === format);
 }
 
 export function createOutputFormatSetting({
@@ -22,19 +22,19 @@ export function createOutputFormatSetting({
   readonly json: boolean;
   readonly table?: boolean;
 }): OutputFormatSetting {
-  let form: OutputFormat = json ? 'json' : table ? 'table' : 'simple';
+  let format: OutputFormat = json ? 'json' : table ? 'table' : 'simple';
   return {
-    form: () => form,
+    format: () => format,
     set: (wanted) => {
-      form = wanted;
+      format = wanted;
     },
   };
 }
 
 /** Converts a command's result to the output format. In `table` format, results without columns stay unchanged. */
-export async function applyOutputFormat(result: CommandResult, form: OutputFormat): Promise<CommandResult> {
-  if (form === 'json') return asJsonLine(result);
-  if (form !== 'table' || result.table === undefined || isFailedCommandResult(result)) return result;
+export async function applyOutputFormat(result: CommandResult, format: OutputFormat): Promise<CommandResult> {
+  if (format === 'json') return asJsonLine(result);
+  if (format !== 'table' || result.table === undefined || isFailedCommandResult(result)) return result;
   const { formatResultTable } = await import('./table.ts');
   return asText(result, formatResultTable(result.table));
 }
@@ -49,8 +49,8 @@ function asText({ trailer, ...result }: CommandResult, lines: readonly string[])
   return result.table === undefined || lines.length < 2 || trailer === undefined ? shown : { ...shown, trailer };
 }
 
-export function createResultEmitter(emit: CommandContext['emit'], form: OutputFormat): CommandContext['emit'] {
-  if (emit === undefined || form !== 'json') return emit;
+export function createResultEmitter(emit: CommandContext['emit'], format: OutputFormat): CommandContext['emit'] {
+  if (emit === undefined || format !== 'json') return emit;
   return (part) => {
     const lines = part.json === null ? [] : [stringifyTerminalSafeJson(part.json)];
     return emit({ ...part, lines, raw: lines.map((line) => `${line}\n`).join('') });
@@ -66,10 +66,10 @@ export const OUTPUT_FORMAT_COMMAND = defineCommand({
   surfaces: ['shell'],
   effect: 'reads',
   run: async ({ output }, args) => {
-    const form = args.values.get('form');
+    const format = args.values.get('form');
     if (output === undefined)
       throw new UsageError('the output format cannot be set here', { next: 'write -w FORM after the command' });
-    if (isOutputFormat(form)) output.set(form);
-    return { lines: [output.form()], json: { output: output.form() }, exit: 0 };
+    if (isOutputFormat(format)) output.set(format);
+    return { lines: [output.format()], json: { output: output.format() }, exit: 0 };
   },
 });

@@ -50,29 +50,29 @@ export function listAvailableCommands(
 
 export function findCommand(
   name: string,
-  among: readonly CommandSpec[] = listAvailableCommands('shell', null),
+  specs: readonly CommandSpec[] = listAvailableCommands('shell', null),
 ): CommandSpec | null {
   const wanted = name.toLowerCase();
-  return among.find((spec) => spec.name === wanted || spec.aliases.includes(wanted)) ?? null;
+  return specs.find((spec) => spec.name === wanted || spec.aliases.includes(wanted)) ?? null;
 }
 
-export function commandNamesAndAliases(among: readonly CommandSpec[]): readonly string[] {
-  return among.flatMap((spec) => [spec.name, ...spec.aliases]);
+export function commandNamesAndAliases(specs: readonly CommandSpec[]): readonly string[] {
+  return specs.flatMap((spec) => [spec.name, ...spec.aliases]);
 }
 
 /** Suggests the most similar name. `others` are further valid words to suggest. */
 export function unknownCommandError(
   name: string,
-  among: readonly CommandSpec[],
+  specs: readonly CommandSpec[],
   column: number | null = null,
   others: readonly string[] = [],
 ): UsageError {
-  const next = didYouMean(name, [...commandNamesAndAliases(among), ...others, 'help', 'fault']) ?? 'help lists all commands';
+  const next = didYouMean(name, [...commandNamesAndAliases(specs), ...others, 'help', 'fault']) ?? 'help lists all commands';
   return new UsageError(`there is no command "${name}"`, { column, next });
 }
 
 /** For a name that a surface does not know: throws a UsageError that says where `line` works, if it does anywhere. */
-export function assertNotElsewhere(name: string, line: string, onCommandLine = `raftkv-tui ${line}`): void {
+export function rejectCliOnlyCommand(name: string, line: string, onCommandLine = `raftkv-tui ${line}`): void {
   const spec = findCommand(name, COMMAND_REGISTRY);
   if (spec === null || spec.isHidden === true) return;
   const [place, next] = {

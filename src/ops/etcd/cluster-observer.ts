@@ -36,7 +36,7 @@ const RATE_EVERY_MS = 2_000;
 const TCP_CHECK_MS = 300;
 /** A first connection takes several round trips, with TLS and the check of the member's id. */
 const FIRST_CONNECTION_MS = 2_000;
-const NOT_ASKED = 'it has not been asked yet';
+const NOT_POLLED = 'it has not been asked yet';
 
 /** Finds the local process of an etcd member; null if the member was not started on this machine by this program. */
 export type EtcdMemberProcessFinder = (
@@ -87,7 +87,7 @@ export class EtcdClusterObserver {
     this.store = new ClusterStatusStore({ name, dir, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
     if (!caller.transport.tls.rejectUnauthorized) this.store.markUnverified();
-    if (options.findProcess === null) for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_ASKED });
+    if (options.findProcess === null) for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_POLLED });
     this.#showMembers();
     this.#compared = this.store.status;
     this.store.onChange(() => this.#compare());
@@ -145,16 +145,16 @@ export class EtcdClusterObserver {
     caller.members = await describeListedMembers(caller.transport, members);
     const added = caller.members.filter(({ id }) => this.store.node(id) === null);
     this.store.replaceNodes(caller.members);
-    for (const { id } of added) this.store.updateNode(id, { unknown: NOT_ASKED });
+    for (const { id } of added) this.store.updateNode(id, { unknown: NOT_POLLED });
     this.#showMembers();
     if (this.#watches) this.#followMembers();
   }
 
   emit(event: Omit<ClusterEvent, 'seq' | 'time'>): void {
     this.#seq += 1;
-    const whole = { ...event, seq: this.#seq, time: Date.now() };
-    this.#past = [...this.#past, whole].slice(-REMEMBERED_EVENTS);
-    for (const listener of [...this.#listeners]) listener(whole);
+    const stamped = { ...event, seq: this.#seq, time: Date.now() };
+    this.#past = [...this.#past, stamped].slice(-REMEMBERED_EVENTS);
+    for (const listener of [...this.#listeners]) listener(stamped);
   }
 
   #every(delayMs: number, work: () => Promise<void>): void {
@@ -180,7 +180,7 @@ export class EtcdClusterObserver {
       if (this.#monitors.has(id)) continue;
       const monitor = new EtcdMemberMonitor({
         timers: this.#timers,
-        ask: (question, timeoutMs) => this.#ask(id, question, timeoutMs),
+        query: (question, timeoutMs) => this.#pollMember(id, question, timeoutMs),
         onSilence: (error) => {
           const note = this.#noteSilence(id, error).finally(() => this.#notes.delete(note));
           this.#notes.add(note);
@@ -191,7 +191,7 @@ export class EtcdClusterObserver {
     }
   }
 
-  async #ask(id: NodeId, question: EtcdMemberPollKind, timeoutMs: number): Promise<void> {
+  async #pollMember(id: NodeId, question: EtcdMemberPollKind, timeoutMs: number): Promise<void> {
     const member = this.#member(id);
     if (member === null) return;
     if (member.url === '') throw new EtcdCallError(member.unusable ?? '', { wasSent: false });

@@ -25,9 +25,10 @@ export async function compareMembers(
   signal: AbortSignal,
 ): Promise<DataComparison> {
   if (voters.length < 2) return { groups: [], skipped: [] };
-  const asked = voters.filter((node) => !silent.has(node));
-  const { groups, skipped } = asked.length < 2 ? { groups: [], skipped: [] } : await compareWithRetries(caller, asked, signal);
-  const answered = asked.filter((node) => !skipped.some((each) => each.node === node));
+  const queried = voters.filter((node) => !silent.has(node));
+  const { groups, skipped } =
+    queried.length < 2 ? { groups: [], skipped: [] } : await compareWithRetries(caller, queried, signal);
+  const answered = queried.filter((node) => !skipped.some((each) => each.node === node));
   const alone = answered.length === 1 ? answered.map((node) => ({ node, reason: 'no other member could be asked' })) : [];
   return { groups, skipped: [...[...silent].map(([node, reason]) => ({ node, reason })), ...skipped, ...alone] };
 }
@@ -42,12 +43,12 @@ async function compareWithRetries(caller: Caller, nodes: readonly NodeId[], sign
 
 async function compareOnce(caller: Caller, nodes: readonly NodeId[], signal: AbortSignal): Promise<DataComparison | null> {
   const failures = new Map<NodeId, unknown>();
-  async function askAll<T>(ask: (node: NodeId) => Promise<T>): Promise<ReadonlyMap<NodeId, T>> {
+  async function queryAll<T>(query: (node: NodeId) => Promise<T>): Promise<ReadonlyMap<NodeId, T>> {
     const responses = new Map<NodeId, T>();
-    const asked = nodes.filter((node) => !failures.has(node));
+    const queried = nodes.filter((node) => !failures.has(node));
     await Promise.all(
-      asked.map((node) =>
-        ask(node).then(
+      queried.map((node) =>
+        query(node).then(
           (answer) => responses.set(node, answer),
           (error) => failures.set(node, error),
         ),
@@ -59,10 +60,10 @@ async function compareOnce(caller: Caller, nodes: readonly NodeId[], signal: Abo
     const options = { node, signal, deadlineMs: READ_MS, needsLeader: true };
     return Number((await caller.call('Range', { key: Buffer.of(0), count_only: true }, options)).header?.revision);
   };
-  const first = await askAll(revisionOf);
-  const second = await askAll(revisionOf);
+  const first = await queryAll(revisionOf);
+  const second = await queryAll(revisionOf);
   const newest = Math.max(...first.values());
-  const hashes = await askAll(async (node) => {
+  const hashes = await queryAll(async (node) => {
     const own = second.get(node) ?? 0;
     return own < newest ? { revision: own, hash: null, compacted: null } : hashAt(caller, node, newest, signal);
   });

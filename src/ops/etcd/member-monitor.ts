@@ -31,7 +31,7 @@ const TIMEOUT_MS = 1_500;
 
 export interface MemberMonitorOptions {
   readonly timers: EtcdMonitorTimers;
-  readonly ask: (question: EtcdMemberPollKind, timeoutMs: number) => Promise<void>;
+  readonly query: (question: EtcdMemberPollKind, timeoutMs: number) => Promise<void>;
   readonly onSilence: (error: unknown) => void;
 }
 
@@ -51,7 +51,7 @@ export class EtcdMemberMonitor {
   }
 
   start(): void {
-    void this.#askDue();
+    void this.#queryDue();
   }
 
   stop(): void {
@@ -61,31 +61,31 @@ export class EtcdMemberMonitor {
 
   /** Sends all kinds of status request to the etcd member immediately, whether or not they are due. Resolves with whether it answered. */
   async refresh(timeoutMs: number): Promise<boolean> {
-    for (const question of QUESTIONS) if (!(await this.#ask(question, timeoutMs))) return false;
+    for (const question of QUESTIONS) if (!(await this.#query(question, timeoutMs))) return false;
     return true;
   }
 
   /** Sends one request at a time, so that a slow member never has more than one from this program. */
-  async #askDue(): Promise<void> {
+  async #queryDue(): Promise<void> {
     const { timers } = this.#options;
     for (const question of QUESTIONS) {
       if (this.#isStopped) return;
       if (this.#dueAt[question] > timers.now()) continue;
-      if (!(await this.#ask(question, TIMEOUT_MS))) break;
+      if (!(await this.#query(question, TIMEOUT_MS))) break;
     }
     if (this.#isStopped) return;
     const wait = Math.min(...Object.values(this.#dueAt)) - timers.now();
-    this.#cancel = timers.after(clamp(wait, INTERVALS_MS.raft / 2, LONGEST_PAUSE_MS), () => void this.#askDue());
+    this.#cancel = timers.after(clamp(wait, INTERVALS_MS.raft / 2, LONGEST_PAUSE_MS), () => void this.#queryDue());
   }
 
-  async #ask(question: EtcdMemberPollKind, timeoutMs: number): Promise<boolean> {
-    const { ask, onSilence, timers } = this.#options;
-    const askedAt = timers.now();
+  async #query(question: EtcdMemberPollKind, timeoutMs: number): Promise<boolean> {
+    const { query, onSilence, timers } = this.#options;
+    const sentAt = timers.now();
     try {
-      await ask(question, timeoutMs);
-      const isSlow = timers.now() - askedAt > SLOW_MS;
+      await query(question, timeoutMs);
+      const isSlow = timers.now() - sentAt > SLOW_MS;
       this.#slowdown = isSlow ? Math.min(MAX_SLOWDOWN, this.#slowdown * 2) : Math.max(1, this.#slowdown / 2);
-      this.#dueAt[question] = askedAt + INTERVALS_MS[question] * this.#slowdown;
+      this.#dueAt[question] = sentAt + INTERVALS_MS[question] * this.#slowdown;
       return true;
     } catch (error) {
       this.#slowdown = Math.min(MAX_SLOWDOWN, this.#slowdown * 2);

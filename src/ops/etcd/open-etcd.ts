@@ -43,9 +43,9 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   const failures = new Map<string, unknown>();
   const done = new AbortController();
   const election = new ClientCallDeadline(CONNECT_MS, done.signal);
-  const asked = endpoints.map((url) => askEndpoint(transport, url, election));
-  const all = Promise.all(asked.map((call, at) => call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error))));
-  const first = await Promise.any(asked).catch(() => null);
+  const calls = endpoints.map((url) => queryEndpoint(transport, url, election));
+  const all = Promise.all(calls.map((call, at) => call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error))));
+  const first = await Promise.any(calls).catch(() => null);
   await new ClientCallDeadline(LATE_MS).within(all);
   done.abort();
   const reasons = [...failures].map(([url, error]) => `${url}: ${reasonOf(error, url)}`);
@@ -62,7 +62,7 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
 const isOtherCluster = (error: unknown): boolean => error instanceof EtcdCallError && error.problem === 'other-cluster';
 
 /** If the list needs a login, this waits for a leader until `election` ends. */
-async function askEndpoint(transport: EtcdTransport, url: string, election: ClientCallDeadline): Promise<MemberListResponse> {
+async function queryEndpoint(transport: EtcdTransport, url: string, election: ClientCallDeadline): Promise<MemberListResponse> {
   const timing = { timeoutMs: CONNECT_MS };
   try {
     const response = await transport.call({ url }, 'MemberList', {}, timing);
@@ -77,6 +77,6 @@ async function askEndpoint(transport: EtcdTransport, url: string, election: Clie
     if (!lacksLeader(error)) throw error;
     await election.sleep(RETRY_MS);
     if (election.remainingMs === 0) throw error;
-    return askEndpoint(transport, url, election);
+    return queryEndpoint(transport, url, election);
   }
 }

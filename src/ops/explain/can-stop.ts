@@ -1,4 +1,4 @@
-/** Decides whether the cluster keeps taking writes if some of its nodes stop now. Pure. */
+/** Decides whether the cluster keeps taking writes if some of its nodes stop now. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';

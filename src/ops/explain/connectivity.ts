@@ -1,4 +1,4 @@
-/** Computes which nodes can exchange messages, from running processes and active faults. Pure. All predictions use it. */
+/** Computes which nodes can exchange messages, from running processes and active faults. All predictions use it. */
 import type { NodeId } from '../../base/brand.ts';
 import {
   type ClusterFaultKind,

@@ -1,4 +1,4 @@
-/** Predicts the effect of compacting, defragmenting and disarming, with the space that they free. Pure. */
+/** Predicts the effect of compacting, defragmenting and disarming, with the space that they free. */
 
 import { majority } from '../../base/majority.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';

@@ -1,11 +1,11 @@
-/** Finds problems of clusters whose nodes store their data in a file with a quota. Pure. */
+/** Finds problems of clusters whose nodes store their data in a file with a quota. */
 
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { byHand, type Finding, runCommand } from './finding.ts';
 
-/** This ratio and the limit for free space in the file are those of etcd's own alerts. */
+/** This ratio and the limit for free space in the file come from etcd's own alerts. */
 const ETCD_QUOTA_WARNING_RATIO = 0.8;
 const FRAGMENTED = 0.5;
 /** Defragmenting blocks the node, which is not worth it for smaller files. */

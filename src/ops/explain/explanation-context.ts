@@ -1,4 +1,4 @@
-/** The data that explanations are based on: a cluster status and the events recorded until then. Pure. */
+/** The data that explanations are based on: a cluster status and the events recorded until then. */
 import type { NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { formatAge } from '../../base/text/duration.ts';

@@ -1,4 +1,4 @@
-/** Describes how far the leader has filled a node that lacks data. Pure. */
+/** Describes how far the leader has filled a node that lacks data. */
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';

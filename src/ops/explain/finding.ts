@@ -1,4 +1,4 @@
-/** A finding is one thing that is wrong with a cluster, or worth knowing. findings.ts collects them. Pure. */
+/** A finding is one thing that is wrong with a cluster, or worth knowing. findings.ts collects them. */
 import type { ActiveFault } from '../cluster/driver.ts';
 
 /** All kinds. Among findings of one severity, an earlier kind ranks higher. */

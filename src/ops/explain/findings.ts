@@ -1,6 +1,6 @@
 /**
  * The one ranked list of what is wrong with a cluster. Every surface reads it. Findings come from what the nodes report; the
- * injected faults only name the cause of a finding, and shorten its remedy to `heal`. Pure.
+ * injected faults only name the cause of a finding, and shorten its remedy to `heal`.
  */
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';

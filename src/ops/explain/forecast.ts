@@ -1,5 +1,5 @@
 /**
- * Predicts the effect of a fault: possible election winners, whether writes continue, and a time limit. Pure. The
+ * Predicts the effect of a fault: possible election winners, whether writes continue, and a time limit. The
  * forecast is later compared with the observed effect.
  */
 

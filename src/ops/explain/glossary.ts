@@ -1,4 +1,4 @@
-/** The terms of Raft, for `why TERM`. Sections are those of the extended paper by Ongaro and Ousterhout. */
+/** The terms of Raft, for `why TERM`. Sections refer to the extended paper by Ongaro and Ousterhout. */
 import { suggestSimilarWords } from '../../base/text/suggest.ts';
 
 /** Names with `|` between them, the usual one first; two sentences; the lesson or scenario that shows it. */
@@ -222,8 +222,8 @@ const LISTS = ['topic', 'glossary'];
 /** Ignores case, spaces, hyphens, plurals and the words around a question: `What is the Log Matching property?`. */
 function normalize(text: string): string {
   const words = text.toLowerCase().split(/[^\p{L}\p{N}]+/u);
-  const kept = words.filter((word) => !['what', 'is', 'are', 'a', 'an', 'the', 'property', 'rpc'].includes(word));
-  return kept
+  const keywords = words.filter((word) => !['what', 'is', 'are', 'a', 'an', 'the', 'property', 'rpc'].includes(word));
+  return keywords
     .map((word) => word.replace(/s$/, ''))
     .join('')
     .replace(/s$/, '');

@@ -88,8 +88,8 @@ export function findLessonFaqEntries(text: string): readonly LessonFaqEntry[] {
   const scored = LESSON_FAQ_ENTRIES.flatMap((each) => {
     const all = `${each.question.en} ${each.question.zh} ${each.words} ${each.lesson}`.toLowerCase();
     if (!wanted.every((word) => all.includes(word))) return [];
-    const whole = wanted.filter((word) => new RegExp(`(?<!\\p{L})${word}(?!\\p{L})`, 'u').test(all)).length;
-    return [{ each, score: whole + (all.includes(wanted.join(' ')) ? 1 : 0) }];
+    const wordMatches = wanted.filter((word) => new RegExp(`(?<!\\p{L})${word}(?!\\p{L})`, 'u').test(all)).length;
+    return [{ each, score: wordMatches + (all.includes(wanted.join(' ')) ? 1 : 0) }];
   });
   const best = scored.toSorted((a, b) => b.score - a.score).map(({ each }) => each);
   return best.filter(({ lesson }, i) => best.findIndex((other) => other.lesson === lesson) === i);

@@ -1,4 +1,4 @@
-/** Computes what each node has at an index of its log, from the node statuses and separately loaded entries. Pure. */
+/** Computes what each node has at an index of its log, from the node statuses and separately loaded entries. */
 import type { NodeId } from '../../base/brand.ts';
 import { bisect } from '../../base/numbers.ts';
 import type { LogRow } from '../../store/replica/status.ts';

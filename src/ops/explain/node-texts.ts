@@ -1,6 +1,6 @@
 /**
  * Parses the facts that nodes report only as text. Nodes of older releases and recordings have the same texts, so the
- * patterns here must keep matching them. Errors of the system are recognized by their codes. Pure.
+ * patterns here must keep matching them. Errors of the system are recognized by their codes.
  */
 import type { MemberStatus } from '../../store/replica/status.ts';
 

@@ -1,4 +1,4 @@
-/** Explains why an election started and how it ended. Pure. */
+/** Explains why an election started and how it ended. */
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
@@ -58,14 +58,14 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
 
 /** Takes the reason from the first pre-vote for that term, which is more specific than that of the vote. */
 function explainCandidacy(context: ExplanationContext, candidacy: ClusterEventOfRaftType<'election'>): string {
-  const asked = context.events.find(
+  const election = context.events.find(
     (event) =>
       isRaftEventOfType(event, 'election') &&
       event.node === candidacy.node &&
       event.raft.preVote &&
       event.raft.term === candidacy.raft.term,
   );
-  const reason = asked !== undefined && isRaftEventOfType(asked, 'election') ? asked.raft.reason : candidacy.raft.reason;
+  const reason = election !== undefined && isRaftEventOfType(election, 'election') ? election.raft.reason : candidacy.raft.reason;
   const cause =
     reason === 'nobody won the election'
       ? `it knew of no winner in term ${candidacy.raft.term - 1}`

@@ -1,4 +1,4 @@
-/** Explains why a log entry is committed, or what it still waits for. Pure. */
+/** Explains why a log entry is committed, or what it still waits for. */
 
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';

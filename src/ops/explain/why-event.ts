@@ -1,4 +1,4 @@
-/** Explains what caused an event, from the events recorded before it. Pure. */
+/** Explains what caused an event, from the events recorded before it. */
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { type ExplanationContext, formatTimeBetween, isRaftEventOfType } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
@@ -9,8 +9,8 @@ import { explainBlockedLink } from './why-silent.ts';
 const NEAR_MS = 5_000;
 
 /** Explains what caused an event; empty if nothing is known. Later events are ignored, because they cannot be the cause. */
-export function explainClusterEventCause(whole: ExplanationContext, event: ClusterEvent): readonly string[] {
-  const context = { ...whole, events: whole.events.filter(({ time }) => time <= event.time) };
+export function explainClusterEventCause(fullContext: ExplanationContext, event: ClusterEvent): readonly string[] {
+  const context = { ...fullContext, events: fullContext.events.filter(({ time }) => time <= event.time) };
   if (isRaftEventOfType(event, 'role') && event.raft.role === 'leader')
     return explainElectionWin(context, event.node, event.raft.term);
   if (isRaftEventOfType(event, 'vote-received') && event.raft.refusal !== null)

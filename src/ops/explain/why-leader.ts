@@ -1,4 +1,4 @@
-/** Explains why a node is the leader, or why there is no leader. Pure. */
+/** Explains why a node is the leader, or why there is no leader. */
 
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';

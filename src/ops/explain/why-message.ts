@@ -185,7 +185,7 @@ function mainFields(kind: string, fields: TracedMessage['fields']): string {
   }
 }
 
-/** All fields, with those of figure 2 that the wire leaves out because they follow from others. */
+/** All fields, including the ones in figure 2 that are not sent because they can be derived. */
 export function listMessageFields({ kind, from, fields }: TracedMessage): readonly (readonly [name: string, value: string])[] {
   const { term, ...others } = fields;
   const sender = kind.endsWith('vote')

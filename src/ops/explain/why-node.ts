@@ -1,4 +1,4 @@
-/** Explains the state of a node: stopped, lagging, a candidate, or healthy. Pure. */
+/** Explains the state of a node: stopped, lagging, a candidate, or healthy. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
@@ -83,7 +83,7 @@ function whyRole(context: ExplanationContext, node: ObservedNode, status: Member
 
 function whyCampaigning(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {
   const { status: cluster } = context;
-  const asked = findNewestRaftEvent(context, 'election', (event) => event.node === node.id);
+  const election = findNewestRaftEvent(context, 'election', (event) => event.node === node.id);
   // Only the attempts since the node last had a leader count. A vote continues the attempt of its pre-vote.
   const own = context.events.filter((event) => event.node === node.id);
   const since = own.slice(own.findLastIndex(({ raft }) => raft?.type === 'role' && raft.leader !== null) + 1);
@@ -99,8 +99,8 @@ function whyCampaigning(context: ExplanationContext, node: ObservedNode, status:
     .map(({ id }) => id);
   return [
     pre
-      ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(asked?.raft.reason, node.id)}.`
-      : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(asked?.raft.reason, node.id)}.`,
+      ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(election?.raft.reason, node.id)}.`
+      : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(election?.raft.reason, node.id)}.`,
     ...(blocked === null ? [] : [because(`It gets no messages from ${leader?.id}, the leader of term ${cluster.term}`, blocked)]),
     `It has ${granted} of the ${quorum} ${pre ? 'pre-votes' : 'votes'} that it needs.`,
     ...(down.length === 0 ? [] : [`${joinWithConjunction(down)} ${down.length === 1 ? 'is' : 'are'} down.`]),

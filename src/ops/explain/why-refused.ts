@@ -1,4 +1,4 @@
-/** Explains why a request was refused, and whether it may have been executed nevertheless. Pure. */
+/** Explains why a request was refused, and whether it may have been executed nevertheless. */
 import type { ErrorKind } from '../../base/errors.ts';
 import { type ExplanationContext, formatEventTime } from './explanation-context.ts';
 import { isOutage } from './finding.ts';

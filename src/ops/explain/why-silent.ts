@@ -1,4 +1,4 @@
-/** Explains why the messages of one node do not reach another, or why a node lags. Pure. */
+/** Explains why the messages of one node do not reach another, or why a node lags. */
 import type { NodeId } from '../../base/brand.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';

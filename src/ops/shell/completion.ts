@@ -46,10 +46,10 @@ export async function completeCommandLine(
   driver: ClusterDriver,
   surface: CommandSurface = 'shell',
 ): Promise<CommandLineCompletion> {
-  const among = listAvailableCommands(surface, driver.capabilities);
-  const place = positionOf(line.slice(0, cursor), among);
+  const specs = listAvailableCommands(surface, driver.capabilities);
+  const place = positionOf(line.slice(0, cursor), specs);
   if (place === null) return { from: cursor, to: cursor, candidates: [] };
-  const candidates = await candidatesAt(place, among, driver);
+  const candidates = await candidatesAt(place, specs, driver);
   return { from: place.from, to: cursor, candidates };
 }
 
@@ -98,7 +98,7 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
 }
 
 /** What is being typed at the end of `before`. With `behind`, the last word counts as finished. */
-function positionOf(before: string, among: readonly CommandSpec[], behind = false): Position | null {
+function positionOf(before: string, specs: readonly CommandSpec[], behind = false): Position | null {
   const words = splitUnfinished(before);
   if (words === null) return null;
   const last = words.at(-1);
@@ -112,7 +112,7 @@ function positionOf(before: string, among: readonly CommandSpec[], behind = fals
   const name = verb[0];
   const base = { repeated, words: verb, typed, from, flag: null, position: 0, flagsEnded: false };
   if (name === undefined) return { ...base, spec: null };
-  const spec = findCommandOrEquivalent(name.text, among);
+  const spec = findCommandOrEquivalent(name.text, specs);
   return spec === null ? null : { ...base, spec, ...progress(spec, verb.slice(1)) };
 }
 
@@ -162,11 +162,11 @@ function progress(spec: CommandSpec, words: readonly CommandLineWord[]): Pick<Po
 
 function candidatesAt(
   place: Position,
-  among: readonly CommandSpec[],
+  specs: readonly CommandSpec[],
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
   const { spec, typed } = place;
-  if (spec === null) return Promise.resolve(commandCandidates(place, among));
+  if (spec === null) return Promise.resolve(commandCandidates(place, specs));
   if (place.flag !== null) {
     const flag = listFlags(spec.flags).find((candidate) => candidate.name === place.flag);
     return valuesOf(flag?.kind ?? 'text', place.flag === FORM ? OUTPUT_FORMATS : flag?.choices, typed, driver);
@@ -191,18 +191,18 @@ function candidatesAt(
 }
 
 async function valuesAt(
-  { kind, choices, also }: CommandParamSpec,
+  { kind, choices, extraChoices }: CommandParamSpec,
   typed: string,
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
   const values = await valuesOf(kind, choices, typed, driver);
-  return also === undefined ? values : [...values, ...withPrefix(wordsOf(also), typed)];
+  return extraChoices === undefined ? values : [...values, ...withPrefix(wordsOf(extraChoices), typed)];
 }
 
 /** Aliases, and commands of redis-cli and etcdctl, are offered only if no command name matches. */
-function commandCandidates(place: Position, among: readonly CommandSpec[]): readonly CompletionCandidate[] {
+function commandCandidates(place: Position, specs: readonly CommandSpec[]): readonly CompletionCandidate[] {
   if (place.words.length > 0) return [];
-  const offered = place.repeated ? among.filter((spec) => spec.action === undefined) : among;
+  const offered = place.repeated ? specs.filter((spec) => spec.action === undefined) : specs;
   const commands = offered.map((spec) => ({ text: spec.name, summary: spec.summary }));
   const own = withPrefix(
     place.from === 0 ? [...commands, { text: 'help', summary: 'Explain a command.' }] : commands,

@@ -4,12 +4,12 @@ import type { CommandGroup, CommandSpec } from '../commands/command.ts';
 import { listFlags } from '../commands/flag.ts';
 import { formatCommandUsage, formatFlag } from '../commands/parse-arguments.ts';
 
-export function formatCommandList(among: readonly CommandSpec[]): readonly string[] {
-  const groups: readonly CommandGroup[] = [...new Set(among.map((spec) => spec.group))];
-  const width = Math.max(...among.map((spec) => spec.name.length)) + 2;
+export function formatCommandList(specs: readonly CommandSpec[]): readonly string[] {
+  const groups: readonly CommandGroup[] = [...new Set(specs.map((spec) => spec.group))];
+  const width = Math.max(...specs.map((spec) => spec.name.length)) + 2;
   const lines = groups.flatMap((group) => [
     group,
-    ...among.filter((spec) => spec.group === group).map((spec) => `  ${spec.name.padEnd(width)}${spec.summary}`),
+    ...specs.filter((spec) => spec.group === group).map((spec) => `  ${spec.name.padEnd(width)}${spec.summary}`),
     '',
   ]);
   return [

@@ -1,7 +1,4 @@
-/**
- * Suspends this program on Ctrl-Z, as a shell expects it. Needed since the program reads keys in raw mode, in which the terminal
- * does not do it.
- */
+/** Suspends this program on Ctrl-Z. The terminal does not do that while the program reads keys in raw mode. */
 
 export const NO_PARENT_SHELL_MESSAGE = 'Cannot suspend: there is no parent shell to return to.';
 

@@ -11,10 +11,10 @@ import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUT
 import { parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
 import {
-  assertNotElsewhere,
   COMMAND_REGISTRY,
   findCommand,
   listAvailableCommands,
+  rejectCliOnlyCommand,
   unknownCommandError,
 } from '../commands/registry.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
@@ -22,7 +22,7 @@ import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from 
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
 
 export type CommandPreparationResult =
-  | { readonly ok: true; readonly line: PreparedCommand }
+  | { readonly ok: true; readonly command: PreparedCommand }
   | { readonly ok: false; readonly problem: CommandResult };
 
 /** Parses a command line of the shell without running it. An empty line, or one that begins with `#`, does nothing. */
@@ -31,42 +31,42 @@ export function parseShellLineToCommand(
   context: CommandContext,
   surface: CommandSurface = 'shell',
 ): CommandPreparationResult {
-  let form = context.output?.form();
+  let format = context.output?.format();
   try {
     const words = splitCommandLine(line);
     const [first] = words;
-    if (first === undefined || first.text.startsWith('#')) return fixedLine({ lines: [], json: null, exit: 0 });
-    const among = listAvailableCommands(surface, context.driver.capabilities);
-    if (first.text === 'help' || first.text === '?') return fixedLine(helpResult(words, among));
+    if (first === undefined || first.text.startsWith('#')) return fixedCommand({ lines: [], json: null, exit: 0 });
+    const specs = listAvailableCommands(surface, context.driver.capabilities);
+    if (first.text === 'help' || first.text === '?') return fixedCommand(helpResult(words, specs));
     const typed = extractOutputFormatFlag(words, context);
-    form = typed.form;
-    return { ok: true, line: prepareWords(typed, among, context, surface) };
+    format = typed.format;
+    return { ok: true, command: prepareWords(typed, specs, context, surface) };
   } catch (error) {
     const problem = errorResult(line, error);
-    return { ok: false, problem: form === 'json' ? asJsonLine(problem) : problem };
+    return { ok: false, problem: format === 'json' ? asJsonLine(problem) : problem };
   }
 }
 
 function prepareWords(
-  { words, form }: ReturnType<typeof extractOutputFormatFlag>,
-  among: readonly CommandSpec[],
-  given: CommandContext,
+  { words, format }: ReturnType<typeof extractOutputFormatFlag>,
+  specs: readonly CommandSpec[],
+  base: CommandContext,
   surface: CommandSurface,
 ): PreparedCommand {
   const repeated = parseRepeatCount(words);
   const typed = repeated?.rest ?? words;
-  const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, among), among);
-  const spec = findCommand(name.text, among);
-  if (spec === null) throw unavailableError([name, ...rest], surface, given);
-  const emit = createResultEmitter(given.emit, form);
-  const context = { ...given, ...(emit === undefined ? {} : { emit }) };
+  const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs), specs);
+  const spec = findCommand(name.text, specs);
+  if (spec === null) throw unavailableError([name, ...rest], surface, base);
+  const emit = createResultEmitter(base.emit, format);
+  const context = { ...base, ...(emit === undefined ? {} : { emit }) };
   const once = prepareCommand(spec, parseCommandArguments(spec, rest), { ...context, commands: COMMAND_REGISTRY });
   if (repeated !== null) assertCommandRepeatable(spec, repeated.count);
-  const whole = repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
+  const runAll = repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
   return {
     ...once,
     run: async () =>
-      applyOutputFormat(withNotice(await whole(), differenceNotice(typed)), spec === OUTPUT_FORMAT_COMMAND ? 'simple' : form),
+      applyOutputFormat(withNotice(await runAll(), differenceNotice(typed)), spec === OUTPUT_FORMAT_COMMAND ? 'simple' : format),
   };
 }
 
@@ -77,18 +77,18 @@ export async function runShellLine(
   surface: CommandSurface = 'shell',
 ): Promise<CommandResult> {
   const prepared = parseShellLineToCommand(line, context, surface);
-  return prepared.ok ? prepared.line.run() : prepared.problem;
+  return prepared.ok ? prepared.command.run() : prepared.problem;
 }
 
 /** Only the command line needs the word `fault`: the shell accepts both `fault kill n2` and `kill n2`. */
 function withoutGroup(
   words: readonly CommandLineWord[],
-  among: readonly CommandSpec[],
+  specs: readonly CommandSpec[],
 ): readonly [CommandLineWord, ...CommandLineWord[]] {
   const [first, second] = words;
   if (first === undefined) throw new UsageError('the line is empty');
   if (first.text !== 'fault') return [first, ...words.slice(1)];
-  const faults = among.filter((spec) => spec.group === 'faults');
+  const faults = specs.filter((spec) => spec.group === 'faults');
   if (second === undefined) {
     throw new UsageError('which fault?', { column: first.end, next: `one of ${faults.map((spec) => spec.name).join(', ')}` });
   }
@@ -101,12 +101,12 @@ function withoutGroup(
 function unavailableError(
   words: readonly [CommandLineWord, ...CommandLineWord[]],
   surface: CommandSurface,
-  { driver, readOnly, wall }: CommandContext,
+  { driver, readOnlyReason, wall }: CommandContext,
 ): UsageError {
   const [{ text, start }] = words;
   const spec = findCommand(text, listAvailableCommands(surface, null));
   // The driver of a past moment has no capabilities, whatever its cluster can do.
-  if (spec !== null && wall !== undefined && readOnly !== undefined) return new UsageError(readOnly);
+  if (spec !== null && wall !== undefined && readOnlyReason !== undefined) return new UsageError(readOnlyReason);
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
   if (spec !== null)
@@ -115,7 +115,7 @@ function unavailableError(
     .map((word) => (/^[\w=:,./~-]+$/.test(word.text) ? word.text : `'${word.text.replaceAll("'", "'\\''")}'`))
     .join(' ');
   const { dir } = driver.status();
-  assertNotElsewhere(
+  rejectCliOnlyCommand(
     text,
     line,
     dir === null ? `with the flags that select this cluster: raftkv-tui ${line}` : cliCommandForCluster(dir, line),
@@ -123,20 +123,20 @@ function unavailableError(
   return unknownCommandError(text, listAvailableCommands(surface, driver.capabilities), start, REDIS_ETCD_COMMAND_NAMES);
 }
 
-function helpResult(words: readonly CommandLineWord[], among: readonly CommandSpec[]): CommandResult {
+function helpResult(words: readonly CommandLineWord[], specs: readonly CommandSpec[]): CommandResult {
   const about = words[1];
   if (about === undefined)
-    return { lines: formatCommandList(among), json: { help: formatCommandList(among) }, exit: 0, prose: true };
-  const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, among);
+    return { lines: formatCommandList(specs), json: { help: formatCommandList(specs) }, exit: 0, prose: true };
+  const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, specs);
   if (spec === null) {
-    if (findCommand(about.text, PROGRAM_COMMANDS) !== null) assertNotElsewhere(about.text, `${about.text} --help`);
-    throw unknownCommandError(about.text, among, about.start);
+    if (findCommand(about.text, PROGRAM_COMMANDS) !== null) rejectCliOnlyCommand(about.text, `${about.text} --help`);
+    throw unknownCommandError(about.text, specs, about.start);
   }
   return { lines: formatCommandHelp(spec), json: { help: formatCommandHelp(spec) }, exit: 0, prose: true };
 }
 
-function fixedLine(result: CommandResult): CommandPreparationResult {
-  return { ok: true, line: fixedResult(result) };
+function fixedCommand(result: CommandResult): CommandPreparationResult {
+  return { ok: true, command: fixedResult(result) };
 }
 
 function errorResult(line: string, error: unknown): CommandResult {
@@ -146,21 +146,21 @@ function errorResult(line: string, error: unknown): CommandResult {
   return { ...result, lines: [`${first} (column ${Math.min(error.column, line.length) + 1})`, ...others] };
 }
 
-/** Removes `-w FORM` (as in etcdctl), and returns the other words and the format. Throws a UsageError. */
+/** Removes `-w FORMAT` (as in etcdctl), and returns the other words and the format. Throws a UsageError. */
 function extractOutputFormatFlag(
   words: readonly CommandLineWord[],
   { output }: Pick<CommandContext, 'output'>,
-): { readonly words: readonly CommandLineWord[]; readonly form: OutputFormat } {
+): { readonly words: readonly CommandLineWord[]; readonly format: OutputFormat } {
   const at = words.findIndex(({ text, quoted }) => !quoted && (text === '-w' || text === '--write-out'));
   const end = words.findIndex(({ text, quoted }) => !quoted && text === '--');
-  const form = words[at + 1];
-  if (at < 0 || (end >= 0 && end < at)) return { words, form: output?.form() ?? 'simple' };
-  if (form === undefined || !isOutputFormat(form.text)) {
-    const column = form?.start ?? words[at]?.end ?? null;
+  const format = words[at + 1];
+  if (at < 0 || (end >= 0 && end < at)) return { words, format: output?.format() ?? 'simple' };
+  if (format === undefined || !isOutputFormat(format.text)) {
+    const column = format?.start ?? words[at]?.end ?? null;
     throw new UsageError('-w needs a format', {
       column,
       next: `write -w ${OUTPUT_FORMATS.join(', -w ')}; for the literal text, quote "-w"`,
     });
   }
-  return { words: [...words.slice(0, at), ...words.slice(at + 2)], form: form.text };
+  return { words: [...words.slice(0, at), ...words.slice(at + 2)], format: format.text };
 }

@@ -43,7 +43,7 @@ function activeFaultsNotice(faults: readonly ActiveFault[], flags: string): stri
     : `faults ${listed} stay active. To end all: raftkv-tui fault heal${flags}`;
 }
 
-/** Runs the `given` lines, else those of standard input. Resolves with the exit code of the first that failed. */
+/** Runs the `given` lines, or reads standard input. Resolves with the exit code of the first that failed. */
 async function runScript(
   { io, globals }: CliCommandInvocation<'sh'>,
   driver: ClusterDriver,

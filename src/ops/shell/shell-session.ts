@@ -38,7 +38,7 @@ const PASTE_OFF = '\x1b[?2004l';
 const MAX_TYPED_AHEAD = 4_096;
 const MAX_PENDING_LINES = 256;
 
-export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnly'> {
+export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnlyReason'> {
   /** Screen-reader mode of the shell: no inline suggestions, and typed text is appended instead of redrawing the line. */
   readonly spoken?: boolean;
 }
@@ -48,7 +48,7 @@ export class InteractiveShell {
   readonly #color: boolean;
   readonly #driver: ClusterDriver;
   readonly #history: ShellHistory;
-  readonly #limits: Pick<CommandContext, 'readOnly'>;
+  readonly #limits: Pick<CommandContext, 'readOnlyReason'>;
   readonly #spoken: boolean;
   readonly #ended = Promise.withResolvers<number>();
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
@@ -223,8 +223,8 @@ export class InteractiveShell {
       };
       const prepared = parseShellLineToCommand(text, context);
       if (!prepared.ok) return this.#show(prepared.problem);
-      const { action, consequence, run } = prepared.line;
-      const question = await prepared.line.question('prompt');
+      const { action, consequence, run } = prepared.command;
+      const question = await prepared.command.question('prompt');
       if (question !== null && !(await this.#confirm(question))) {
         return this.#write('nothing was done\n');
       }

@@ -72,12 +72,12 @@ const NO_SUCH: readonly (readonly [RegExp, string])[] = [
 /** Returns other words unchanged. Throws a UsageError for a command that has no equivalent. */
 export function translateRedisEtcdSyntax(
   typed: readonly CommandLineWord[],
-  among: readonly CommandSpec[],
+  specs: readonly CommandSpec[],
 ): readonly CommandLineWord[] {
   const [first] = typed;
   if (first === undefined || first.quoted) return typed;
   const name = first.text.toLowerCase();
-  const own = findCommand(name, among);
+  const own = findCommand(name, specs);
   const words = own === null ? typed : respellEtcdctlFlags(own, typed);
   const rest = words.slice(1);
   const translated = Object.hasOwn(TRANSLATIONS, name) ? TRANSLATIONS[name]?.(rest, first) : undefined;
@@ -95,11 +95,11 @@ export const REDIS_ETCD_COMMAND_NAMES: readonly string[] = Object.keys(TRANSLATI
 const SHAPED_LIKE: Readonly<Record<string, string>> = { setnx: 'put', exists: 'get', unlink: 'del', 'move-leader': 'transfer' };
 
 /** For a name from redis-cli or etcdctl, returns a command with the same parameters; null if the name is unknown. */
-export function findCommandOrEquivalent(name: string, among: readonly CommandSpec[]): CommandSpec | null {
+export function findCommandOrEquivalent(name: string, specs: readonly CommandSpec[]): CommandSpec | null {
   const replaceWord = name.toLowerCase();
   return (
-    findCommand(name, among) ??
-    (Object.hasOwn(SHAPED_LIKE, replaceWord) ? findCommand(SHAPED_LIKE[replaceWord] ?? '', among) : null)
+    findCommand(name, specs) ??
+    (Object.hasOwn(SHAPED_LIKE, replaceWord) ? findCommand(SHAPED_LIKE[replaceWord] ?? '', specs) : null)
   );
 }
 
@@ -124,8 +124,8 @@ function countOf(key: CommandLineWord, first: CommandLineWord): readonly Command
 
 /** Translates etcdctl's `endpoint status` and `endpoint health`. Drops `--cluster`: `status` covers all nodes. */
 function endpointOf(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
-  const asked = rest.filter(({ text }) => text !== '--cluster');
-  return isOne(asked, 'status') || isOne(asked, 'health') ? [replaceWord(first, 'status')] : null;
+  const args = rest.filter(({ text }) => text !== '--cluster');
+  return isOne(args, 'status') || isOne(args, 'health') ? [replaceWord(first, 'status')] : null;
 }
 
 const DELETE_FLAGS_WITH_VALUE: readonly string[] = ['--deadline', '--if-revision', '--prefix', '--from', '--to'];
@@ -260,8 +260,8 @@ function rangeOfGet(rest: readonly CommandLineWord[], first: CommandLineWord): r
     const after = end ?? { ...key, text: smallestKeyAfter(key.text), quoted: true };
     return [replaceWord(first, 'range'), key, after, ...others.map(inOurs)];
   }
-  const kept = others.filter(({ text }) => !IDLE_FLAGS.includes(text));
-  return kept.length === typed.length ? null : [first, key, ...kept];
+  const remaining = others.filter(({ text }) => !IDLE_FLAGS.includes(text));
+  return remaining.length === typed.length ? null : [first, key, ...remaining];
 }
 
 function isUnknownToRange(word: CommandLineWord): boolean {

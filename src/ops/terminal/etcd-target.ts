@@ -1,4 +1,4 @@
-/** Selects an etcd cluster and its login: from the options, else from the environment variables of etcdctl. */
+/** Selects an etcd cluster and its login. Options take precedence over etcdctl's environment variables. */
 import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { editedText } from '../../base/text/edited-text.ts';
@@ -17,7 +17,7 @@ export interface EtcdLoginOptions {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** `http://` and `https://` are URLs of etcd, `ws://` and `wss://` those of this store. */
+/** etcd uses `http://` and `https://` URLs. This store uses `ws://` and `wss://`. */
 export const isEtcdUrl = (url: string): boolean => /^https?:\/\//.test(url);
 
 const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\]):\d+(?:,|$)/i;

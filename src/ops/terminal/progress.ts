@@ -1,4 +1,4 @@
-/** Shows the progress of long commands: a bar on a terminal, else a line every few seconds; nothing with --json or --quiet. */
+/** Shows the progress of long commands: a bar on a terminal, or a line every few seconds. --json and --quiet hide it. */
 
 import { renderProgressBar } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';

@@ -15,7 +15,7 @@ import type { ImportReader } from './import-reader.ts';
 import { KeyTags } from './key-tags.ts';
 import { describeBad, type Tally } from './tally.ts';
 
-const SHOWN = 10;
+const MAX_SHOWN = 10;
 const TAGS = { new: 1, changed: 2, unchanged: 3 } as const;
 type Change = keyof typeof TAGS;
 const CHANGES: readonly Change[] = ['new', 'changed', 'unchanged'];
@@ -35,7 +35,7 @@ class Comparison {
       const earlier = CHANGES[this.#keys.swap(record.key, TAGS[change]) - 1];
       if (earlier !== undefined) this.counts[earlier] -= 1;
       this.counts[change] += 1;
-      if (this.first.length < SHOWN) this.first.push({ ...record, change });
+      if (this.first.length < MAX_SHOWN) this.first.push({ ...record, change });
     }
   }
 }

@@ -10,8 +10,8 @@ import { DecodeError, decode, findInvalidUtf8 } from './formats/decode.ts';
 import { detectFormat } from './formats/detect.ts';
 import { isSequence } from './formats/detect-json.ts';
 import { envParser } from './formats/env.ts';
-import { findDoubt, hasNames, mayHaveHeader, type TableOptions } from './formats/header.ts';
-import { type Doubt, fatal, type ImportFormat, type Item, problem, type Sample } from './formats/items.ts';
+import { findWarning, hasNames, mayHaveHeader, type TableOptions } from './formats/header.ts';
+import { fatal, type ImportFormat, type ImportWarning, type Item, problem, type Sample } from './formats/items.ts';
 import { parseRecord, readJson } from './formats/json.ts';
 import { type LineParser, readLines } from './formats/lines.ts';
 import { propertiesParser } from './formats/properties.ts';
@@ -38,7 +38,7 @@ export interface ImportReader {
   readonly settings: string;
   /** Whether 0.1.0, whose checkpoints have no settings, can have read the file in this way. */
   readonly isPlain: boolean;
-  /** In doubt, the only item is a problem. A resumed import has already written the doubtful rows, and continues. */
+  /** After a warning, the only item is a problem. A resumed import has already written those rows, and continues. */
   items(isResumed: boolean, target: Pick<KvClient, 'isEtcd'>): Batches;
 }
 
@@ -68,7 +68,7 @@ function encodingName(label: string): string {
 
 /** Throws a UsageError if the file is not text, its format is unclear, or a flag does not apply to the format. */
 export async function openReader(path: string, source: ImportByteSource, options: ReadOptions): Promise<ImportReader> {
-  const { head, isWhole } = source;
+  const { head, isComplete } = source;
   const name = path === '-' ? 'standard input' : path;
   const advise = (command: string): string => fillAdvice(command, source.file === null ? null : path, options.flagWords ?? []);
   const { markBytes, encoding: detected } = detectEncoding(head);
@@ -76,12 +76,12 @@ export async function openReader(path: string, source: ImportByteSource, options
   const given = options.format ?? (isBackup(head) ? 'backup' : null);
   const binary = given === 'backup' ? null : identifyBinary(head, encoding);
   if (binary !== null) throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
-  const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isWhole };
+  const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isComplete };
   const format = given ?? detectFormat(name, sample, advise);
   refuseUnusedOptions(format, options);
   const parser = await openParser(format, { source, sample, encoding, markBytes }, options);
   const guessesUtf8 = format !== 'backup' && encoding === 'utf-8' && options.encoding === null && !options.skipBad;
-  const doubt = (guessesUtf8 ? findInvalidUtf8(head, isWhole) : null) ?? parser.doubt ?? null;
+  const warning = (guessesUtf8 ? findInvalidUtf8(head, isComplete) : null) ?? parser.warning ?? null;
   const { raw, columns, separator, prefix, headerRows } = options;
   // Without these two flags, the settings equal those that 0.2.0 stores.
   const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
@@ -92,7 +92,8 @@ export async function openReader(path: string, source: ImportByteSource, options
     encoding,
     settings: JSON.stringify([format, encoding, raw, columns, separator, ...extra]),
     isPlain: ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
-    items: (isResumed, { isEtcd }) => (doubt === null || isResumed ? finish(parser.batches, prefix, isEtcd) : [[stopAt(doubt)]]),
+    items: (isResumed, { isEtcd }) =>
+      warning === null || isResumed ? finish(parser.batches, prefix, isEtcd) : [[stopAt(warning)]],
   };
 }
 
@@ -110,9 +111,9 @@ function refuseUnusedOptions(format: ImportFormat, { raw, columns, separator, he
     [headerRows !== null, ['csv', 'tsv'], '--header-rows is for CSV and TSV'],
     [separator !== null, ['csv'], '--separator is for CSV'],
   ];
-  const broken = rules.find(([isGiven, formats]) => isGiven && !formats.includes(format));
-  if (broken !== undefined)
-    throw new UsageError(broken[2], { next: `the file is read as ${format}; use --format to change that` });
+  const violated = rules.find(([isGiven, formats]) => isGiven && !formats.includes(format));
+  if (violated !== undefined)
+    throw new UsageError(violated[2], { next: `the file is read as ${format}; use --format to change that` });
 }
 
 interface Input extends TextEncoding {
@@ -124,7 +125,7 @@ async function openParser(
   format: ImportFormat,
   { source, sample, encoding, markBytes }: Input,
   options: ReadOptions,
-): Promise<{ readonly batches: Batches; readonly doubt?: Doubt | null; readonly hasPlainHeader?: boolean }> {
+): Promise<{ readonly batches: Batches; readonly warning?: ImportWarning | null; readonly hasPlainHeader?: boolean }> {
   const bytes = source.bytes(markBytes);
   const text = decode(bytes, encoding);
   const lineEnd = sample.text.includes('\r') && !sample.text.includes('\n') ? '\r' : '\n';
@@ -142,7 +143,7 @@ async function openParser(
       const table = sampleTsv(sample, options.raw);
       return {
         batches: lines(tsvParser(table, options, options.raw)),
-        doubt: findDoubt(table, options),
+        warning: findWarning(table, options),
         hasPlainHeader: mayHaveHeader(table),
       };
     }
@@ -151,14 +152,14 @@ async function openParser(
       const { readCsv, sampleCsv } = await import('./formats/csv.ts');
       const table = sampleCsv(sample, options.separator, options);
       if (typeof table === 'string') return { batches: [[stopAt({ line: 1, message: table })]] };
-      return { batches: readCsv(text, table, options), doubt: findDoubt(table, options) };
+      return { batches: readCsv(text, table, options), warning: findWarning(table, options) };
     }
     default:
       return { batches: readJson(text, format, format !== 'json' && isSequence(sample)) };
   }
 }
 
-const stopAt = ({ line, message }: Doubt): Item => ({ ...fatal(message), line, end: 0 });
+const stopAt = ({ line, message }: ImportWarning): Item => ({ ...fatal(message), line, end: 0 });
 
 async function* toUtf8(pieces: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
   for await (const piece of pieces) yield Buffer.from(piece);

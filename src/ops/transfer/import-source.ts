@@ -12,9 +12,9 @@ export interface ImportByteSource {
   readonly file: { readonly path: string; readonly stats: Stats } | null;
   /** Reads the source once, from an offset within `head`. */
   bytes(from: number): AsyncIterable<Uint8Array>;
-  /** The beginning of the import source: enough for the longest record, less from a slow pipe. `isWhole`: it is the entire source. */
+  /** The first bytes: enough for the longest record, or fewer from a slow pipe. `isComplete` if no more follow. */
   readonly head: Buffer;
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
   close(): void;
 }
 
@@ -57,7 +57,7 @@ export async function openImportSource(
     for (let at = from; at < head.length; at += PIECE_BYTES) yield head.subarray(at, at + PIECE_BYTES);
     for (let next = await pending; next !== null && next.done !== true; next = await chunks.next()) yield toBytes(next.value);
   }
-  return { file, bytes, head, isWhole: pending === null, close: stop };
+  return { file, bytes, head, isComplete: pending === null, close: stop };
 }
 
 /** `pending` is the read after the head; null if the source has ended. */

@@ -80,6 +80,6 @@ function quoted(value: StoredValue, max: number): string {
 /** Truncates text to `max` UTF-16 units, including the ellipsis, without splitting a character. */
 function cut(text: string, max: number): string {
   if (text.length <= max) return text;
-  const kept = text.slice(0, Math.max(0, max - 1));
-  return `${kept.isWellFormed() ? kept : kept.slice(0, -1)}…`;
+  const head = text.slice(0, Math.max(0, max - 1));
+  return `${head.isWellFormed() ? head : head.slice(0, -1)}…`;
 }

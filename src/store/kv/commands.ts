@@ -116,7 +116,6 @@ export interface EtcdTransactionCommand extends EtcdTransaction {
   readonly request: SessionRequestId | null;
 }
 
-/** The operations of all branches. */
 export function allOperations({ success, failure }: EtcdTransaction): readonly EtcdOperation[] {
   return [...success, ...failure].flatMap((step) => (step.type === 'nested' ? allOperations(step) : step));
 }

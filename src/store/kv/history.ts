@@ -78,7 +78,7 @@ interface ForwardScan {
   readonly found: Map<string, readonly [at: number, which: number]>;
 }
 
-/** The key changes of one revision as objects: the change itself if there is only one, else an array. */
+/** The key changes of one revision as objects: a single change, or an array if there are several. */
 type LooseRevision = KeyChange | readonly KeyChange[];
 
 const isSeveral = (loose: LooseRevision): loose is readonly KeyChange[] => Array.isArray(loose);

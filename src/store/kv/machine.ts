@@ -225,7 +225,7 @@ export class KvStateMachine {
     return { ...result, compactedBelow: this.compactedBelow };
   }
 
-  /** Sets the limits of the history, by default those of base/limits.ts, and drops what exceeds them. */
+  /** Sets the limits of the history, and drops what exceeds them. Defaults are in base/limits.ts. */
   limitHistory(limits?: RevisionHistoryLimits): void {
     this.#history.limit(limits);
   }

@@ -7,14 +7,14 @@
 import type { SkipListPosition } from './memory/skip-list-records.ts';
 
 /** Entries that a lookup checks: two cache lines. With eight, one key in thirty would find no free entry. */
-const PROBES = 16;
+const MAX_PROBES = 16;
 const FIRST_ENTRIES = 64;
 /** Number of UTF-16 units at the end of a key that the cache of key positions hashes; the units before them are ignored. */
 const HASHED_UNITS = 64;
 /** Entries that each insertion moves to the larger table. The old table is empty long before that one is full. */
-const MOVES = 4;
+const MOVES_PER_INSERT = 4;
 /** Number of key positions that `gather` collects before it stores them in the cache's table. */
-const GATHERED = 256;
+const BATCH_SIZE = 256;
 const NOWHERE: SkipListPosition = 0;
 
 export class KeyPositionCache {
@@ -48,7 +48,7 @@ export class KeyPositionCache {
 
   /** Like `add`, but the key is found only after `settle`. A batch is faster: the processor loads memory in parallel. */
   gather(key: string, position: SkipListPosition, size: number): void {
-    this.#gathered ??= new Int32Array(2 * GATHERED);
+    this.#gathered ??= new Int32Array(2 * BATCH_SIZE);
     this.#gathered[this.#gatheredEnd] = hashOf(key);
     this.#gathered[this.#gatheredEnd + 1] = position;
     this.#gatheredEnd += 2;
@@ -81,7 +81,7 @@ export class KeyPositionCache {
 
   #findIn(table: Int32Array, hash: number, key: string): SkipListPosition {
     const mask = table.length - 1;
-    for (let i = 0; i < PROBES; i += 1) {
+    for (let i = 0; i < MAX_PROBES; i += 1) {
       const at = (2 * (hash + i)) & mask;
       if (table[at] !== hash) continue;
       const position = table[at + 1] ?? NOWHERE;
@@ -91,7 +91,7 @@ export class KeyPositionCache {
   }
 
   #move(former: Int32Array): void {
-    const end = Math.min(former.length, this.#moved + 2 * MOVES);
+    const end = Math.min(former.length, this.#moved + 2 * MOVES_PER_INSERT);
     for (; this.#moved < end; this.#moved += 2) {
       const hash = former[this.#moved] ?? 0;
       const position = former[this.#moved + 1] ?? NOWHERE;
@@ -110,7 +110,7 @@ export class KeyPositionCache {
 /** The index of the entry with this hash, or else of a free one; -1 if all probed entries are taken. */
 function freeFor(table: Int32Array, hash: number): number {
   const mask = table.length - 1;
-  for (let i = 0; i < PROBES; i += 1) {
+  for (let i = 0; i < MAX_PROBES; i += 1) {
     const at = (2 * (hash + i)) & mask;
     if (table[at + 1] === NOWHERE || table[at] === hash) return at;
   }

@@ -13,7 +13,7 @@ export interface PrefixUsage {
   readonly keys: number;
   /** Total size of the keys with this prefix and of their values. It is estimated from a sample if there are many keys. */
   readonly bytes: number;
-  /** Number of recent writes to keys with this prefix. */
+  /** Counts recent writes only. */
   readonly writes: number;
   /**
    * The client sessions with the most recent writes to this prefix, in descending order; `session` is null for clients

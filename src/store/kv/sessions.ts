@@ -27,7 +27,7 @@ export interface ClientSessionRecord {
   readonly replies: readonly (readonly [sequence: number, reply: KvCommandReply])[];
 }
 
-/** Estimated memory of each result in a stored reply. `UNITS_PER_ROW` is that of each key read, besides its texts. */
+/** Estimated memory of each result in a stored reply. Each key read adds `UNITS_PER_ROW` and its texts. */
 const UNITS_PER_RESULT = 16;
 const UNITS_PER_ROW = 64;
 
@@ -177,10 +177,10 @@ export class ClientSessionTable {
     const units = estimateReplyUtf16Units(reply);
     // The session always remembers that a request was applied, but keeps its reply only while the replies of all sessions
     // together are within the size limit.
-    const kept = this.#replyUnits + units <= this.#limits.sessionReplyUnits ? reply : EXPIRED;
-    session.replies.set(sequence, kept);
-    this.#sum.add(hashSessionReply(session.id, sequence, kept));
-    this.#replyUnits += estimateReplyUtf16Units(kept);
+    const stored = this.#replyUnits + units <= this.#limits.sessionReplyUnits ? reply : EXPIRED;
+    session.replies.set(sequence, stored);
+    this.#sum.add(hashSessionReply(session.id, sequence, stored));
+    this.#replyUnits += estimateReplyUtf16Units(stored);
     if (session.replies.size <= this.#limits.sessionReplies) return;
     // A full session drops the reply with the lowest sequence number, not the oldest reply, because `forgotten` covers all
     // sequence numbers up to it.

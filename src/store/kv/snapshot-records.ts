@@ -33,7 +33,7 @@ import type { ClientSessionRecord } from './sessions.ts';
 
 /** Metadata of a key in a snapshot. The object is reused, so it is valid only until the next key is read. */
 export interface SnapshotKeyRecord extends PackedValueMetadata {
-  /** Offset of the key in the snapshot chunk if the key is ASCII, else null. */
+  /** Offset of the key in the snapshot chunk if the key is ASCII, or null. */
   readonly keyAt: number | null;
 }
 

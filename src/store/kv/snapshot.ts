@@ -149,7 +149,7 @@ export class SnapshotRestorer {
   #usesEtcd = false;
   #hasOtherKeys = false;
 
-  /** Begins with an empty state. `limits` are those of the client sessions; the default is in base/limits.ts. */
+  /** Begins with an empty state. `limits` apply to client sessions; the default is in base/limits.ts. */
   constructor(limits?: ClientSessionLimits) {
     this.#parts = createEmptyParts(limits);
   }

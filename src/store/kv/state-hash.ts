@@ -33,19 +33,19 @@ export class StateHasher {
   /** The length is hashed too, so moving characters between neighbouring texts changes the hash. */
   bytes(view: DataView, from: number, count: number): void {
     this.number(count);
-    const whole = from + (count & ~3);
+    const alignedEnd = from + (count & ~3);
     let low = this.#low;
     let high = this.#high;
-    for (let at = from; at < whole; at += 4) {
+    for (let at = from; at < alignedEnd; at += 4) {
       const word = view.getInt32(at, true);
       low = Math.imul(low ^ word, 0x01000193) ^ (low >>> 17);
       high = Math.imul(high ^ word, 0x5bd1e995) ^ (high >>> 15);
     }
     this.#low = low;
     this.#high = high;
-    if (whole === from + count) return;
+    if (alignedEnd === from + count) return;
     let rest = 0;
-    for (let at = from + count - 1; at >= whole; at -= 1) rest = (rest << 8) | view.getUint8(at);
+    for (let at = from + count - 1; at >= alignedEnd; at -= 1) rest = (rest << 8) | view.getUint8(at);
     this.#mix(rest);
   }
 

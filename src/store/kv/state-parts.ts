@@ -67,10 +67,10 @@ export interface HashedKeyMetadata {
 }
 
 /** Hashes a key whose value is given as bytes: `facts.valueBytes` bytes at offset `valueAt` in `view`. */
-export function hashKeyWithPackedValue(key: string, view: DataView, valueAt: number, facts: HashedKeyMetadata): StateHasher {
+export function hashKeyWithPackedValue(key: string, view: DataView, valueAt: number, meta: HashedKeyMetadata): StateHasher {
   begin(KIND.key);
   hash.text(key);
-  return valuePart(view, valueAt, facts);
+  return valuePart(view, valueAt, meta);
 }
 
 /** Like `hashKeyWithPackedValue`, but the key is also given as bytes: `keyBytes` bytes at offset `keyAt` in `keys`. */
@@ -80,19 +80,19 @@ export function hashPackedKeyValue(
   keyBytes: number,
   view: DataView,
   valueAt: number,
-  facts: HashedKeyMetadata,
+  meta: HashedKeyMetadata,
 ): StateHasher {
   begin(KIND.key);
   hash.bytes(keys, keyAt, keyBytes);
-  return valuePart(view, valueAt, facts);
+  return valuePart(view, valueAt, meta);
 }
 
-function valuePart(view: DataView, valueAt: number, facts: HashedKeyMetadata): StateHasher {
-  hash.bytes(view, valueAt, facts.valueBytes);
-  hash.number(facts.createRevision);
-  hash.number(facts.modRevision);
-  hash.number(facts.version);
-  if (facts.lease !== 0) hash.number(facts.lease);
+function valuePart(view: DataView, valueAt: number, meta: HashedKeyMetadata): StateHasher {
+  hash.bytes(view, valueAt, meta.valueBytes);
+  hash.number(meta.createRevision);
+  hash.number(meta.modRevision);
+  hash.number(meta.version);
+  if (meta.lease !== 0) hash.number(meta.lease);
   return hash;
 }
 

@@ -133,8 +133,8 @@ function readEtcdTransaction(fields: KvCommandFieldReader, depth: number): EtcdT
   const compares = readAll(fields, counts[0], readEtcdComparison);
   const success = readAll(fields, counts[1], () => readStep(fields, depth));
   const failure = readAll(fields, counts[2], () => readStep(fields, depth));
-  const isWhole = compares.length === counts[0] && success.length === counts[1] && failure.length === counts[2];
-  return isWhole ? { compares, success, failure } : null;
+  const isComplete = compares.length === counts[0] && success.length === counts[1] && failure.length === counts[2];
+  return isComplete ? { compares, success, failure } : null;
 }
 
 function readEtcdComparison(fields: KvCommandFieldReader): EtcdComparison | null {

@@ -131,7 +131,7 @@ export class HandshakeAuthenticator {
     // redirected by DNS rebinding.
     if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
       return refuse(403, "unknown host name; add it to hostNames in this node's node.json");
-    if (isAskedByOtherPage(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
+    if (isCrossOrigin(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
     return { ok: true, role: this.roleOf(headers.authorization) };
   }
 
@@ -209,7 +209,7 @@ function isOwnPage(headers: IncomingHttpHeaders): boolean {
 }
 
 /** Whether a browser asks for a page of another site. Requests of programs and from the address bar have no page. */
-function isAskedByOtherPage(headers: IncomingHttpHeaders): boolean {
+function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const site = headers['sec-fetch-site'];
   return (
     (site !== undefined && site !== 'same-origin' && site !== 'none') || (headers.origin !== undefined && !isOwnPage(headers))

@@ -254,7 +254,7 @@ export class NodeWebSocketServer {
     const verdict = this.#handshake.judge(request);
     const peer = verdict.ok && verdict.identity.role === 'peer' && !this.#closing ? verdict.identity : null;
     const refusal = peer && this.#options.judgeDisk?.(peer.node, peer.route);
-    // The voter list of a refused copy is not that of its member.
+    // A refused copy does not speak for its member's voter list.
     if (refusal) {
       this.#noteRefusal(request, { ok: false, status: 403, hint: refusal.hint });
       refuseHttp(socket, 403, refusal.hint, refusal.headers);

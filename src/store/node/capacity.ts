@@ -12,7 +12,7 @@ import type { MemoryLimitMonitor } from './memory-limits.ts';
 import type { NodeLogger } from './node-log.ts';
 import { systemClock } from './real-clock.ts';
 
-/** Descriptors that clients never get: those of Node itself, the disk and the other members. */
+/** File descriptors reserved for Node itself, the disk and the other members. */
 const OWN_FILES = 128;
 /** The memory of the costliest idle connection (HTTP/2 over TLS) and watch (with its own gRPC stream), with a margin. */
 const CONNECTION_COST = { bytes: 64 * 1_024, heapBytes: 16 * 1_024 };

@@ -7,7 +7,7 @@ import { editedText } from '../../base/text/edited-text.ts';
 import type { AccessToken } from '../net/handshake.ts';
 import { parseAccessTokens } from './access-tokens.ts';
 import { NodeConfig } from './config.ts';
-import { describeNodeConfigMistakes } from './config-mistakes.ts';
+import { describeNodeConfigErrors } from './config-errors.ts';
 import { chooseInitialMembers, describeManualEdit, readMembersFile } from './members-file.ts';
 import { readSecretFile } from './secret-file.ts';
 
@@ -36,7 +36,7 @@ export interface LoadedNodeConfig {
 
 /**
  * Reads and checks a node's configuration and the secret files that it names. Throws a NodeConfigError with all
- * mistakes. It reads synchronously, because nothing else runs yet, and loading Node's promise-based file system API
+ * errors. It reads synchronously, because nothing else runs yet, and loading Node's promise-based file system API
  * would take longer than all these reads.
  */
 export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
@@ -55,8 +55,8 @@ export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
   const isLocal = checked.success && checked.data.faults?.enabled === true;
   const known = isLocal ? null : readMembersFile(folder);
   const edited = checked.success ? describeManualEdit(checked.data.members, known) : null;
-  const mistakes = [...describeNodeConfigMistakes(value, checked), ...(edited === null ? [] : [edited]), ...files.mistakes()];
-  if (!checked.success || mistakes.length > 0) throw new NodeConfigError(`${file}: ${mistakes.join('; ')}`);
+  const problems = [...describeNodeConfigErrors(value, checked), ...(edited === null ? [] : [edited]), ...files.problems()];
+  if (!checked.success || problems.length > 0) throw new NodeConfigError(`${file}: ${problems.join('; ')}`);
   const config = { ...checked.data, members: chooseInitialMembers(checked.data.members, known) };
   const ownToken = (role: AccessToken['role']): string => accessTokens.find((each) => each.role === role)?.token ?? '';
   const { enabled = false, planFile = null, operationLog } = config.faults ?? {};
@@ -77,18 +77,18 @@ export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
 
 class ConfigFileReader {
   readonly warnings: string[] = [];
-  readonly #mistakes: string[] = [];
+  readonly #problems: string[] = [];
   readonly #openToOthers: string[] = [];
 
   /** Files that other users may read come first, in one message with the command that corrects them. */
-  mistakes(): readonly string[] {
+  problems(): readonly string[] {
     const open = this.#openToOthers;
-    if (open.length === 0) return this.#mistakes;
-    return [`${open.join(', ')} may be read by others; run: chmod 600 ${open.join(' ')}`, ...this.#mistakes];
+    if (open.length === 0) return this.#problems;
+    return [`${open.join(', ')} may be read by others; run: chmod 600 ${open.join(' ')}`, ...this.#problems];
   }
 
-  add(mistake: string): void {
-    this.#mistakes.push(mistake);
+  add(message: string): void {
+    this.#problems.push(message);
   }
 
   /** Reads a text file that the configuration names. If it is unreadable, records the error and returns an empty text. */

@@ -18,7 +18,7 @@ export const MEMBERS_FILE_NAME = 'members.json';
 type Members = NodeConfig['members'];
 
 const members = z.array(z.strictObject({ id: z.string(), url: z.string() })).max(LIMITS.maxNodes);
-/** members.json: the current `members`, and as `configured` those of node.json at the time of writing. */
+/** members.json. `members` are the current members; `configured` is what node.json listed at the time. */
 const MembersFile = z.strictObject({ members, configured: members });
 export type MembersFileContents = z.infer<typeof MembersFile>;
 

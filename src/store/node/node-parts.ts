@@ -458,7 +458,7 @@ export class NodeParts {
         this.#reporter.onEvent(event);
         if (event.type === 'role' && event.role === 'leader') this.#reportServing();
       },
-      onTrouble: (error) => this.#reporter.onSnapshotFailed(error),
+      onSnapshotError: (error) => this.#reporter.onSnapshotFailed(error),
       onHistoryLost: (error) => this.#reporter.onHistoryLost(error),
       halted: this.#opened.ownDisk.halt,
       onHalt: (halt) => {

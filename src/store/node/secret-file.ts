@@ -12,7 +12,7 @@ export interface CheckedSecretFile {
 
 const READABLE_BY_OTHERS = 0o007;
 const OPEN_TO_GROUP = 0o070;
-const ROOT = 0;
+const ROOT_UID = 0;
 
 /**
  * Reads a file with a token or a private key. `problem` is `open-to-others` if all users can read the file; otherwise it is a
@@ -30,7 +30,7 @@ export function readSecretFile(path: string): CheckedSecretFile {
     const { mode, uid } = fstatSync(descriptor);
     const self = process.getuid?.() ?? uid;
     if ((mode & READABLE_BY_OTHERS) !== 0) return refused('open-to-others');
-    if (uid !== self && uid !== ROOT) return refused(`${path} belongs to another user`);
+    if (uid !== self && uid !== ROOT_UID) return refused(`${path} belongs to another user`);
     const text = editedText(readFileSync(descriptor)).trim();
     const isLink = lstatSync(path).isSymbolicLink();
     const traits = [...(isLink ? ['is a link'] : []), ...((mode & OPEN_TO_GROUP) === 0 ? [] : ['is open to its group'])];

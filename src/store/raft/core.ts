@@ -143,7 +143,7 @@ export class RaftCore {
         this.#state.hellos.onPeerOpened(input.peer);
         break;
       case 'peer-members':
-        this.#state.toldLists.set(input.peer, input.list);
+        this.#state.peerLists.set(input.peer, input.list);
         if (input.list === null) this.#state.hellos.onSilentMember(input.peer);
         this.#role.tick();
         break;
@@ -249,7 +249,8 @@ export class RaftCore {
     this.#advanceTo(now);
     const role = this.#role;
     const mayAnswer =
-      role instanceof RaftLeaderRoleHandler || (path === 'here' && role instanceof RaftFollowerRoleHandler && role.mayAskLeader);
+      role instanceof RaftLeaderRoleHandler ||
+      (path === 'here' && role instanceof RaftFollowerRoleHandler && role.canForwardReads);
     if (!mayAnswer) return { ok: false, leader: this.#state.leaderHint };
     this.#lastTicket += 1;
     if (path === 'lease' && role instanceof RaftLeaderRoleHandler && role.holdsLease) role.grantByLease(this.#lastTicket);

@@ -134,11 +134,11 @@ export class RaftDiskDurabilityTracker {
    * This holds even if an entry with the same index and term comes back later: on disk, another one may precede it.
    */
   truncate(from: LogIndex): void {
-    const kept = logIndexBefore(from);
-    if (this.#durableIndex > kept) this.#durableIndex = kept;
-    if (this.#handedIndex > kept) this.#handedIndex = kept;
-    for (const each of this.#outstanding) if (each.through > kept) each.through = kept;
-    if (kept > this.#durableIndex) return;
+    const lastValid = logIndexBefore(from);
+    if (this.#durableIndex > lastValid) this.#durableIndex = lastValid;
+    if (this.#handedIndex > lastValid) this.#handedIndex = lastValid;
+    for (const each of this.#outstanding) if (each.through > lastValid) each.through = lastValid;
+    if (lastValid > this.#durableIndex) return;
     this.#lacksRoomSince = null;
     this.#holdsBack = false;
   }

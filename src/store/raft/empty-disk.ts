@@ -110,7 +110,7 @@ export class EmptyDiskVoteRecovery {
     if (repairFrom === null) return;
     if (state.term < repairFrom) state.adoptTerm(repairFrom);
     for (const { from, term } of hellos.answers) if (term < repairFrom) state.sendTerm(from);
-    hellos.askAgain();
+    hellos.requestAgain();
   }
 
   /** Explains in a sentence why the node does not take part in the cluster yet; null if it does. */
@@ -124,7 +124,7 @@ export class EmptyDiskVoteRecovery {
     }
     const silent = this.#silent(configuration);
     if (silent.length > 0) return `${id} has an empty disk and waits for ${silent.join(', ')} to answer`;
-    if (this.#withoutEntries !== null || meetsEveryMajority(configuration, this.#whole))
+    if (this.#withoutEntries !== null || meetsEveryMajority(configuration, this.#intact))
       return `${id} has an empty disk and asks the others once more`;
     const members = listMemberIds(configuration);
     const empty = members.filter((member) => member === id || hellos.of(member)?.disk === 'empty');
@@ -157,7 +157,7 @@ export class EmptyDiskVoteRecovery {
     if (hellos.answers.length > 0 && this.#silent(configuration).length === 0) {
       const highest = Math.max(...hellos.answers.map(({ term }) => term));
       if (this.#hasSeenNoEntries && highest <= origin.term) this.#isConfirmed = true;
-      else if (this.#hasSeenNoEntries || (this.#withoutEntries === null && meetsEveryMajority(configuration, this.#whole)))
+      else if (this.#hasSeenNoEntries || (this.#withoutEntries === null && meetsEveryMajority(configuration, this.#intact)))
         this.#repair(highest);
     }
     if (this.#isConfirmed) timer.restart(now);
@@ -171,8 +171,8 @@ export class EmptyDiskVoteRecovery {
   /** The nodes that may count a promise of the former disk, and have not answered. */
   #silent(configuration: MembershipConfiguration): readonly NodeId[] {
     const { hellos, id } = this.#state;
-    const asked = [...listMemberIds(configuration), ...listLeaving(configuration, hellos.answers)];
-    return asked.filter((member) => member !== id && hellos.of(member) === null);
+    const recipients = [...listMemberIds(configuration), ...listLeaving(configuration, hellos.answers)];
+    return recipients.filter((member) => member !== id && hellos.of(member) === null);
   }
 
   /** If the most up-to-date log has no configuration, the members are those that the node was started with. */
@@ -181,7 +181,7 @@ export class EmptyDiskVoteRecovery {
     return newestConfiguration(answers) ?? membership.at(commitIndex).configuration;
   }
 
-  get #whole(): readonly MemberHello[] {
+  get #intact(): readonly MemberHello[] {
     return this.#state.hellos.answers.filter(({ disk }) => disk === 'whole');
   }
 
@@ -203,7 +203,7 @@ export class EmptyDiskVoteRecovery {
     const contacts = ids.length === 0 ? NO_CONTACTS : { ids, addresses };
     if (JSON.stringify(contacts) === JSON.stringify(this.#contacts)) return;
     this.#contacts = contacts;
-    hellos.askSoon();
+    hellos.requestSoon();
   }
 
   /**
@@ -224,7 +224,7 @@ export class EmptyDiskVoteRecovery {
       .toSorted()
       .join();
     if (processes === this.#withoutEntries) this.#hasSeenNoEntries = true;
-    else hellos.askAgain();
+    else hellos.requestAgain();
     this.#withoutEntries = processes;
   }
 

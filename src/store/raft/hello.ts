@@ -13,7 +13,7 @@ import type { RaftCoreOptions } from './options.ts';
 import type { RaftOutputBuffer } from './outbox.ts';
 
 /** Factor by which the interval between repeated hellos to other members grows. */
-const BACKOFF = 2;
+const BACKOFF_FACTOR = 2;
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
 export interface RaftHelloSenderState {
@@ -134,15 +134,15 @@ export class MemberHelloExchange {
   tick(): void {
     const { electionMs, emptyDisk, now } = this.#state;
     if (now < this.#nextAt) return;
-    const asked = emptyDisk.hasQuestions ? this.#others : this.#unanswered;
+    const recipients = emptyDisk.hasQuestions ? this.#others : this.#unanswered;
     if (emptyDisk.hasQuestions && this.isRoundComplete) this.#round += 1;
-    for (const member of asked) this.#send(member, true);
-    this.#nextAt = asked.length === 0 ? NEVER : asMillis(now + this.#waitMs);
-    this.#waitMs = Math.min(2 * electionMs, BACKOFF * this.#waitMs);
+    for (const member of recipients) this.#send(member, true);
+    this.#nextAt = recipients.length === 0 ? NEVER : asMillis(now + this.#waitMs);
+    this.#waitMs = Math.min(2 * electionMs, BACKOFF_FACTOR * this.#waitMs);
   }
 
   /** Starts a new hello round: asks all other members again, even those that have answered. */
-  askAgain(): void {
+  requestAgain(): void {
     this.#round += 1;
     for (const member of this.#others) this.#send(member);
   }
@@ -152,11 +152,11 @@ export class MemberHelloExchange {
     const { members } = this.#state.membership;
     if (members === this.#members) return;
     this.#members = members;
-    this.askSoon();
+    this.requestSoon();
   }
 
   /** Asks the nodes that have not answered at the next tick. */
-  askSoon(): void {
+  requestSoon(): void {
     if (this.#incarnation === null || this.isRoundComplete) return;
     this.#waitMs = this.#state.heartbeatMs;
     this.#nextAt = this.#state.now;

@@ -46,7 +46,7 @@ export class RaftState {
   readonly outbox = new RaftOutputBuffer();
   readonly hellos: MemberHelloExchange;
   readonly emptyDisk: EmptyDiskVoteRecovery;
-  readonly toldLists: PeerVoterLists;
+  readonly peerLists: PeerVoterLists;
   readonly become: RaftRoleTransitionCallbacks;
 
   now: Millis;
@@ -98,7 +98,7 @@ export class RaftState {
     this.become = become;
     this.now = now;
     this.hellos = new MemberHelloExchange(this, options);
-    this.toldLists = new PeerVoterLists(options.id);
+    this.peerLists = new PeerVoterLists(options.id);
     this.#term = hardState.term;
     this.#votedFor = hardState.votedFor;
     this.#commitIndex = asLogIndex(Math.max(options.commitHint, last.index));
@@ -244,7 +244,7 @@ export class RaftState {
   get memberList(): VoterList {
     const own = this.membership.committedList(this.#commitIndex);
     if (this.emptyDisk.contacts.ids.length === 0) return own;
-    return this.toldLists.newest(
+    return this.peerLists.newest(
       own,
       this.hellos.answers.map(({ from }) => from),
     );
@@ -255,7 +255,7 @@ export class RaftState {
    * in elections.
    */
   get hasRival(): boolean {
-    return this.toldLists.hasRival(this.memberList);
+    return this.peerLists.hasRival(this.memberList);
   }
 
   get hasEntries(): boolean {

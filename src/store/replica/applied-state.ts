@@ -78,7 +78,7 @@ export class ReplicaAppliedState {
     this.progress.applied(this.#index);
   }
 
-  /** Replaces this replica's whole state at once by that of a snapshot, so that no reader sees parts of both. */
+  /** Replaces this replica's whole state at once with a snapshot, so that no reader sees parts of both. */
   install({ last }: StoredSnapshot, machine: KvStateMachine): void {
     assert(last.index > this.#index, 'a state never goes back in time', () => [this.#index, last]);
     this.#machine = this.#withHistory(machine);

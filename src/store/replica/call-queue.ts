@@ -1,6 +1,4 @@
-/**
- * Client writes and reads that arrived since the replica's last turn. The next turn passes them to the Raft core as one batch.
- */
+/** Queues client writes and reads until the replica's next turn, which passes them to the Raft core as one batch. */
 import type { Millis } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';

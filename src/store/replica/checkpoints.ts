@@ -10,18 +10,19 @@ export interface StateHashCheckpoint {
 
 /** Each member keeps a hash at this interval, so that members with different applied indexes can be compared. */
 export const STATE_HASH_INTERVAL_ENTRIES = 256;
-const KEPT = 8;
+const MAX_HASHES = 8;
 
 export class StateHashCheckpoints {
-  #kept: readonly StateHashCheckpoint[] = [];
+  #recent: readonly StateHashCheckpoint[] = [];
 
   /** Called after the entry at `index` was applied. Keeps a hash of the state at each multiple of STATE_HASH_INTERVAL_ENTRIES. */
   applied(index: LogIndex, hash: () => number): void {
-    if (index % STATE_HASH_INTERVAL_ENTRIES === 0) this.#kept = [...this.#kept.slice(1 - KEPT), { index, hash: hash() }];
+    if (index % STATE_HASH_INTERVAL_ENTRIES === 0)
+      this.#recent = [...this.#recent.slice(1 - MAX_HASHES), { index, hash: hash() }];
   }
 
-  /** Returns the kept state hashes and that of the current state, ascending by index. */
+  /** Returns the recent state hashes and the current one, ascending by index. */
   upTo(index: LogIndex, hash: number): readonly StateHashCheckpoint[] {
-    return this.#kept.at(-1)?.index === index ? this.#kept : [...this.#kept, { index, hash }];
+    return this.#recent.at(-1)?.index === index ? this.#recent : [...this.#recent, { index, hash }];
   }
 }

@@ -35,7 +35,7 @@ export function describeStateDivergence(id: string, { index, from, stopped }: St
 }
 
 /** Number of state hashes that are kept for each node, to compare them: about a minute of steady writes. */
-const KEPT = 64;
+const MAX_HASHES = 64;
 const SECOND_MS = 1_000;
 /**
  * Replicas compare their states at each multiple of this log index, besides once a second of log time: after a leader whose clock
@@ -53,7 +53,7 @@ export class ReplicaStateComparison {
   #due: StateHashReport | null = null;
   #difference: StateHashReport | null = null;
 
-  /** Called after a snapshot was installed. The next comparison follows from `time`, that of its last entry. */
+  /** Called after a snapshot was installed. The `time` of its last entry determines the next comparison. */
   restored(time: WallClockTime): void {
     this.#nextSecondAt = nextSecond(time);
   }
@@ -155,10 +155,10 @@ function put(reports: Map<LogIndex, StateHashReport>, report: StateHashReport): 
   dropOldest(reports);
 }
 
-function dropOldest(kept: Map<LogIndex, unknown> | Set<LogIndex>): void {
-  if (kept.size <= KEPT) return;
-  for (const index of kept.keys()) {
-    kept.delete(index);
+function dropOldest(byIndex: Map<LogIndex, unknown> | Set<LogIndex>): void {
+  if (byIndex.size <= MAX_HASHES) return;
+  for (const index of byIndex.keys()) {
+    byIndex.delete(index);
     return;
   }
 }

@@ -1,4 +1,4 @@
-/** The features that a replica reports to the other members: those of Raft, and those that the core knows nothing of. */
+/** The features that a replica reports to the other members, including ones that the Raft core does not know. */
 import { SUPPORTED_RAFT_FEATURES } from '../raft/members/features.ts';
 
 /** A snapshot is sent together with its history. */

@@ -22,7 +22,7 @@ export interface QueuedChange {
 
 interface ProposedChange extends QueuedChange {
   readonly at: LogEntryId;
-  /** The joint configuration once it is committed, else null. Any leader then completes the change. */
+  /** The joint configuration, or null until it is committed. Any leader then completes the change. */
   committed: MembershipConfiguration | null;
 }
 

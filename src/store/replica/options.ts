@@ -55,7 +55,7 @@ export interface ReplicaOptions extends CoreOptions {
   readonly onHalt?: (halt: Halt) => void;
   readonly onEvent: (event: RaftEvent) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
-  readonly onTrouble?: (error: Error) => void;
+  readonly onSnapshotError?: (error: Error) => void;
   /** Called when a snapshot is used without its history, because that could not be stored or read. */
   readonly onHistoryLost?: (error: Error) => void;
   /** Called when the disk fails or a Raft invariant is violated. The process must exit. */

@@ -92,7 +92,7 @@ export class KvReplica {
       sendsHistory: () => this.#allSupport(HISTORY_FEATURE),
       send: (message) => transport.send(message),
       accept,
-      onTrouble: options.onTrouble ?? (() => {}),
+      onSnapshotError: options.onSnapshotError ?? (() => {}),
       onHistoryLost: options.onHistoryLost ?? (() => {}),
     });
     this.states = new StateHashExchange(options, this, this.#core, () => {

@@ -78,7 +78,7 @@ export interface SnapshotManagerOptions {
   readonly send: (message: RaftMessage) => void;
   readonly accept: (input: RaftCoreInput) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
-  readonly onTrouble: (error: Error) => void;
+  readonly onSnapshotError: (error: Error) => void;
   readonly onHistoryLost: (error: Error) => void;
 }
 
@@ -119,7 +119,7 @@ export class SnapshotManager {
 
   /** Takes a snapshot of this member's state if one is due. It contains only entries that are durable on this member's disk. */
   consider(machine: KvStateMachine, appliedIndex: LogIndex): void {
-    const { isBusy, log, onTrouble, store } = this.#options;
+    const { isBusy, log, onSnapshotError, store } = this.#options;
     this.#forget(log.commitIndex);
     if (this.#taking !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
     if (isBusy() && !this.#isDue(appliedIndex, BUSY_FACTOR)) return;
@@ -133,7 +133,7 @@ export class SnapshotManager {
       this.#taking = null;
       cut[Symbol.dispose]();
       if (this.#stopped) return;
-      if (error !== null) onTrouble(error);
+      if (error !== null) onSnapshotError(error);
       else if (snapshot !== null) this.#taken(snapshot, bytesBefore);
     });
     this.#isRequested = false;
@@ -158,13 +158,13 @@ export class SnapshotManager {
     const piece = this.#toSend[0];
     if (piece === undefined) return;
     const { to, term, snapshot, offset, count } = piece;
-    const { accept, id: from, onTrouble, send, store } = this.#options;
+    const { accept, id: from, onSnapshotError, send, store } = this.#options;
     store.read(snapshot, offset, count, (error, bytes) => {
       if (this.#stopped) return;
       if (error === null && bytes.length === count) {
         send({ type: 'install-snapshot', from, to, term, snapshot, offset, data: bytes.toString('base64') });
       } else {
-        onTrouble(error ?? new Error(`a snapshot ends before byte ${offset + count}`));
+        onSnapshotError(error ?? new Error(`a snapshot ends before byte ${offset + count}`));
         accept({ type: 'snapshot-unreadable', to, last: snapshot.last });
       }
       this.#toSend.shift();
@@ -174,10 +174,10 @@ export class SnapshotManager {
 
   /** Stores a piece and acknowledges its bytes. The Raft core itself reports an installed snapshot to the leader. */
   receivePiece({ from: to, term, snapshot, offset, data }: InstallSnapshot): void {
-    const { accept, id: from, onTrouble, send, store } = this.#options;
+    const { accept, id: from, onSnapshotError, send, store } = this.#options;
     store.receive({ snapshot, offset, data: Buffer.from(data, 'base64') }, (error, received) => {
       if (this.#stopped) return;
-      if (error !== null) return onTrouble(error);
+      if (error !== null) return onSnapshotError(error);
       const { loaded, next } = received;
       if (loaded === null) {
         send({ type: 'install-snapshot-reply', from, to, term, last: snapshot.last, next });
@@ -236,11 +236,11 @@ export class SnapshotManager {
   }
 
   #retire(): void {
-    const { logStore, onTrouble, store } = this.#options;
+    const { logStore, onSnapshotError, store } = this.#options;
     store.retire((error, upTo) => {
-      if (error !== null) return onTrouble(error);
+      if (error !== null) return onSnapshotError(error);
       logStore.compact(upTo, (failed) => {
-        if (failed !== null) onTrouble(failed);
+        if (failed !== null) onSnapshotError(failed);
       });
     });
   }

@@ -19,7 +19,7 @@ import type { CancelFunction } from './ports.ts';
 /** After this long without a new entry, a member reports its hash once, so that all compare the same state. */
 const QUIET_MS = asMillis(500);
 /** Interval in milliseconds at which the members are asked again about an unresolved difference between their states. */
-const ASK_AGAIN_MS = asMillis(5_000);
+const RETRY_MS = asMillis(5_000);
 
 type Options = Pick<ReplicaOptions, 'id' | 'clock' | 'transport' | 'divergence' | 'onDivergence'>;
 
@@ -41,7 +41,7 @@ export class StateHashExchange {
   /** Applied index for which this member last reported the hash of its unchanged state, so that it is reported once. */
   #reportedAt = -1;
   /** Index of the newest difference between states about which this member has asked the others. */
-  #askedAt = -1;
+  #requestedAt = -1;
   /** True while the other members may still answer about a difference between states. */
   #isOpen = false;
   #cancelPoll: CancelFunction | null = null;
@@ -66,7 +66,7 @@ export class StateHashExchange {
     return this.#divergence?.stopped === true;
   }
 
-  /** Begins to compare states. `time` is that of the last entry in the recovered state; null for an empty one. */
+  /** Begins to compare states. `time` comes from the last recovered entry, and is null for an empty state. */
   begin(time: WallClockTime | null): void {
     if (time !== null) this.restored(time);
     if (this.isStopped) this.#onStopped();
@@ -78,7 +78,7 @@ export class StateHashExchange {
     this.#comparison.applied(entry, hash);
   }
 
-  /** Called when a snapshot has replaced this member's state. `time` is that of the state's last entry. */
+  /** Called when a snapshot has replaced this member's state. `time` comes from the state's last entry. */
   restored(time: WallClockTime): void {
     this.#comparison.restored(time);
   }
@@ -128,8 +128,8 @@ export class StateHashExchange {
   #considerDifference(): void {
     const own = this.#comparison.takeDifference();
     if (own === null) return;
-    if (own.index !== this.#askedAt) this.#broadcast(own, true);
-    this.#askedAt = own.index;
+    if (own.index !== this.#requestedAt) this.#broadcast(own, true);
+    this.#requestedAt = own.index;
     if (!this.#isOpen && this.#divergence === null) {
       this.#isOpen = true;
       this.#cancelPoll?.();
@@ -175,7 +175,7 @@ export class StateHashExchange {
       this.#broadcast(present, isInDoubt);
       this.#considerDifference();
     }
-    if (isInDoubt) this.#checkLater(ASK_AGAIN_MS);
+    if (isInDoubt) this.#checkLater(RETRY_MS);
   }
 
   #broadcast(report: StateHashReport, asks: boolean): void {

@@ -47,7 +47,6 @@ export interface LimitUsage {
   readonly hasRefusedLately: boolean;
 }
 
-/** The port for etcd's API. */
 export interface EtcdApiStatus {
   readonly url: string;
   readonly connections: number;

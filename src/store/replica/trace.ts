@@ -31,7 +31,7 @@ export interface TracedMessage {
   readonly kind: string;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** By their names on the wire, which are those of the Raft paper's figure 2. */
+  /** Keyed by their names on the wire, which follow figure 2 of the Raft paper. */
   readonly fields: Readonly<Record<string, number | boolean | string | null>>;
   /** Only a simulated network numbers its messages. */
   readonly id?: number | undefined;

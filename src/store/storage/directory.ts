@@ -29,8 +29,8 @@ export interface DirectoryContents {
   readonly snapshots: SnapshotSearchResult;
 }
 
-/** With `skipsOld`, only the headers are read of the log segments whose entries the newest snapshot replaces. */
-export function* readDirectory(context: DirectoryContext, skipsOld: boolean): Procedure<DirectoryContents> {
+/** With `skipCompacted`, reads only the headers of the log segments whose entries the newest snapshot replaces. */
+export function* readDirectory(context: DirectoryContext, { skipCompacted = false } = {}): Procedure<DirectoryContents> {
   const { disk, dir, walDir } = context;
   const [inDir = [], inWal = []] = yield* waitForAll<string, readonly string[]>([dir, walDir], (path, done) =>
     disk.list(path, done),
@@ -44,7 +44,7 @@ export function* readDirectory(context: DirectoryContext, skipsOld: boolean): Pr
     inDir.includes(name) ? disk.read(`${dir}/${name}`, done) : done(null, EMPTY),
   );
   const snapshots = yield* loadNewestSnapshot(context);
-  const covered = skipsOld ? (snapshots.newest?.snapshot.last.index ?? 0) : 0;
+  const covered = skipCompacted ? (snapshots.newest?.snapshot.last.index ?? 0) : 0;
   const numbers = inWal.map(parseLogSegmentNumber).filter((number) => number !== null);
   const { segments, skipped } = yield* readLogSegments(context, numbers, covered);
   const bytes = segments.reduce((sum, segment) => sum + segment.bytes.length, 0);

@@ -40,7 +40,7 @@ export interface DataDirectoryInspection {
   readonly last: LogEntryId;
   /** Lower bound of the node's commit index, which is not stored exactly. */
   readonly commitIndex: LogIndex;
-  /** The newest in the log or a snapshot; null if neither has one: the node then takes that of its node.json. */
+  /** The newest in the log or a snapshot; null if neither has one: the node then uses its node.json. */
   readonly configuration: MembershipConfiguration | null;
   /** Size in bytes of an unfinished last write to the log. Its entries were never acknowledged. */
   readonly tornBytes: number;
@@ -57,7 +57,7 @@ export function inspectDataDirectory(disk: Disk, dir: string, done: ErrorFirstRe
 function* inspect(disk: Disk, dir: string): Procedure<DataDirectoryInspection> {
   const owner = yield* findOwner(disk, dir);
   const context = createContext(disk, dir, owner, { limits: { segmentBytes: 0 }, tailEntries: Number.MAX_SAFE_INTEGER });
-  const found = yield* readDirectory(context, false);
+  const found = yield* readDirectory(context);
   const plan = planStorageRecovery(context, found, { alone: true, acceptLoss: true });
   if (plan instanceof StorageError) throw plan;
   return summarize(context, found, plan, yield* checkOlderSnapshots(context, found));

@@ -110,8 +110,8 @@ function makeDir(path: string, done: ErrorFirstCallback): void {
   fs.mkdir(path, { recursive: true, mode: DIR_MODE }, (error, first) => {
     if (error !== null) return done(error);
     // Absolute path of the directory. Its parents are synced even if it existed, since its name may not be durable after a crash.
-    const whole = resolve(path);
-    syncParents(whole, resolve(first ?? whole), done);
+    const absolute = resolve(path);
+    syncParents(absolute, resolve(first ?? absolute), done);
   });
 }
 

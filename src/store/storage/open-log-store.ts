@@ -66,7 +66,7 @@ export function openRaftLogStore(options: RaftLogStoreOptions, done: ErrorFirstR
 function* open(context: DirectoryContext, policy: LogDamagePolicy): Procedure<OpenedRaftLogStore> {
   const { disk, dir, walDir, snapDir } = context;
   yield* waitForAll([dir, walDir, snapDir], (path, done) => disk.makeDir(path, done));
-  let found = yield* readDirectory(context, true);
+  let found = yield* readDirectory(context, { skipCompacted: true });
   if (found.segments.length === 0 && isNewDataDirectory(context, found)) {
     yield* createDirectory(context);
     return yield* reopen(context, policy);
@@ -75,11 +75,11 @@ function* open(context: DirectoryContext, policy: LogDamagePolicy): Procedure<Op
   const isIntact = !(plan instanceof StorageError) && plan.damage === null && !plan.resetsLog;
   if (!isIntact && found.skipped.length > 0) {
     // A repair needs all segments.
-    found = yield* readDirectory(context, false);
+    found = yield* readDirectory(context);
     plan = planStorageRecovery(context, found, policy);
   }
   if (plan instanceof StorageError) throw plan;
-  if (plan.damage === null) return yield* openIntact(context, found.snapshots, plan);
+  if (plan.damage === null) return yield* cleanUpAndOpen(context, found.snapshots, plan);
 
   yield* repairDirectory(context, plan);
   const opened = yield* reopen(context, policy);
@@ -93,15 +93,15 @@ function* open(context: DirectoryContext, policy: LogDamagePolicy): Procedure<Op
 
 /** Opens a directory that was just created or repaired, with all checks. */
 function* reopen(context: DirectoryContext, policy: LogDamagePolicy): Procedure<OpenedRaftLogStore> {
-  const found = yield* readDirectory(context, false);
+  const found = yield* readDirectory(context);
   const plan = planStorageRecovery(context, found, policy);
   if (plan instanceof StorageError) throw plan;
   if (plan.damage !== null) throw plan.damage;
-  return yield* openIntact(context, found.snapshots, plan);
+  return yield* cleanUpAndOpen(context, found.snapshots, plan);
 }
 
-/** Cleans up after a crash, and opens the files for writing. */
-function* openIntact(
+/** Repairs what a crash can leave behind, such as a torn write, and opens the files for writing. */
+function* cleanUpAndOpen(
   context: DirectoryContext,
   found: SnapshotSearchResult,
   plan: StorageRecoveryPlan,

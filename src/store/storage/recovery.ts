@@ -26,7 +26,7 @@ type Copies = readonly (HardStateCopy | null)[];
 type Segments = DirectoryContents['segments'];
 
 export interface LogDamagePolicy {
-  /** Whether this node is the only voter. No other has the lost entries, so a damaged log needs `acceptLoss`. */
+  /** Whether this node is the only voter. No other node has the lost entries, so a damaged log needs `acceptLoss`. */
   readonly alone: boolean;
   /** Whether an operator accepts that log entries are lost: the rest of the log then counts as complete. */
   readonly acceptLoss: boolean;
@@ -57,18 +57,17 @@ export interface StorageRecoveryPlan {
   readonly repairCopies: boolean;
   readonly repairMark: boolean;
   readonly scanned: RaftLogScanResult;
-  /** The highest log index in each log segment. */
   readonly extents: readonly LogSegmentHighestIndex[];
-  /** The newest valid snapshot; null if there is none. */
+  /** The newest valid snapshot. */
   readonly snapshot: StoredSnapshot | null;
   /** True if the log ends before the snapshot or differs from it. The log must then restart after the snapshot. */
   readonly resetsLog: boolean;
   /** Log segments whose entries a snapshot has replaced, so that they can be deleted. */
-  readonly staleSegments: DirectoryContents['segments'];
+  readonly staleSegments: Segments;
   /** The log segment in which the log ends; null if no segment is left. */
-  readonly lastSegment: DirectoryContents['segments'][number] | null;
+  readonly lastSegment: Segments[number] | null;
   /** Log segments after the damage, which are no longer part of the log. */
-  readonly lostSegments: DirectoryContents['segments'];
+  readonly lostSegments: Segments;
   readonly damage: StorageError | null;
 }
 
@@ -79,33 +78,38 @@ export function planStorageRecovery(
 ): StorageRecoveryPlan | StorageError {
   const copies = decodeCopies(context, found.copies);
   if (copies instanceof StorageError) return copies;
-  const mark = decodeDurableMark(found.mark, context.identity);
+  // Only a single voter can continue without its term and vote, and only if the operator accepts the loss.
+  const mayLoseVote = policy.alone && policy.acceptLoss;
   const vote = chooseNewestHardState(copies, `${context.dir}/${HARD_STATE_FILE_NAMES[0]}`);
-  const acceptsLoss = policy.alone && policy.acceptLoss;
-  if (vote instanceof StorageError && !acceptsLoss) return vote;
-  const selected = vote instanceof StorageError ? LOST_VOTE : vote;
-  const durableBatch = Math.max(mark ?? 0, selected.copy.durableBatch);
+  if (vote instanceof StorageError && !mayLoseVote) return vote;
+  const { copy: stored, repair: hasBadCopy } = vote instanceof StorageError ? LOST_VOTE : vote;
+
+  // Read the log. Knowing which batches were durable tells damage from a torn write.
+  const mark = decodeDurableMark(found.mark, context.identity);
+  const evidence = { durableBatch: Math.max(mark ?? 0, stored.durableBatch), complete: mark !== null };
   const snapshot = found.snapshots.newest?.snapshot ?? null;
-  const run = connectedRun(found.segments, context.identity, snapshot);
-  const scanned = withoutGap(context, found, scanFound(context, run, { durableBatch, complete: mark !== null }, snapshot));
+  const needed = selectSegments(found.segments, context.identity, snapshot);
+  const scanned = rejectGap(context, found, scanLog(context, needed, evidence, snapshot));
   if (scanned instanceof StorageError) return scanned;
-  const inLog = scanned.damage === null ? lastScannedLogEntryId(scanned).term : highestTermInLogSegments(found.segments);
-  const highest = Math.max(inLog, snapshot?.last.term ?? 0);
-  if (highest > selected.copy.hardState.term && !acceptsLoss) return lostVoteError(context, highest, selected.copy.hardState);
+
+  // An entry of a later term than the stored one shows that a vote was lost.
+  const logTerm = scanned.damage === null ? lastScannedLogEntryId(scanned).term : highestTermInLogSegments(found.segments);
+  const highestTerm = Math.max(logTerm, snapshot?.last.term ?? 0);
+  if (highestTerm > stored.hardState.term && !mayLoseVote) return lostVoteError(context, highestTerm, stored.hardState);
   const damage = scanned.damage ?? (vote instanceof StorageError ? vote : null);
   if (damage !== null && policy.alone && !policy.acceptLoss) return damage;
-  const hardState = nextState(selected.copy.hardState, { damaged: damage !== null, highest, policy });
-  const changed = hardState !== selected.copy.hardState;
-  const newest = changed ? { sequence: selected.copy.sequence + 1, hardState, durableBatch: scanned.lastBatch } : selected.copy;
+
+  const hardState = startingState(stored.hardState, { damaged: damage !== null, highest: highestTerm, policy });
+  const isChanged = hardState !== stored.hardState;
   return {
-    newest,
-    repairCopies: selected.repair || changed,
+    newest: isChanged ? { sequence: stored.sequence + 1, hardState, durableBatch: scanned.lastBatch } : stored,
+    repairCopies: hasBadCopy || isChanged,
     repairMark: mark === null || damage !== null,
     scanned,
     extents: [...found.skipped, ...scanned.extents],
     snapshot,
-    resetsLog: snapshot !== null && !holdsEndOf(snapshot, scanned),
-    staleSegments: scanned.damage === null ? found.segments.filter((segment) => !run.includes(segment)) : [],
+    resetsLog: snapshot !== null && !hasLastEntryOf(snapshot, scanned),
+    staleSegments: scanned.damage === null ? found.segments.filter((segment) => !needed.includes(segment)) : [],
     lastSegment: found.segments.find(({ segment }) => segment === scanned.segment) ?? null,
     lostSegments: scanned.damage === null ? [] : found.segments.filter(({ segment }) => segment > scanned.segment),
     damage,
@@ -123,7 +127,7 @@ const LOST_VOTE: ChosenHardStateCopy = {
  * Selects the log segments to read. If the newest snapshot reaches the last unbroken run of segments, only that run is read:
  * older segments were being removed when the node stopped. Otherwise all segments are read, which shows where the gap is.
  */
-function connectedRun(segments: Segments, identity: StorageOwner, snapshot: StoredSnapshot | null): Segments {
+function selectSegments(segments: Segments, identity: StorageOwner, snapshot: StoredSnapshot | null): Segments {
   let first = Math.max(0, segments.length - 1);
   while (first > 0 && segments[first - 1]?.segment === (segments[first]?.segment ?? 0) - 1) first -= 1;
   const head = segments[first];
@@ -134,7 +138,7 @@ function connectedRun(segments: Segments, identity: StorageOwner, snapshot: Stor
 }
 
 /** Rejects a log that begins after the end of the newest snapshot: the entries in between are missing (redisraft#43). */
-function withoutGap(
+function rejectGap(
   { walDir }: DirectoryContext,
   { snapshots, segments }: DirectoryContents,
   scanned: RaftLogScanResult | StorageError,
@@ -148,13 +152,13 @@ function withoutGap(
 }
 
 /** Only if the log has the snapshot's last entry do its later entries belong to the same log (openraft#559). */
-function holdsEndOf({ last }: StoredSnapshot, { entries, offset }: RaftLogScanResult): boolean {
+function hasLastEntryOf({ last }: StoredSnapshot, { entries, offset }: RaftLogScanResult): boolean {
   if (last.index === offset.index) return last.term === offset.term;
   const position = last.index - offset.index - 1;
   return position >= 0 && position < entries.length && entries.packed.termAt(position) === last.term;
 }
 
-function scanFound(
+function scanLog(
   { identity, tailEntries, walDir }: DirectoryContext,
   segments: Segments,
   known: DurableBatchEvidence,
@@ -174,7 +178,7 @@ function scanFound(
  * an older term then steps down, and with it its record of what this node had stored before the loss; responses of the old term
  * that are still in transit do not count.
  */
-function nextState(
+function startingState(
   found: HardState,
   known: { readonly damaged: boolean; readonly highest: number; readonly policy: LogDamagePolicy },
 ): HardState {

@@ -55,7 +55,7 @@ interface EncodedBatch {
   readonly text: string;
 }
 
-/** A leader fills the window of one follower before that of the next, which takes this many batches of large entries. */
+/** A leader fills one follower's window before the next. A window holds this many batches of large entries. */
 const CACHED_BATCHES = LIMITS.inflightBytes / LIMITS.appendBytes;
 const recent: EncodedBatch[] = [];
 

@@ -12,7 +12,7 @@ import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { Timeline } from '../../../src/lab/debug/timeline.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { ConsoleBench, has, StandingClock } from '../../support/console-bench.ts';
 import { expectGolden } from '../../support/golden.ts';
 
@@ -22,7 +22,7 @@ const golden = (text: string, name: string): void =>
 
 async function open(cluster: string | Timeline, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
   const session = new DebugSession(typeof cluster === 'string' ? await Timeline.open(`cluster ${cluster}`) : cluster);
-  const clockwork = Object.assign(new StandingClock(), { wall: () => session.timeline.run.world.now });
+  const clockwork = Object.assign(new StandingClock(), { wall: () => session.timeline.run.env.now });
   const bench = new ConsoleBench(new DebugDriver(session), columns, rows, { timers: clockwork, ...options });
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
   onTestFinished(async ({ task }) => {
@@ -70,7 +70,7 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
       const script = parseScenarioScript(file, readFileSync(file, 'utf8'));
       const { failure, outputs } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape));
       expect(failure).toBeNull();
-      expect(outputs.at(-1)).toEqual([session.timeline.run.world.hash()]);
+      expect(outputs.at(-1)).toEqual([session.timeline.run.env.hash()]);
     },
   };
 }

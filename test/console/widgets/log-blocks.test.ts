@@ -35,7 +35,7 @@ it('never puts the command of one entry on another with the same index', () => {
 });
 
 it('draws a long log as one block for each term, and names a conflict with committed entries', () => {
-  const rows = draw(partitionedUnderLoad(), MAJORITY_TERMS, { slack: 25 }).rows.map(show);
+  const rows = draw(partitionedUnderLoad(), MAJORITY_TERMS, { normalLag: 25 }).rows.map(show);
   expect(rows[0]).toBe('<term 1> <term 2> [2 more]');
   expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ term 1 · 148 entries\] conflicts with committed entries/);
 });
@@ -49,7 +49,7 @@ it('keeps the blocks in place under load, although the statuses differ in age', 
       {},
       fakeLog(terms.slice(age), terms.length - 2 * age),
     );
-    return draw(status, [], { slack: 50 }).rows.map(([block]) => block?.cells);
+    return draw(status, [], { normalLag: 50 }).rows.map(([block]) => block?.cells);
   });
   expect(new Set(widths.flat()).size).toBe(1);
 });

@@ -31,12 +31,12 @@ const quiet = { signal: new AbortController().signal, onDone: () => {} };
 
 describe('seeds on several lanes', () => {
   it('come in order, each once, however long each takes', async () => {
-    const world = fakes(3, { turnsOf: (seed) => ((seed * 7) % 11) * 5 });
+    const env = fakes(3, { turnsOf: (seed) => ((seed * 7) % 11) * 5 });
     const done: number[] = [];
-    const results = await simulateSeedRange({ ...quiet, first: 40, count: 25, onDone: (count) => done.push(count) }, world.lanes);
+    const results = await simulateSeedRange({ ...quiet, first: 40, count: 25, onDone: (count) => done.push(count) }, env.lanes);
     expect(seedsOf(results)).toEqual(Array.from({ length: 25 }, (_, i) => 40 + i));
     expect(done).toEqual(Array.from({ length: 25 }, (_, i) => i + 1));
-    expect(world.closed).toEqual([0, 1, 2]);
+    expect(env.closed).toEqual([0, 1, 2]);
   });
 
   it('begin again at 0 after the highest', async () => {
@@ -45,28 +45,28 @@ describe('seeds on several lanes', () => {
   });
 
   it('end with the lowest that fails, although a higher one failed sooner', async () => {
-    const world = fakes(4, { turnsOf: (seed) => (seed === 5 ? 400 : 1), bad: [5, 7] });
-    const results = await simulateSeedRange({ ...quiet, first: 1, count: 1_000 }, world.lanes);
+    const env = fakes(4, { turnsOf: (seed) => (seed === 5 ? 400 : 1), bad: [5, 7] });
+    const results = await simulateSeedRange({ ...quiet, first: 1, count: 1_000 }, env.lanes);
     expect(seedsOf(results)).toEqual([1, 2, 3, 4, 5]);
     expect(results.map(({ failure }) => failure !== null)).toEqual([false, false, false, false, true]);
-    expect(Math.max(...world.started)).toBeLessThan(12);
+    expect(Math.max(...env.started)).toBeLessThan(12);
   });
 
   it('count up to the first that was not done when somebody has seen enough', async () => {
     const controller = new AbortController();
-    const world = fakes(2, { turnsOf: (seed) => (seed === 6 ? 1_000_000 : 1) });
+    const env = fakes(2, { turnsOf: (seed) => (seed === 6 ? 1_000_000 : 1) });
     const onDone = (count: number): void => {
       if (count === 20) controller.abort();
     };
-    const results = await simulateSeedRange({ first: 1, count: 1_000, signal: controller.signal, onDone }, world.lanes);
+    const results = await simulateSeedRange({ first: 1, count: 1_000, signal: controller.signal, onDone }, env.lanes);
     expect(seedsOf(results)).toEqual([1, 2, 3, 4, 5]);
-    expect(world.closed).toEqual([0, 1]);
+    expect(env.closed).toEqual([0, 1]);
   });
 
   it('fail when a lane breaks down, and leave none open', async () => {
-    const world = fakes(2);
-    const broken: SimulationWorker = { run: () => Promise.reject(new Error('out of memory')), close: () => world.closed.push(9) };
-    await expect(simulateSeedRange({ ...quiet, first: 1, count: 10 }, [...world.lanes, broken])).rejects.toThrow('out of memory');
-    expect(world.closed).toEqual([0, 1, 9]);
+    const env = fakes(2);
+    const broken: SimulationWorker = { run: () => Promise.reject(new Error('out of memory')), close: () => env.closed.push(9) };
+    await expect(simulateSeedRange({ ...quiet, first: 1, count: 10 }, [...env.lanes, broken])).rejects.toThrow('out of memory');
+    expect(env.closed).toEqual([0, 1, 9]);
   });
 });

@@ -7,7 +7,7 @@ import { exerciseOf, loadScenario, resumeExercise } from '../../../src/lab/debug
 import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 
 const scriptOf = (name: string): ScenarioScript => readScenarioScript(resolveScenarioPath(name), null).script;
 const failureOf = async (script: ScenarioScript): Promise<unknown> =>
@@ -83,7 +83,7 @@ describe('an exercise', () => {
     await play('w1 r2 k1 e5 w5');
     const saved = parseScenarioScript('saved.txt', session.timeline.toScenario());
     const { exercise, run } = await resumeExercise(scriptOf(exerciseOf(saved) ?? ''), saved);
-    expect([exercise?.status.reached, run.step, run.world.hash()]).toEqual([2, 5, session.timeline.run.world.hash()]);
+    expect([exercise?.status.reached, run.step, run.env.hash()]).toEqual([2, 5, session.timeline.run.env.hash()]);
   });
 
   it('names a mistake in a condition before the student begins', async () => {
@@ -95,7 +95,7 @@ describe('an exercise', () => {
 describe('the large steps', () => {
   it('begin with one entry in each log, and keep the log of a dead node', async () => {
     const { session, play } = await free(3);
-    expect(session.timeline.run.world.driver.status().nodes.map(({ status }) => status?.tail.terms)).toEqual([[1], [1], [1]]);
+    expect(session.timeline.run.env.driver.status().nodes.map(({ status }) => status?.tail.terms)).toEqual([[1], [1], [1]]);
     await play('w1 k1');
     expect([...session.status().logs.values()]).toMatchObject([[{ index: 2, text: 'put x "1"' }], [], []]);
   });

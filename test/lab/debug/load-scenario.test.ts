@@ -3,7 +3,7 @@ import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/comman
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { searchCases } from '../../support/search-size.ts';
 
 const NAMES = searchCases(['figure-8', 'exactly-once', 'members-replaced', 'snapshot-install', 'single-node'], ['exactly-once']);

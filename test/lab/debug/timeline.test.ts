@@ -8,8 +8,8 @@ import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { Timeline } from '../../../src/lab/debug/timeline.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { formatFlightStatement } from '../../../src/lab/scenario/virtual-statement.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
 import { FLIGHT_VERBS } from '../../../src/ops/cluster/trace/debugger.ts';
 import { searchSize } from '../../support/search-size.ts';
 
@@ -44,8 +44,8 @@ const input = fc.oneof(
   request.map((line) => named(line, (timeline) => timeline.act(`begin ${requestName(timeline)}: ${line}`))),
   fc.tuple(fc.constantFrom(...FLIGHT_VERBS), fc.nat(5)).map(([verb, place]) =>
     named(`${verb} ${place}`, async (timeline) => {
-      await timeline.until(() => timeline.run.world.flights.list().length > 0, 100);
-      const flights = timeline.run.world.flights.list();
+      await timeline.until(() => timeline.run.env.flights.list().length > 0, 100);
+      const flights = timeline.run.env.flights.list();
       const flight = flights[place % flights.length];
       if (flight !== undefined) await timeline.act(formatFlightStatement(verb, flight, flights));
     }),
@@ -67,10 +67,10 @@ async function forwardTo(timeline: Timeline, goal: number): Promise<void> {
 }
 
 const stateOf = ({ run }: Timeline): unknown => ({
-  hash: run.world.hash(),
-  status: run.world.driver.status(),
+  hash: run.env.hash(),
+  status: run.env.driver.status(),
   rows: run.log.trace.rows,
-  flights: run.world.flights.list(),
+  flights: run.env.flights.list(),
   events: [...run.events],
 });
 
@@ -120,7 +120,7 @@ describe('a timeline', () => {
       const script = parseScenarioScript('saved.txt', timeline.toScenario());
       const { failure, outputs } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape));
       expect(failure).toBeNull();
-      expect(outputs.at(-1)).toEqual([timeline.run.world.hash()]);
+      expect(outputs.at(-1)).toEqual([timeline.run.env.hash()]);
       const opened = await loadScenario(script);
       await forwardTo(opened, opened.moves.length);
       expect(stateOf(opened)).toEqual(stateOf(timeline));
@@ -139,11 +139,11 @@ describe('a timeline', () => {
   it('is not changed by the reads of the console', async () => {
     const timeline = await play([(each) => each.act('begin a: put x 1'), (each) => each.until(() => false, 100)]);
     const driver = new DebugDriver(new DebugSession(timeline));
-    const before = timeline.run.world.hash();
+    const before = timeline.run.env.hash();
     expect((await driver.kv.range({})).kvs).toMatchObject([{ key: 'x', value: '1' }]);
     expect((await driver.usage('')).keys).toBe(1);
     await expect(driver.kv.put('y', '1')).rejects.toThrow('typed command');
-    expect(timeline.run.world.hash()).toBe(before);
+    expect(timeline.run.env.hash()).toBe(before);
   });
 
   it('stops at a violated invariant, and steps back from it', async () => {
@@ -151,7 +151,7 @@ describe('a timeline', () => {
     const driver = new DebugDriver(new DebugSession(timeline));
     expect(driver.checks().promises.find(({ id }) => id === 'election-safety')?.state).toBe('holds');
     // The monitor is told that n2 leads too.
-    const { invariants } = timeline.run.world;
+    const { invariants } = timeline.run.env;
     const observe = invariants.observe.bind(invariants);
     invariants.observe = (seen, status) => observe(seen, seen.id === 'n2' ? { ...status, role: 'leader' } : status);
     await timeline.until(() => timeline.run.violation !== null, 200);

@@ -16,7 +16,7 @@ import type { LessonPage } from '../../../src/lab/lesson/shown.ts';
 import type { BilingualText } from '../../../src/lab/lesson/text.ts';
 import { parseScenarioCondition } from '../../../src/lab/scenario/condition.ts';
 import { parseScenarioStatement } from '../../../src/lab/scenario/statement.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { choosing, learn } from '../../support/learner.ts';
 import { searchCases } from '../../support/search-size.ts';
 
@@ -99,9 +99,9 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
   it.each(searchCases([1, 2, 3, 4], [1 + (LESSONS.indexOf(lesson) % 2)]))(
     'completes with seed %i, and every page fits',
     async (seed) => {
-      const world = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);
+      const env = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);
       const language = seed % 2 === 0 ? 'zh' : 'en';
-      const { pages, progress } = await learn(lesson, world, { react: choosing(seed - 1), language });
+      const { pages, progress } = await learn(lesson, env, { react: choosing(seed - 1), language });
       const outcomes = pages.filter(({ kind }) => kind === 'outcome');
       const asked = stepsOf(lesson).filter(isQuestion);
       expect(outcomes).toHaveLength(asked.length);

@@ -8,7 +8,7 @@ import { LessonRun } from '../../../src/lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../../src/lab/lesson/shown.ts';
 import { bilingual, detectUserLanguage } from '../../../src/lab/lesson/text.ts';
 import { LESSON_INTERFACE_TEXTS } from '../../../src/lab/lesson/wording.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { choosing, learn } from '../../support/learner.ts';
 
 const text = bilingual('words', '文字');
@@ -97,7 +97,7 @@ it('pages back without undoing anything', async () => {
   ];
   const run = new LessonRun({
     lesson,
-    world: await open(),
+    env: await open(),
     language: 'en',
     progress: INITIAL_LESSON_PROGRESS,
     signal: new AbortController().signal,
@@ -117,16 +117,16 @@ it('starts a part with the required leader, even if the leader has changed', asy
   const lesson = lessonOf([
     { type: 'do', text, statements: ['expect n1 is leader', 'expect n2 has no entries', 'put lesson:x 1'] },
   ]);
-  const world = await open();
+  const env = await open();
   const seen: LessonPage['kind'][] = [];
   const meddle = async (): Promise<void> => {
-    await world.run(world.driver.act({ type: 'transfer', to: asNodeId('n2') }));
-    await world.until(() => Promise.resolve(world.driver.status().leader === 'n2'), 5_000);
+    await env.run(env.driver.act({ type: 'transfer', to: asNodeId('n2') }));
+    await env.until(() => Promise.resolve(env.driver.status().leader === 'n2'), 5_000);
     run.input({ type: 'next' });
   };
   const run = new LessonRun({
     lesson,
-    world,
+    env,
     language: 'en',
     progress: INITIAL_LESSON_PROGRESS,
     signal: new AbortController().signal,
@@ -149,11 +149,11 @@ it('repeats a part on request, on a healed cluster', async () => {
     { type: 'do', text, statements: ['isolate n2'] },
     { type: 'compare', of: 'what', text, outcome: () => ({ choice: 'one', text }) },
   ]);
-  const world = await open();
-  const { pages } = await learn(lesson, world, {
+  const env = await open();
+  const { pages } = await learn(lesson, env, {
     react: (page) => {
       if (page.kind !== 'outcome') return choosing(0)(page);
-      expect(world.driver.status().faults).toHaveLength(1);
+      expect(env.driver.status().faults).toHaveLength(1);
       rounds += 1;
       return { type: rounds === 1 ? 'repeat' : 'next' };
     },
@@ -167,14 +167,14 @@ it('removes the added nodes before a repetition and at the end', async () => {
     { type: 'do', text, statements: ['member add'] },
     { type: 'compare', of: 'what', text, outcome: () => ({ choice: 'one', text }) },
   ]);
-  const world = await open();
+  const env = await open();
   const names = (): string =>
-    world.driver
+    env.driver
       .status()
       .nodes.map(({ id }) => id)
       .join();
   const seen: string[] = [];
-  await learn(lesson, world, {
+  await learn(lesson, env, {
     react: (page) => {
       if (page.kind !== 'outcome') return choosing(0)(page);
       seen.push(names());
@@ -183,7 +183,7 @@ it('removes the added nodes before a repetition and at the end', async () => {
     },
   });
   expect(seen).toEqual(['n1,n2,n3,n4', 'n1,n2,n3,n5']);
-  await restoreClusterAfterLesson(world, lesson);
+  await restoreClusterAfterLesson(env, lesson);
   expect(names()).toBe('n1,n2,n3');
 });
 
@@ -206,7 +206,7 @@ it('resumes by replaying the commands, without repeating the questions', async (
   let kept: LessonProgressState = INITIAL_LESSON_PROGRESS;
   const run = new LessonRun({
     lesson,
-    world: await open(),
+    env: await open(),
     language: 'en',
     progress: INITIAL_LESSON_PROGRESS,
     signal: leaving.signal,
@@ -221,14 +221,14 @@ it('resumes by replaying the commands, without repeating the questions', async (
   });
   await expect(run.run()).rejects.toThrow(expect.objectContaining({ name: 'AbortError' }));
   expect(kept).toMatchObject({ part: 1, step: 2, predictions: { what: 'one' }, done: false });
-  const world = await open();
-  const again = await learn(lesson, world, {
+  const env = await open();
+  const again = await learn(lesson, env, {
     react: choosing(1),
     progress: parseLessonProgress(JSON.parse(JSON.stringify(kept)), lesson),
   });
   expect(again.pages.map(({ kind, step }) => `${kind} ${step}`)).toEqual(['busy 4', 'explain 4', 'outcome 5', 'end 5']);
   expect(again.pages[2]).toMatchObject({ verdict: 'right', predicted: 'one' });
-  expect(world.driver.status().faults.map(({ command }) => command)).toEqual(['isolate n2']);
+  expect(env.driver.status().faults.map(({ command }) => command)).toEqual(['isolate n2']);
 });
 
 it('offers a repetition after a timeout, and names the failed command', async () => {
@@ -245,16 +245,16 @@ it('says that it cannot compare when no event shows the outcome', async () => {
 });
 
 it('leaves no faults and no keys of the lesson behind', async () => {
-  const world = await open();
-  await world.run(world.driver.kv.put('mine', '1'));
+  const env = await open();
+  await env.run(env.driver.kv.put('mine', '1'));
   const steps: readonly LessonStep[] = [
     { type: 'do', text, statements: ['put lesson:a 1', 'put lesson:b 2', 'kill n3', 'cut n1 n2'] },
   ];
-  await learn(lessonOf(steps), world, { react: choosing(0) });
-  expect(world.driver.status().faults).toHaveLength(2);
-  await restoreClusterAfterLesson(world, lessonOf());
-  expect(world.driver.status().faults).toEqual([]);
-  const { kvs } = await world.run(world.driver.kv.range({}));
+  await learn(lessonOf(steps), env, { react: choosing(0) });
+  expect(env.driver.status().faults).toHaveLength(2);
+  await restoreClusterAfterLesson(env, lessonOf());
+  expect(env.driver.status().faults).toEqual([]);
+  const { kvs } = await env.run(env.driver.kv.range({}));
   expect(kvs.map(({ key }) => key)).toEqual(['mine']);
   expect(LESSON_KEY_PREFIX).toBe('lesson:');
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { runScenarioScript, type ScenarioResult } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 
 const tell = (lines: readonly string[], seed = 1): Promise<ScenarioResult> =>
   runScenarioScript(parseScenarioScript('a.txt', lines.join('\n')), (shape) => VirtualEnvironment.open(shape, seed));
@@ -125,14 +125,14 @@ describe('a scenario', () => {
         'a.txt',
         'cluster 5\nkill leader\nput x 1\nbegin w: at n1 put x 2 --deadline 2s\nfinish w\nwait 1s',
       );
-      let world: VirtualEnvironment | null = null;
+      let env: VirtualEnvironment | null = null;
       await runScenarioScript(
         script,
         async (shape) => {
-          world = await VirtualEnvironment.open(shape);
-          return world;
+          env = await VirtualEnvironment.open(shape);
+          return env;
         },
-        { update: true, audience: { onOutput: () => void times.push(world?.now ?? 0) } },
+        { update: true, audience: { onOutput: () => void times.push(env?.now ?? 0) } },
       );
     }
     expect(times.length).toBe(4);

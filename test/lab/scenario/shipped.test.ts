@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, replaceExpectedOutputs, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { searchSample } from '../../support/search-size.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../../scenarios');

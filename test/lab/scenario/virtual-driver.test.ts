@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { describeDriverContract } from '../../support/driver-contract.ts';
 
 describe('the driver of a simulated cluster', () => {

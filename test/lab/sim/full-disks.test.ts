@@ -80,15 +80,13 @@ class World {
 
 describe('a leader whose disk is full', () => {
   it.each([['n1'], ['n1', 'n2']])('hands over to a node with room, as long as a majority has (full: %s)', (...full) => {
-    const world = new World(11, 5);
-    world.transfer(asNodeId('n1'));
-    world.fill(true, full);
-    const { term: before = 0 } = world.leader.replica?.coreStatus() ?? {};
-    expect(world.cluster.until(() => world.write('put', 'x', 20_000) === 'ok' && !full.includes(world.leader.id), 20_000)).toBe(
-      true,
-    );
-    expect(world.leader.replica?.coreStatus().term).toBeGreaterThan(before);
-    for (let i = 0; i < 20; i += 1) expect(world.write('put', 'x', 20_000)).toBe('ok');
+    const env = new World(11, 5);
+    env.transfer(asNodeId('n1'));
+    env.fill(true, full);
+    const { term: before = 0 } = env.leader.replica?.coreStatus() ?? {};
+    expect(env.cluster.until(() => env.write('put', 'x', 20_000) === 'ok' && !full.includes(env.leader.id), 20_000)).toBe(true);
+    expect(env.leader.replica?.coreStatus().term).toBeGreaterThan(before);
+    for (let i = 0; i < 20; i += 1) expect(env.write('put', 'x', 20_000)).toBe('ok');
   });
 });
 
@@ -96,36 +94,36 @@ describe('a cluster whose disks are all full', () => {
   it.each([1, 2, 3, 4, 5].slice(0, searchSize(5)))(
     'reads, deletes and changes its leader, and writes once there is room (seed %i)',
     (seed) => {
-      const world = new World(seed);
-      world.fill(true);
+      const env = new World(seed);
+      env.fill(true);
       // Entries in flight when the disks became full block no later ones, however large they are.
-      for (let i = 0; i < 4; i += 1) world.write('put', `large-${i}`, 60_000);
-      expect(world.write('put', 'small')).toBe('STORAGE_FULL');
+      for (let i = 0; i < 4; i += 1) env.write('put', `large-${i}`, 60_000);
+      expect(env.write('put', 'small')).toBe('STORAGE_FULL');
       for (const id of ['n1', 'n2', 'n3', 'n1']) {
-        world.transfer(asNodeId(id));
-        expect(world.read()).toBe('ok');
-        expect(world.write('delete', `before-${id}`)).toBe('ok');
-        expect(world.write('put', 'small')).toBe('STORAGE_FULL');
+        env.transfer(asNodeId(id));
+        expect(env.read()).toBe('ok');
+        expect(env.write('delete', `before-${id}`)).toBe('ok');
+        expect(env.write('put', 'small')).toBe('STORAGE_FULL');
       }
-      world.leader.crash();
-      expect(world.read()).toBe('ok');
-      world.fill(false);
-      for (const node of world.cluster.nodes.values()) if (!node.isRunning) node.start();
-      world.cluster.until(() => world.write('put', 'after') === 'ok', 10_000);
-      expect(world.write('put', 'after', 60_000)).toBe('ok');
-      expect(world.cluster.until(() => world.cluster.hasConverged(), 20_000)).toBe(true);
+      env.leader.crash();
+      expect(env.read()).toBe('ok');
+      env.fill(false);
+      for (const node of env.cluster.nodes.values()) if (!node.isRunning) node.start();
+      env.cluster.until(() => env.write('put', 'after') === 'ok', 10_000);
+      expect(env.write('put', 'after', 60_000)).toBe('ok');
+      expect(env.cluster.until(() => env.cluster.hasConverged(), 20_000)).toBe(true);
     },
   );
 
   it('keeps its leader once each has tried whether another has room', () => {
-    const world = new World(7);
-    world.fill(true);
-    while (world.write('put', 'x', 20_000) !== 'STORAGE_FULL') {}
-    expect(world.read()).toBe('ok');
-    world.cluster.until(() => false, 15_000);
-    const { id } = world.leader;
-    const { elections } = world.cluster;
-    world.cluster.until(() => false, 60_000);
-    expect([world.leader.id, world.cluster.elections - elections, world.read()]).toEqual([id, 0, 'ok']);
+    const env = new World(7);
+    env.fill(true);
+    while (env.write('put', 'x', 20_000) !== 'STORAGE_FULL') {}
+    expect(env.read()).toBe('ok');
+    env.cluster.until(() => false, 15_000);
+    const { id } = env.leader;
+    const { elections } = env.cluster;
+    env.cluster.until(() => false, 60_000);
+    expect([env.leader.id, env.cluster.elections - elections, env.read()]).toEqual([id, 0, 'ok']);
   });
 });

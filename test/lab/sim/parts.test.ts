@@ -87,31 +87,31 @@ describe('a simulated disk', () => {
     };
     return { queue, disk, settle };
   };
-  const written = (world: ReturnType<typeof diskOf>): (string | null)[] => {
+  const written = (env: ReturnType<typeof diskOf>): (string | null)[] => {
     const results: (string | null)[] = [];
-    world.disk.port.create('/f', (_, file) => {
+    env.disk.port.create('/f', (_, file) => {
       file?.write(Buffer.from('abc'), 0, (error) => {
         results.push(error?.message ?? null);
         file.sync((failed) => results.push(failed?.message ?? null));
       });
     });
-    world.settle();
+    env.settle();
     return results;
   };
 
   it('completes operations after a delay, and keeps synced data', () => {
-    const world = diskOf();
-    expect(written(world)).toEqual([null, null]);
-    expect(world.queue.now).toBeGreaterThan(1);
+    const env = diskOf();
+    expect(written(env)).toEqual([null, null]);
+    expect(env.queue.now).toBeGreaterThan(1);
   });
 
   it('delays operations while it hangs, and completes them afterwards', () => {
-    const world = diskOf();
-    world.disk.hang(true);
-    const results = written(world);
+    const env = diskOf();
+    env.disk.hang(true);
+    const results = written(env);
     expect(results).toEqual([]);
-    world.disk.hang(false);
-    world.settle();
+    env.disk.hang(false);
+    env.settle();
     expect(results).toEqual([null, null]);
   });
 
@@ -140,11 +140,11 @@ describe('a simulated disk', () => {
 
   it('ends the process before the step that was armed', () => {
     let reached = 0;
-    const world = diskOf(() => {
+    const env = diskOf(() => {
       reached += 1;
     });
-    world.disk.armCrash(/./, 1);
-    expect(written(world)).toEqual([]);
+    env.disk.armCrash(/./, 1);
+    expect(written(env)).toEqual([]);
     expect(reached).toBe(1);
   });
 });
@@ -208,7 +208,7 @@ describe('the ledger of a disk', () => {
       hardState: { term: asTerm(inTerm), votedFor: null, repairFrom: asTerm(inTerm) },
       damage,
     });
-    const check = (found: RecoveredNodeState, rotten = true) => ledgerAfter(history, 3).checkRecovered(found, rotten);
+    const check = (found: RecoveredNodeState, isCorrupted = true) => ledgerAfter(history, 3).checkRecovered(found, isCorrupted);
     for (const entries of [[], [entry(1)], [entry(1), entry(2)], [entry(1), entry(2, 2)]])
       expect(() => check(repairing(entries, 3))).not.toThrow();
     expect(() => check(repairing([entry(1)], 3), false)).toThrow(/only rot damages a log/);

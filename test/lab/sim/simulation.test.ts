@@ -76,8 +76,8 @@ describe('a simulated cluster', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const options = { ...generateSimOptions(seed), faultKinds: ['bit-rot' as const] };
       const schedule = randomFaultSchedule(options, createSeededRandom(seed));
-      const rotten = new Set(schedule.flatMap((fault) => (fault.kind === 'bit-rot' ? [fault.node] : [])));
-      expect(rotten.size).toBeLessThanOrEqual((options.nodes - 1) >> 1);
+      const isCorrupted = new Set(schedule.flatMap((fault) => (fault.kind === 'bit-rot' ? [fault.node] : [])));
+      expect(isCorrupted.size).toBeLessThanOrEqual((options.nodes - 1) >> 1);
     }
   });
 });

@@ -150,7 +150,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/durability.ts',
-        find: 'for (const each of this.#outstanding) if (each.through > kept) each.through = kept;',
+        find: 'for (const each of this.#outstanding) if (each.through > lastValid) each.through = lastValid;',
         replace: '',
       },
     ],
@@ -165,7 +165,13 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     name: 'replacement-not-written',
     title: 'Truncated entries come back after a restart, since what replaced them was never written',
     source: '#9: rabbitmq/ra#644',
-    edits: [{ file: 'store/raft/durability.ts', find: 'if (this.#handedIndex > kept) this.#handedIndex = kept;', replace: '' }],
+    edits: [
+      {
+        file: 'store/raft/durability.ts',
+        find: 'if (this.#handedIndex > lastValid) this.#handedIndex = lastValid;',
+        replace: '',
+      },
+    ],
     caught: { by: 'simulation', breaks: /./, seed: 2 },
   },
   {

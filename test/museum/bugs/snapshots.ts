@@ -160,8 +160,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/storage/snapshots/snapshot-store.ts',
-        find: "kept.length < LIMITS.snapshotsKept ? 0 : Number((kept[0] ?? '')",
-        replace: "Number((kept.at(-1) ?? '')",
+        find: "retained.length < LIMITS.snapshotsKept ? 0 : Number((retained[0] ?? '')",
+        replace: "Number((retained.at(-1) ?? '')",
       },
     ],
     caught: {

@@ -9,7 +9,7 @@ import { clusterStatusOf, contextOf, type FakeCluster, fakeCluster } from './fak
 function prepare(line: string, context: CommandContext): PreparedCommand {
   const prepared = parseShellLineToCommand(line, context, 'console');
   if (!prepared.ok) throw new Error(prepared.problem.lines.join());
-  return prepared.line;
+  return prepared.command;
 }
 
 async function filled(): Promise<FakeCluster> {
@@ -49,7 +49,7 @@ it.each(['put k v', 'del --all', 'kill n1', 'member add', 'scenario figure-8', '
   async (line) => {
     const cluster = await filled();
     const gate = createWriteProtection({ isOpen: true, pinned: 'test' });
-    for (const context of [contextOf(cluster, { readOnly: 'read-only' }), contextOf({ ...cluster, gate })]) {
+    for (const context of [contextOf(cluster, { readOnlyReason: 'read-only' }), contextOf({ ...cluster, gate })]) {
       const { question, run } = prepare(line, context);
       expect(await question('prompt')).toBeNull();
       expect((await run()).lines[0]).toContain('read-only');
@@ -82,6 +82,6 @@ it('says where each command works that the shell lacks', async () => {
 });
 
 it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', async (line) => {
-  const context = contextOf(fakeCluster(clusterStatusOf(3), []), { wall: 1, readOnly: 'a past moment' });
+  const context = contextOf(fakeCluster(clusterStatusOf(3), []), { wall: 1, readOnlyReason: 'a past moment' });
   expect((await runShellLine(line, context)).lines).toEqual(['(error) a past moment']);
 });

@@ -45,13 +45,13 @@ function monitored(latencyMs: () => number): {
 } {
   const timers = new VirtualTimers();
   const asked: { readonly question: EtcdMemberPollKind; readonly at: number }[] = [];
-  const ask = async (question: EtcdMemberPollKind): Promise<void> => {
+  const query = async (question: EtcdMemberPollKind): Promise<void> => {
     asked.push({ question, at: timers.now() });
     const tookMs = latencyMs();
     timers.spend(tookMs);
     if (tookMs === Number.POSITIVE_INFINITY) throw new Error('gone');
   };
-  return { timers, asked, monitor: new EtcdMemberMonitor({ timers, ask, onSilence: () => {} }) };
+  return { timers, asked, monitor: new EtcdMemberMonitor({ timers, query, onSilence: () => {} }) };
 }
 
 describe('the load of a console on one member', () => {

@@ -179,9 +179,9 @@ describe('runLine', () => {
     for (let i = 0; i < 20; i += 1) {
       const prepared = parseShellLineToCommand('kill random', contextOf(cluster));
       if (!prepared.ok) throw new Error('it was refused');
-      await prepared.line.run();
-      expect(cluster.actions.at(-1)).toEqual(prepared.line.action);
-      expect(prepared.line.consequence?.level).toBe(0);
+      await prepared.command.run();
+      expect(cluster.actions.at(-1)).toEqual(prepared.command.action);
+      expect(prepared.command.consequence?.level).toBe(0);
     }
   });
 });

@@ -20,7 +20,7 @@ const CASES: readonly (readonly [statements: string, verdicts: readonly string[]
 
 it.each(CASES)('%s', async (statements, verdicts) => {
   const timeline = await loadScenario(parseScenarioScript('case', `cluster 3 led by n1\n${statements.replaceAll('; ', '\n')}`));
-  const start = timeline.run.world.now;
+  const start = timeline.run.env.now;
   while (timeline.run.step < timeline.moves.length) await timeline.forward();
   const seen = timeline.run.log.trace.rows.flatMap((row) =>
     row.type === 'message' && row.time >= start && row.end?.type === 'received' ? `${row.message.kind} ${row.end.verdict}` : [],

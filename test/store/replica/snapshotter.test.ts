@@ -55,7 +55,7 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
     send: nothing,
     sendsHistory: () => true,
     accept: nothing,
-    onTrouble: nothing,
+    onSnapshotError: nothing,
     onHistoryLost: nothing,
   });
   const machine = new KvStateMachine();
@@ -136,7 +136,7 @@ describe('snapshots and the log', () => {
       sendsHistory: () => sendsHistory,
       send: tell,
       accept: tell,
-      onTrouble: tell,
+      onSnapshotError: tell,
       onHistoryLost: tell,
     } as never);
     const finish = (name: string, ...result: unknown[]): unknown => {

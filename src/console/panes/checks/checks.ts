@@ -29,22 +29,22 @@ export const checksView: View = {
   open: (state) => (state.checks === null ? notify(state, 'This cluster is not checked.') : openReport(state, state.checks)),
   render: (state, { width }, glyphs) => [
     ...(state.torture === null ? [] : renderTorturePanel(state.torture, width, glyphs, keyFor(state.keymap, 'quit'))),
-    ...promisesAndTraffic(state, width, glyphs),
+    ...renderChecks(state, width, glyphs),
   ],
 };
 
 function openReport(state: State, checks: SafetyChecks): State {
   const { culprit, drawn = [] } = checks.traffic;
-  const status =
+  const timeline =
     culprit === null ? drawn : renderTimelineText(culprit, { width: Math.max(40, state.size.columns - 8), ascii: true });
-  return show(state, 'output', { title: 'checks', lines: formatInvariantReport(checks, status), prose: false });
+  return show(state, 'output', { title: 'checks', lines: formatInvariantReport(checks, timeline), prose: false });
 }
 
-function formatInvariantReport({ promises, coverage, traffic }: SafetyChecks, status: readonly string[]): readonly string[] {
+function formatInvariantReport({ promises, coverage, traffic }: SafetyChecks, timeline: readonly string[]): readonly string[] {
   const { from, to, behind, skipped } = coverage;
   const entries = `Entries ${from} to ${to} were compared one by one; ${skipped} skipped, ${behind} left to check.`;
   return [
-    ...[...promises.filter(isBroken), ...promises.filter((each) => !isBroken(each))].flatMap(
+    ...[...promises.filter(isViolated), ...promises.filter((each) => !isViolated(each))].flatMap(
       ({ id, promise, source, state, checked, detail }) => [
         `${id}: ${state === 'not-yet' ? 'nothing to compare yet' : `${state}, compared ${formatCountWithNoun(checked, 'time')}`}`,
         `  ${promise} (${source})`,
@@ -57,17 +57,13 @@ function formatInvariantReport({ promises, coverage, traffic }: SafetyChecks, st
     '',
     `Operations of this console: ${traffic.verdict === 'none' ? 'none yet' : `${traffic.verdict}, ${traffic.checked} checked`}`,
     ...(traffic.detail === null ? [] : [`  ${traffic.detail}`]),
-    ...(status.length === 0 ? [] : ['', ...status]),
+    ...(timeline.length === 0 ? [] : ['', ...timeline]),
   ];
 }
 
-const isBroken = ({ state }: InvariantCheckResult): boolean => state === 'broken';
+const isViolated = ({ state }: InvariantCheckResult): boolean => state === 'broken';
 
-function promisesAndTraffic(
-  { checks, moment, torture, keymap, filters, debug }: State,
-  width: number,
-  glyphs: Glyphs,
-): readonly Row[] {
+function renderChecks({ checks, moment, torture, keymap, filters, debug }: State, width: number, glyphs: Glyphs): readonly Row[] {
   if (checks === null) {
     const why = moment === null ? 'This cluster is not checked.' : 'No checks were recorded before this moment.';
     return [panelTitle('CHECKS', width, glyphs), [dim(` ${why}`)]];
@@ -98,20 +94,20 @@ function promisesAndTraffic(
 
 function titleOf({ promises }: SafetyChecks): string {
   if (promises.length === 0) return 'CHECKS';
-  const broken = promises.filter(({ state }) => state === 'broken').length;
-  if (broken > 0) return `CHECKS ${formatCountWithNoun(broken, 'invariant')} VIOLATED`;
+  const violated = promises.filter(isViolated).length;
+  if (violated > 0) return `CHECKS ${formatCountWithNoun(violated, 'invariant')} VIOLATED`;
   const holding = promises.filter(({ state }) => state === 'holds').length;
   return `CHECKS ${holding} of ${formatCountWithNoun(promises.length, 'invariant')} verified`;
 }
 
 function renderCoverage({ from, to, behind, skipped }: ComparedLogRange): Row {
   if (to === 0) return [dim('no entries read yet')];
-  const late: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} left`, 'warn')];
-  const gone: Row = skipped === 0 ? [] : [dim(`, ${formatWithCommas(skipped)} by hash only`)];
-  return [span(`entries ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...late, ...gone];
+  const remaining: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} left`, 'warn')];
+  const hashOnly: Row = skipped === 0 ? [] : [dim(`, ${formatWithCommas(skipped)} by hash only`)];
+  return [span(`entries ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...remaining, ...hashOnly];
 }
 
-/** The meanings are shown in full or not at all, and the report has them all. A violation is always shown. */
+/** The MEANS column is hidden if it does not fit, unless it describes a violation. The report always includes it. */
 const columnsOf = (shown: readonly InvariantCheckResult[], width: number, glyphs: Glyphs): Columns<InvariantCheckResult> => [
   column('   INVARIANT', 100, ({ id, state }) => [
     span(` ${glyphOf(state, glyphs)} `, STYLES[state]),

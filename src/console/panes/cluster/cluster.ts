@@ -74,6 +74,6 @@ export const clusterView: View = {
   copy: copiedAddress,
   render: renderClusterOverview,
   // The keys and entries follow the cluster, not each key press.
-  load: (state, isNews) => (isNews ? loadLogs(requestRecentKeys(state), newestRanges(state)) : state),
+  load: (state, hasNewData) => (hasNewData ? loadLogs(requestRecentKeys(state), newestRanges(state)) : state),
   dueInMs: (state) => (isUnderSteadyLoad(state) ? null : recentKeysDueInMs(state)),
 };

@@ -11,7 +11,7 @@ import { foldEvents } from '../../state/event-runs.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
 import { memoize } from '../../state/memoize.ts';
-import { loadSlack } from '../../state/rate.ts';
+import { normalLagOf } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
 import { beside, framePanel, joinFrames } from '../../widgets/box.ts';
 import { NO_EVENTS, renderEvent } from '../../widgets/event-row.ts';
@@ -58,7 +58,7 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
   const timelineRows = state.debug !== null ? 0 : isTall ? (spare < 30 ? 6 : 7) : 2;
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
   const hasLogs = doesClusterReportLogEntries(status);
-  const [top = 0, troubles = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
+  const [top = 0, findings = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
     { least: Math.min(cards.least, height), most: isTall ? cards.most : cards.least },
     fixed(problems.length && problems.length + 1),
     hasLogs ? { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) } : fixed(count + 3),
@@ -75,8 +75,8 @@ function drawCluster(state: State, width: number, height: number, glyphs: Glyphs
       ]
     : renderDatabases(state, width - 2, glyphs);
   const upper = [
-    ...fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), slack: loadSlack(state) }, width, top), top),
-    ...framePanel(problems, width, troubles, glyphs),
+    ...fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) }, width, top), top),
+    ...framePanel(problems, width, findings, glyphs),
   ];
   const logPanel = framePanel(middle, width, logs, glyphs);
   const listPanel = lists === 0 ? [] : drawLists(state, width, height - upper.length - logs - time, glyphs);

@@ -66,7 +66,7 @@ const MAX_ROWS = 40;
 const UNITS_PER_MS = 1_000;
 const UNITS_PER_CHANGE = 200;
 
-/** The leader, else the running node with the newest revision. */
+/** The leader or, without one, the running node with the newest revision. */
 export function findKeySource({ status, moment }: Pick<State, 'status' | 'moment'>): KeySource | null {
   const leader = findLeaderNode(status);
   const [newest] = status.nodes

@@ -6,11 +6,11 @@ import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import { openCommandLine, promptText } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
 import {
-  askPreview,
   EMPTY_PROMPT,
   HISTORY_HINTS,
   type Prompt,
   type PromptField,
+  requestPreview,
   submitLine,
   typeKey,
   updatePrompt,
@@ -50,7 +50,7 @@ export const commandLine: Overlay<CommandLine> = {
   ],
   opens: {
     command: (state, { text }) =>
-      askPreview(withPrompt(state, { ...EMPTY_PROMPT, line: replaceEditorText(EMPTY_PROMPT.line, text) }), text),
+      requestPreview(withPrompt(state, { ...EMPTY_PROMPT, line: replaceEditorText(EMPTY_PROMPT.line, text) }), text),
   },
   render: (_, { prompt }, { width, height }, glyphs) => renderCandidates(prompt, width, Math.min(8, height), glyphs),
   statusLine: (state, { prompt: { line } }, width, glyphs) =>

@@ -55,8 +55,8 @@ function accept(before: State, { detail, yes }: Confirmation): State {
   const state = 'id' in yes ? changeEntry(closed(before), yes.id, { wall: before.wall }) : closed(before);
   if (yes.type !== 'act') return emit(state, yes);
   const consequence = predictActionConsequence(state.status, yes.action);
-  const isAsAsked = consequence.harm === undefined ? consequence.text === detail : detail.includes(consequence.harm);
-  return consequence.level > 0 && !isAsAsked ? ask(state, { ...yes, consequence }) : emit(showPending(state, yes.line), yes);
+  const isUnchanged = consequence.harm === undefined ? consequence.text === detail : detail.includes(consequence.harm);
+  return consequence.level > 0 && !isUnchanged ? ask(state, { ...yes, consequence }) : emit(showPending(state, yes.line), yes);
 }
 
 function decline(state: State, { yes }: Confirmation): State {

@@ -53,14 +53,15 @@ function eventRows(state: State, seq: number, { width, height }: Area, glyphs: G
   const room = Math.max(Math.floor(height / 2), height - rows.length - 1);
   const isVote = ({ raft }: ClusterEvent): boolean =>
     (raft?.type === 'vote-received' || raft?.type === 'election') && !raft.preVote;
-  const kept = new Set(event.steps.toSorted((a, b) => Number(isVote(b)) - Number(isVote(a))).slice(0, room));
-  const remark = kept.size < event.steps.length ? `${kept.size} of ${event.steps.length} steps; the filter /term lists all` : '';
+  const visible = new Set(event.steps.toSorted((a, b) => Number(isVote(b)) - Number(isVote(a))).slice(0, room));
+  const remark =
+    visible.size < event.steps.length ? `${visible.size} of ${event.steps.length} steps; the filter /term lists all` : '';
   return [
-    ...rows.slice(0, Math.max(0, height - kept.size - 1)),
+    ...rows.slice(0, Math.max(0, height - visible.size - 1)),
     panelTitle('VOTES', width, glyphs, textRow(remark, 'dim')),
     ...event.steps
-      .filter((step) => kept.has(step))
-      .flatMap((step) => renderEvent(step, { shown: [...kept], width, wraps: false }, glyphs)),
+      .filter((step) => visible.has(step))
+      .flatMap((step) => renderEvent(step, { shown: [...visible], width, wraps: false }, glyphs)),
   ];
 }
 function describePrediction(state: State, fault: number | null): readonly string[] {

@@ -1,4 +1,4 @@
-/** Builds the console's menu of faults to inject (`f`): key, command and predicted effect of each item. Pure. */
+/** Builds the console's menu of faults to inject (`f`): key, command and predicted effect of each item. */
 
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterAction, DriverCapability } from '../../../ops/cluster/driver.ts';

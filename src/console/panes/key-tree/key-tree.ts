@@ -71,7 +71,6 @@ function openLevel(before: State, prefix: string, from: string | null = null): S
   });
 }
 
-/** The view below lists the keys with this prefix. */
 const listKeys = (state: State, prefix: string): State => viewOf(state).filters?.[0]?.set(closed(state), prefix) ?? state;
 
 const SEPARATOR = /[/:.]$/;

@@ -49,19 +49,19 @@ export const keyList = slot<KeyList>({
   failure: null,
 });
 
-const PAGE = 100;
+const PAGE_ROWS = 100;
 
 const MAX_ROWS = 400;
 
 /** The console requests the next page of the key list when the cursor is within this many rows of the last loaded one. */
-const AHEAD = 40;
+const PREFETCH_ROWS = 40;
 
 /** Shorter pages limit the load on a cluster that is polled. */
-const POLLED_PAGE = 40;
+const POLLED_ROWS = 40;
 
 const isPolled = ({ status }: State): boolean => status.polling !== undefined;
 
-const pageRows = (state: State): number => (isPolled(state) ? POLLED_PAGE : PAGE);
+const pageRows = (state: State): number => (isPolled(state) ? POLLED_ROWS : PAGE_ROWS);
 
 export function keyUnderCursor(state: State): KeyValue | undefined {
   const { rows, cursor, first } = keyList.get(state);
@@ -100,10 +100,10 @@ export function loadPage(shown: State): State {
   const end = keys.first + keys.rows.length;
   // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
   const limit = keys.pendingCursor === null ? pageRows(state) : MAX_ROWS / 2;
-  if (end < keys.total && keys.cursor >= end - AHEAD) return request(state, 'after', last.key, limit);
-  if (keys.first > 0 && keys.cursor < keys.first + AHEAD) return request(state, 'before', first.key, limit);
+  if (end < keys.total && keys.cursor >= end - PREFETCH_ROWS) return request(state, 'after', last.key, limit);
+  if (keys.first > 0 && keys.cursor < keys.first + PREFETCH_ROWS) return request(state, 'before', first.key, limit);
   if (!hasChanged || !isDue) return state;
-  const count = Math.max(pageRows(state), isPolled(state) ? keys.cursor - keys.first + POLLED_PAGE : keys.rows.length);
+  const count = Math.max(pageRows(state), isPolled(state) ? keys.cursor - keys.first + POLLED_ROWS : keys.rows.length);
   return request(state, 'around', keys.first === 0 ? keys.prefix : first.key, count);
 }
 

@@ -13,7 +13,7 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import type { LessonState } from '../../state/state.ts';
 
 /** Maximum width of a lesson's text lines in cells: longer lines are hard to read. */
-const WIDEST = 100;
+const MAX_CELLS = 100;
 /** Minimum number of rows that a lesson leaves to the view above it, if the lesson's text permits. */
 const MIN_VIEW = 6;
 
@@ -38,7 +38,7 @@ export function renderLessonPane(
 ): readonly Row[] {
   const title = panelTitle(headline(shown), width, glyphs, [dim(`${shown.step}/${shown.of}`)]);
   if (folded) return [title];
-  const rows = pageRows(shown, typed, Math.min(width - 2, WIDEST), glyphs, labelOf);
+  const rows = pageRows(shown, typed, Math.min(width - 2, MAX_CELLS), glyphs, labelOf);
   const usual = body < 26 ? 7 : body < 46 ? 12 : 15;
   const room = Math.max(Math.min(usual, body - 1), Math.min(rows.length, shown.figure === null ? body - MIN_VIEW : body - 1));
   const height = Math.max(1, room);

@@ -169,15 +169,15 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
     lost: 'has no connection',
     unknown: 'is unknown',
   };
-  const facts = [
+  const details = [
     link?.rttMs == null || (link.state !== 'ok' && link.state !== 'impaired') ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
     link === undefined || link.queuedBytes === 0 ? '' : `${formatByteSize(link.queuedBytes)} queued`,
     back === undefined ? '' : `the other direction ${words[back.state].split(/[:,]/)[0]}`,
   ].filter((part) => part !== '');
   const said = [span(` ${from} ${glyphs.arrow} ${to} `, 'bold'), span(words[link?.state ?? 'unknown'])];
-  const whole = [...said, dim(`   ${facts.join(', ')}`)];
+  const full = [...said, dim(`   ${details.join(', ')}`)];
   return [
-    ...(rowWidth(whole) <= width ? [whole] : [said, [dim(` ${facts.join(', ')}`)]]),
+    ...(rowWidth(full) <= width ? [full] : [said, [dim(` ${details.join(', ')}`)]]),
     ...(link?.state === 'lost' && link.failure !== null ? [[span(` ${sanitizeUntrustedText(link.failure, 200)}`, 'warn')]] : []),
     ...setOnLink(state, from, to, glyphs),
   ];

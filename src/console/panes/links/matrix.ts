@@ -11,14 +11,14 @@ import { type LinkSummary, linksOf } from '../../state/link-state.ts';
 import type { State } from '../../state/state.ts';
 import { cursorAndMark, nodeLabel, roleGlyph, roleStyle } from '../../widgets/nodes.ts';
 
-const CELL = 7;
+const CELL_WIDTH = 7;
 
 export function linkMatrix(state: State, width: number, glyphs: Glyphs, column: NodeId | null): readonly Row[] {
   const { nodes } = state.status;
   const links = linksOf(state);
   const room = Math.max(4, Math.floor((width - 6 - nodes.length) / (nodes.length + 1)));
   const ids = Math.min(8, room, Math.max(2, ...nodes.map(({ id }) => id.length)));
-  const cellWidth = clamp(Math.floor((width - ids - 6) / Math.max(1, nodes.length)), ids + 1, CELL);
+  const cellWidth = clamp(Math.floor((width - ids - 6) / Math.max(1, nodes.length)), ids + 1, CELL_WIDTH);
   const label = (id: string): string => nodeLabel(state, id, glyphs, ids);
   const header: Row = [
     dim(padEndToWidth('  FROM', ids + 6)),

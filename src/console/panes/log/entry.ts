@@ -1,4 +1,4 @@
-/** Describes a log entry: content, position, whether it is committed, and what it waits for. Pure. */
+/** Describes a log entry: content, position, whether it is committed, and what it waits for. */
 
 import { majority } from '../../../base/majority.ts';
 import { describeMembers } from '../../../base/text/member-text.ts';
@@ -17,7 +17,7 @@ import type { LogRow } from '../../../store/replica/status.ts';
 import { logsOf } from '../../state/logs.ts';
 import type { State } from '../../state/state.ts';
 
-/** The node whose entry at an index is described: the one under the cursor if it has one, else the leader, else any. */
+/** Selects the node whose entry is described. It prefers the node under the cursor, then the leader. */
 function findHolder(state: State, index: number): ObservedNode | null {
   const { status, nodeCursor } = state;
   const nodes = [status.nodes.find(({ id }) => id === nodeCursor) ?? [], findLeaderNode(status) ?? [], status.nodes].flat();

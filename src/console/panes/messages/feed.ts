@@ -20,12 +20,12 @@ export function startTraceFeed(driver: ClusterDriver, store: Sink, timers: Timer
     return () => {};
   }
   // A past moment keeps the trace that it was opened with, since newer messages evict its own.
-  const isKept = (): boolean => store.state.moment !== null && store.state.moment.wall < readAt;
+  const isCached = (): boolean => store.state.moment !== null && store.state.moment.wall < readAt;
   const flush = (): void => {
     cancel = null;
     const trace = feed.read();
     recording.messages = trace;
-    if (isKept()) return;
+    if (isCached()) return;
     const stamp = { now: timers.now(), wall: timers.wall() };
     readAt = stamp.wall;
     const status = driver.debugger?.status();
@@ -39,7 +39,7 @@ export function startTraceFeed(driver: ClusterDriver, store: Sink, timers: Timer
   };
   const unsubscribe = store.subscribe(() => {
     feed.setDetailed(store.state.view === 'messages');
-    if (recording.messages !== traceView.get(store.state).trace && !isKept()) soon();
+    if (recording.messages !== traceView.get(store.state).trace && !isCached()) soon();
   });
   flush();
   return () => {

@@ -1,6 +1,6 @@
-/** The lines of the Messages view: filtered, with heartbeats folded, and in virtual time the messages in flight last. Pure. */
+/** Builds the filtered lines of the Messages view, and folds heartbeats. In virtual time, messages in flight come last. */
 
-import { type Flight, isUpkeep } from '../../../ops/cluster/trace/debugger.ts';
+import { type InFlightMessage, isAuxiliary } from '../../../ops/cluster/trace/debugger.ts';
 import {
   EMPTY_MESSAGE_TRACE,
   type MessageRow,
@@ -17,7 +17,7 @@ import type { State } from '../../state/state.ts';
 interface TraceViewState {
   /** Null if the cluster has no trace. */
   readonly trace: MessageTrace | null;
-  /** The key of the chosen line; null follows the newest. */
+  /** The key of the selected line; null follows the newest. */
   readonly cursor: string | null;
   readonly showsHeartbeats: boolean;
   /** In virtual time the cursor keys choose a node, until the user moves them to the messages. */
@@ -31,12 +31,12 @@ export const traceView = slot<TraceViewState>({
   hasFocus: false,
 });
 
-export const isOnMessages = (state: State): boolean => state.debug === null || traceView.get(state).hasFocus;
+export const hasMessageFocus = (state: State): boolean => state.debug === null || traceView.get(state).hasFocus;
 
 export type TraceLine = { readonly key: string; readonly time: number } & (
   | { readonly type: 'row'; readonly row: TraceRow }
   | { readonly type: 'fold'; readonly rows: readonly MessageRow[] }
-  | { readonly type: 'flight'; readonly flight: Flight }
+  | { readonly type: 'flight'; readonly flight: InFlightMessage }
 );
 
 const buildLines = memoize(
@@ -64,7 +64,7 @@ const buildLines = memoize(
     for (const flight of [...flights.filter(({ isHeld }) => !isHeld), ...flights.filter(({ isHeld }) => isHeld)]) {
       const { from, to, kind } = flight.message;
       if (
-        (showsHeartbeats || !isUpkeep(flight.message)) &&
+        (showsHeartbeats || !isAuxiliary(flight.message)) &&
         matchesWords(`${from}>${to} ${kind} ${flight.isHeld ? 'held' : 'in flight'}`, filter)
       )
         lines.push({ type: 'flight', key: `flight ${flight.id}`, time: flight.sentAt, flight });
@@ -75,7 +75,7 @@ const buildLines = memoize(
 
 /** In virtual time a lost vote or append is worth a line. On real nodes a partition would flood the view with them. */
 function isFolded({ message, isRoutine, end }: MessageRow, isVirtual: boolean): boolean {
-  return isUpkeep(message) || (isRoutine && !(isVirtual && end?.type === 'dropped' && /vote|^append$/.test(message.kind)));
+  return isAuxiliary(message) || (isRoutine && !(isVirtual && end?.type === 'dropped' && /vote|^append$/.test(message.kind)));
 }
 
 const NO_ROWS: readonly TraceRow[] = [];
@@ -94,7 +94,7 @@ function searchText(row: TraceRow): string {
   return `${from}>${to} ${kind}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election}`;
 }
 
-/** The position of the chosen line. Without a choice it is the oldest message in flight, else the last line. */
+/** The position of the selected line. It defaults to the oldest message in flight, or to the last line. */
 export function cursorOf(state: State, lines: readonly TraceLine[]): number {
   const { cursor } = traceView.get(state);
   const selected = cursor === null ? -1 : lines.findIndex(({ key }) => key === cursor);
@@ -103,7 +103,7 @@ export function cursorOf(state: State, lines: readonly TraceLine[]): number {
   return flight >= 0 ? flight : lines.length - 1;
 }
 
-export function chosenLine(state: State): TraceLine | null {
+export function selectedLine(state: State): TraceLine | null {
   const lines = listTraceLines(state);
   return lines[cursorOf(state, lines)] ?? null;
 }

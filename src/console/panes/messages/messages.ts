@@ -5,14 +5,14 @@ import { openCommandLine, runLine } from '../../actions/commands.ts';
 import { bind, FAULT_MENU, FILTER, HEAL_KEYS, LAST_VIEW, OPEN, RESTART, WHY } from '../../actions/keys.ts';
 import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
 import { RATE_KEYS } from '../../actions/traffic.ts';
-import { askDebugger, TRAVEL_KEYS } from '../../actions/travel.ts';
+import { sendToDebugger, TRAVEL_KEYS } from '../../actions/travel.ts';
 import { bodyRows } from '../../drawing/layout.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { nodeList, wordFilter } from '../../state/filter.ts';
 import { type Binding, type HelpEntry, type Hint, type List, show, type View } from '../../state/pane.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
 import { startTraceFeed } from './feed.ts';
-import { chosenLine, cursorOf, isOnMessages, listTraceLines, traceView } from './lines.ts';
+import { cursorOf, hasMessageFocus, listTraceLines, selectedLine, traceView } from './lines.ts';
 import { toggleHint } from './narration-dock.ts';
 import { describeLine } from './text.ts';
 import { renderTraceView } from './view.ts';
@@ -28,13 +28,13 @@ const virtual = (action: string, key: string, summary: string, run: Binding['run
 
 function change(state: State, request: DebuggerRequest | null, missing: string): State {
   const refusal = readOnlyReason(state);
-  return request === null || refusal !== null ? notify(state, refusal ?? missing) : askDebugger(state, request);
+  return request === null || refusal !== null ? notify(state, refusal ?? missing) : sendToDebugger(state, request);
 }
 
 const onFlight =
   (verb: 'deliver' | 'drop' | 'duplicate' | 'hold') =>
   (state: State): State => {
-    const line = chosenLine(state);
+    const line = selectedLine(state);
     return change(
       state,
       line?.type === 'flight' ? { type: 'flight', verb, id: line.flight.id } : null,
@@ -62,7 +62,7 @@ function lineList(state: State): List {
 
 function debugHints(state: State): readonly Hint[] {
   const key = (...actions: readonly string[]): string => actions.map((action) => keyFor(state.keymap, action)).join(' ');
-  if (isOnMessages(state))
+  if (hasMessageFocus(state))
     return [
       [key('down', 'up'), 'message'],
       [key('deliver'), 'deliver'],
@@ -82,7 +82,7 @@ function debugHints(state: State): readonly Hint[] {
 function changeSpeed(state: State, isFaster: boolean): State {
   const now = state.debug?.speed ?? 1;
   const speed = isFaster ? DEBUG_SPEEDS.find((each) => each > now) : DEBUG_SPEEDS.findLast((each) => each < now);
-  return askDebugger(state, { type: 'speed', speed: speed ?? now });
+  return sendToDebugger(state, { type: 'speed', speed: speed ?? now });
 }
 
 const toggleHeartbeats = (state: State): State =>
@@ -105,9 +105,9 @@ export const messagesView: View = {
     virtual('kill-or-restart', 'K', 'Kill the chosen node, or restart it.', onNode('kill-or-restart')),
     virtual('time-out', 't', 'Let the node time out now.', onNode('timeout')),
     virtual('next-change', 'n', 'Run until role, term or commit changes.', (state) =>
-      askDebugger(state, { type: 'next-change' }),
+      sendToDebugger(state, { type: 'next-change' }),
     ),
-    virtual('take-back', 'z', 'Undo the last key or command.', (state) => askDebugger(state, { type: 'undo' })),
+    virtual('take-back', 'z', 'Undo the last key or command.', (state) => sendToDebugger(state, { type: 'undo' })),
     virtual('hint', 'i', 'Show or hide the hint of an exercise.', toggleHint),
     virtual('drop', 'x', 'Drop the marked message in flight.', onFlight('drop')),
     virtual('deliver', 'D', 'Deliver the marked message now.', onFlight('deliver')),
@@ -136,19 +136,19 @@ export const messagesView: View = {
   filters: [wordFilter('messages')],
   isLong: true,
   isStart: ({ capabilities }) => capabilities.has('virtual-time'),
-  list: (state) => (isOnMessages(state) ? lineList(state) : nodeRing(state)),
+  list: (state) => (hasMessageFocus(state) ? lineList(state) : nodeRing(state)),
   click: (state, target) => (target.type === 'row' ? lineList(state).select(target.index, false) : null),
   hints: (state, usual) => (state.debug === null ? usual : debugHints(state)),
   open: (state) => {
-    if (!isOnMessages(state)) return traceView.set(state, { hasFocus: true });
-    const line = chosenLine(state);
+    if (!hasMessageFocus(state)) return traceView.set(state, { hasFocus: true });
+    const line = selectedLine(state);
     if (line === null) return notify(state, 'No message under the cursor.');
     if (line.type === 'fold') return traceView.set(state, { showsHeartbeats: true, cursor: line.key });
     return show(state, 'output', { ...describeLine(state, line), prose: true });
   },
   intercept: (state, action, run) => {
     if (state.debug === null) return run(state);
-    if (action === 'back' && isOnMessages(state)) return traceView.set(state, { hasFocus: false, cursor: null });
+    if (action === 'back' && hasMessageFocus(state)) return traceView.set(state, { hasFocus: false, cursor: null });
     // After a step, the cursor returns to the next message in flight.
     return STEPS.test(action) ? traceView.set(run(state), { cursor: null }) : run(state);
   },

@@ -10,7 +10,7 @@ import { clickable, dim, fitRow, fitRows, highlight, type Row, rowWidth, span, t
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf } from '../../state/filter.ts';
-import { loadSlack } from '../../state/rate.ts';
+import { normalLagOf } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
 import { beside, drawBox } from '../../widgets/box.ts';
 import { drawLogBlocks, drawLogLegend } from '../../widgets/log-blocks.ts';
@@ -18,7 +18,7 @@ import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { groupNodes } from '../../widgets/node-groups.ts';
 import { countVotes, nodeState } from '../../widgets/node-state.ts';
 import { drawDiagram } from './diagram.ts';
-import { cursorOf, isOnMessages, listTraceLines, type TraceLine, traceView } from './lines.ts';
+import { cursorOf, hasMessageFocus, listTraceLines, type TraceLine, traceView } from './lines.ts';
 import { explainLine } from './text.ts';
 
 /** The height from which the cards fit above the logs. */
@@ -40,7 +40,7 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   ];
   const problem = describeProblems(state);
   const warning = problem === null ? [] : paragraph(problem, width, 'warn', glyphs).slice(0, 2);
-  const explanation = paragraph(explain(state, isOnMessages(state) ? lines[cursor] : past.at(-1)), width, 'plain', glyphs);
+  const explanation = paragraph(explain(state, hasMessageFocus(state) ? lines[cursor] : past.at(-1)), width, 'plain', glyphs);
   const room = height - top.length - warning.length;
   const why = fitRows(explanation, room < 5 ? room : Math.min(room - 3, debug === null ? 2 : Math.max(2, explanation.length)));
   const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
@@ -52,7 +52,7 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
     ...filterRemark(filterOf(state, 'messages')),
     ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
   ];
-  const diagram = drawDiagram(state, past, isOnMessages(state) ? cursor : past.length, { ...area, note }, glyphs);
+  const diagram = drawDiagram(state, past, hasMessageFocus(state) ? cursor : past.length, { ...area, note }, glyphs);
   const boxes = debug === null ? diagram : beside([diagram, drawNext(state, lines, { ...area, width: next }, glyphs)]);
   return [...top, ...warning, ...boxes, ...why];
 }
@@ -61,7 +61,7 @@ function explain(state: State, line: TraceLine | undefined): string {
   const { debug, keymap } = state;
   if (line === undefined) return filterOf(state, 'messages') === '' ? 'No messages yet.' : 'No message matches the filter.';
   if (debug?.summary != null && traceView.get(state).cursor === null && filterOf(state, 'messages') === '') return debug.summary;
-  if (debug === null || isOnMessages(state)) return explainLine(state, line);
+  if (debug === null || hasMessageFocus(state)) return explainLine(state, line);
   if (debug.step > 0 || debug.isRunning) return explainLine(state, line);
   if (debug.lastStep > 0 && debug.goal === null)
     return `Paused. ${keyFor(keymap, 'freeze')} plays the run, and ${keyFor(keymap, 'next-change')} goes to its next change. An action of yours replaces the rest of it.`;
@@ -99,7 +99,7 @@ function drawLogs(state: State, { width, height }: Area, hasCards: boolean, glyp
   const heads = cells.map((row) => row.flatMap((cell, x) => [...fitRow([cell], widthOf(x), glyphs.ellipsis), span(' ')]));
   const left = rowWidth(heads[0] ?? []);
   const logs = { status, loaded: debug?.logs ?? new Map() };
-  const { ruler, rows } = drawLogBlocks({ logs, glyphs, width: width - 2 - left, slack: loadSlack(state) }, nodes);
+  const { ruler, rows } = drawLogBlocks({ logs, glyphs, width: width - 2 - left, normalLag: normalLagOf(state) }, nodes);
   const name = (hasCards ? 'LOGS' : 'NODES').padEnd(left - 8);
   const selected = nodes.find(({ id }) => id === nodeCursor);
   const note = debug === null || selected === undefined ? drawLogLegend() : drawActions(state, debug, selected);
@@ -132,7 +132,7 @@ function drawNext(state: State, lines: readonly TraceLine[], { width, height }: 
     const { message, isHeld } = line.flight;
     const text = `${message.from}>${message.to} ${isHeld ? 'held: ' : ''}${width < 34 ? message.kind : summarizeMessage(message)}`;
     const row = [span(index === cursor ? glyphs.cursor : ' ', 'key'), span(text, isHeld ? 'warn' : 'plain')];
-    return [clickable(index === cursor && isOnMessages(state) ? highlight(row, width - 2, '') : row, { type: 'row', index })];
+    return [clickable(index === cursor && hasMessageFocus(state) ? highlight(row, width - 2, '') : row, { type: 'row', index })];
   });
   const timers = state.status.nodes.flatMap(({ id, state: process, status }) =>
     process === 'up' && status?.election != null && status.role !== 'learner'

@@ -1,4 +1,4 @@
-import type { LessonObservations } from '../facts.ts';
+import type { LessonFacts } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, formatBilingualNameList, resultInChinese } from '../text.ts';
 
@@ -22,7 +22,7 @@ const STEP_B: readonly string[] = [
 ];
 
 /** The nodes whose logs have this value, according to the command `show`; null if it has not run. */
-function holders(facts: LessonObservations, show: string, value: string): readonly string[] | null {
+function holders(facts: LessonFacts, show: string, value: string): readonly string[] | null {
   const lines = facts.statement(show)?.lines;
   if (lines === undefined) return null;
   return lines.filter((line) => line.includes(`lesson:x=${value}@`)).map((line) => line.split(':', 1)[0] ?? '');

@@ -1,21 +1,21 @@
 import { majority } from '../../../base/majority.ts';
-import type { LessonObservations } from '../facts.ts';
+import type { LessonFacts } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { type BilingualText, bilingual, formatBilingualNameList } from '../text.ts';
 
 /** Records the old and the new voters while a joint configuration is active. Returns true once they are recorded. */
-function noteJointConfiguration(facts: LessonObservations): boolean {
+function noteJointConfiguration(facts: LessonFacts): boolean {
   const { leader, nodes } = facts.status;
   const configuration = nodes.find(({ id }) => id === leader)?.status?.configuration;
   if (configuration !== undefined && configuration.outgoing.length > 0) {
-    facts.keep('old', configuration.outgoing);
-    facts.keep('new', configuration.voters);
+    facts.save('old', configuration.outgoing);
+    facts.save('new', configuration.voters);
   }
-  return facts.kept('old').length > 0;
+  return facts.saved('old').length > 0;
 }
 
-function describeBothLists(facts: LessonObservations): BilingualText {
-  const [before, after] = [facts.kept('old'), facts.kept('new')];
+function describeBothLists(facts: LessonFacts): BilingualText {
+  const [before, after] = [facts.saved('old'), facts.saved('new')];
   const [old, next] = [formatBilingualNameList(before), formatBilingualNameList(after)];
   return bilingual(
     `For a moment two lists of voters applied: the old one (${old.en}) and the new one (${next.en}). Every election and every write needed ${majority(before.length)} nodes of the old list and ${majority(after.length)} of the new, so neither could decide alone. This is joint consensus. Once it was committed, the leader switched to the new list.`,
@@ -92,7 +92,7 @@ const JOINING: LessonPart = {
       of: 'lists',
       scene: 'overview',
       text: bilingual('Two lists at once', '同时有效的两份名单'),
-      outcome: (facts) => (facts.kept('old').length === 0 ? null : { choice: 'both', text: describeBothLists(facts) }),
+      outcome: (facts) => (facts.saved('old').length === 0 ? null : { choice: 'both', text: describeBothLists(facts) }),
     },
     {
       type: 'do',

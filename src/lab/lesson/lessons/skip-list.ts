@@ -16,15 +16,15 @@ const BREATH_MS = 900;
 const READ_MS = 3_000;
 
 /** Draws the learner's own keys as a skip list, or the keys that the lesson has written if there are too few. */
-async function keysOf({ world, facts }: LessonAnimationContext): Promise<SkipListDrawing> {
-  const known = facts.kept('keys');
+async function keysOf({ env, facts }: LessonAnimationContext): Promise<SkipListDrawing> {
+  const known = facts.saved('keys');
   if (known.length > 0) return new SkipListDrawing(known);
-  const { kvs } = await world.run(world.driver.kv.range({ keysOnly: true, limit: 200 }, { deadlineMs: READ_MS }));
+  const { kvs } = await env.run(env.driver.kv.range({ keysOnly: true, limit: 200 }, { deadlineMs: READ_MS }));
   const all = kvs.map(({ key }) => key);
   const own = all.filter((key) => !key.startsWith(LESSON_KEY_PREFIX)).slice(0, WORDS.length);
   const ours = all.filter((key) => key.startsWith(LESSON_KEY_PREFIX)).map((key) => key.slice(LESSON_KEY_PREFIX.length));
   const list = new SkipListDrawing(own.length >= WORDS.length ? own : ours);
-  facts.keep('keys', list.keys);
+  facts.save('keys', list.keys);
   return list;
 }
 
@@ -144,7 +144,7 @@ const SEARCH: LessonPart = {
 
 const whole = (count: number): string => formatWithCommas(count);
 const SIZES = [100, 1_000, 10_000, 100_000] as const;
-const ASKED = 500;
+const LOOKUPS = 500;
 
 async function* animateCount({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const heads = SIZES.map((size) => formatWithCommas(size));
@@ -153,7 +153,7 @@ async function* animateCount({ facts, signal }: LessonAnimationContext): AsyncGe
     await otherWork();
     signal.throwIfAborted();
     const { sorted, present } = sampleKeys(size);
-    const found = countComparisons(sorted, present.slice(0, ASKED));
+    const found = countComparisons(sorted, present.slice(0, LOOKUPS));
     const shown: Readonly<Record<StructureKind, number>> = {
       skip: found.skipList,
       tree: found.avlTree,
@@ -173,7 +173,10 @@ async function* animateCount({ facts, signal }: LessonAnimationContext): AsyncGe
     yield {
       rows: rows('en'),
       zh: rows('zh'),
-      caption: bilingual(`The average of ${ASKED} searches, for each number of keys.`, `在这么多键中查找 ${ASKED} 次的平均值。`),
+      caption: bilingual(
+        `The average of ${LOOKUPS} searches, for each number of keys.`,
+        `在这么多键中查找 ${LOOKUPS} 次的平均值。`,
+      ),
     };
   }
 }

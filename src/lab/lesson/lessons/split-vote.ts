@@ -1,11 +1,11 @@
-import type { ElectionCandidateVotes, LessonObservations } from '../facts.ts';
+import type { ElectionCandidateVotes, LessonFacts } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { type BilingualText, bilingual, formatBilingualNameList, joinBilingualTexts, resultInChinese } from '../text.ts';
 
 const BEGUN = 'isolate n1';
 
 /** Returns the candidates of the first term in which several nodes stood for election; empty if there is no such term. */
-function rivals(facts: LessonObservations): readonly ElectionCandidateVotes[] {
+function rivals(facts: LessonFacts): readonly ElectionCandidateVotes[] {
   const all = facts.candidacies(BEGUN);
   const term = all.find((each) => all.some((other) => other.term === each.term && other.node !== each.node))?.term;
   return all.filter((each) => each.term === term);

@@ -1,7 +1,7 @@
 /** The last part of the skip-list lesson. It measures the data structures that textbooks compare. */
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { LessonObservations } from '../facts.ts';
+import type { LessonFacts } from '../facts.ts';
 import type { LessonDrawing } from '../figure.ts';
 import type { LessonAnimationContext, LessonPart, PredictionChoice } from '../lesson.ts';
 import { renderTimesTable, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
@@ -23,11 +23,11 @@ const CREATE: Readonly<Record<StructureKind, () => StructureAdapter>> = {
   array: sortedArrayAdapter,
   list: linkedListAdapter,
 };
-const MEASURED = 100_000;
+const SAMPLE_KEYS = 100_000;
 const BUDGET_MS = 40;
 /** Number of times that each data structure is measured. The fastest run counts, since other programs may disturb one. */
 const ROUNDS = 3;
-const WARMING = 1_000;
+const WARMUP_KEYS = 1_000;
 
 function fillStructure(kind: StructureKind, { sorted }: SampleKeys): StructureAdapter {
   const made = CREATE[kind]();
@@ -55,10 +55,10 @@ function faster(a: MeanTimes, b: MeanTimes): MeanTimes {
 }
 
 async function* animateTimes({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
-  const sample = sampleKeys(MEASURED);
-  const warming = sampleKeys(WARMING);
+  const sample = sampleKeys(SAMPLE_KEYS);
+  const warming = sampleKeys(WARMUP_KEYS);
   const times = new Map<StructureKind, MeanTimes>();
-  const title = sameInBothLanguages(`${formatWithCommas(MEASURED)}`);
+  const title = sameInBothLanguages(`${formatWithCommas(SAMPLE_KEYS)}`);
   const figure = (caption: LessonDrawing['caption']): LessonDrawing => ({
     rows: renderTimesTable(title, times, 'en'),
     zh: renderTimesTable(title, times, 'zh'),
@@ -97,7 +97,7 @@ async function* animateTimes({ facts, signal }: LessonAnimationContext): AsyncGe
 }
 
 function extreme(
-  facts: LessonObservations,
+  facts: LessonFacts,
   what: 'find' | 'insert',
   pick: 'least' | 'most',
 ): { readonly kind: StructureKind; readonly ns: number } | null {

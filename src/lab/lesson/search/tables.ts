@@ -17,8 +17,8 @@ export const STRUCTURE_NAMES: Readonly<Record<StructureKind, BilingualText>> = {
   list: bilingual('linked list', '链表'),
 };
 
-const NAMES = 20;
-const CELL = 11;
+const NAME_WIDTH = 20;
+const CELL_WIDTH = 11;
 
 const padEnd = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - stringWidth(text)));
 const padStart = (text: string, width: number): string => ' '.repeat(Math.max(0, width - stringWidth(text))) + text;
@@ -29,9 +29,11 @@ export function createLessonTableRow(
   mark: DrawingStyle = 'plain',
 ): readonly DrawingSpan[] {
   return [
-    drawingSpan(padEnd(name, NAMES), mark === 'head' ? 'head' : 'plain'),
+    drawingSpan(padEnd(name, NAME_WIDTH), mark === 'head' ? 'head' : 'plain'),
     ...cells.map((cell) =>
-      typeof cell === 'string' ? drawingSpan(padStart(cell, CELL), mark) : drawingSpan(padStart(cell[0], CELL), cell[1]),
+      typeof cell === 'string'
+        ? drawingSpan(padStart(cell, CELL_WIDTH), mark)
+        : drawingSpan(padStart(cell[0], CELL_WIDTH), cell[1]),
     ),
   ];
 }

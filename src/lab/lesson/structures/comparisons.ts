@@ -11,8 +11,8 @@ export interface ComparisonCounts {
   readonly linkedList: number;
 }
 
-/** The mean number of comparisons to find a key of `asked`. All of these keys must be in `sorted`. */
-export function countComparisons(sorted: readonly string[], asked: readonly string[]): ComparisonCounts {
+/** The mean number of comparisons to find a key of `lookups`. All of these keys must be in `sorted`. */
+export function countComparisons(sorted: readonly string[], lookups: readonly string[]): ComparisonCounts {
   let count = 0;
   const probe = (): void => {
     count += 1;
@@ -25,8 +25,8 @@ export function countComparisons(sorted: readonly string[], asked: readonly stri
   }
   const mean = (run: (key: string) => void): number => {
     count = 0;
-    for (const key of asked) run(key);
-    return count / asked.length;
+    for (const key of lookups) run(key);
+    return count / lookups.length;
   };
   return {
     skipList: mean((key) => list.find(key)),

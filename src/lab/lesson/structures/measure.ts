@@ -18,7 +18,7 @@ export interface SampleKeys {
 }
 
 const MAX_SAMPLES = 20_000;
-const TURN = 100;
+const BATCH_KEYS = 100;
 const RANGE_ROWS = 100;
 
 export function sampleKeys(keys: number): SampleKeys {
@@ -47,11 +47,11 @@ export function* measureStructure(
   budgetMs: number,
   watch: MillisecondClock = wallTime,
 ): Generator<void, MeanTimes> {
-  const asked = present.slice(0, MAX_SAMPLES);
+  const lookups = present.slice(0, MAX_SAMPLES);
   const { range } = made;
-  const findNs = measureNs(asked, (key) => made.find(key), budgetMs, watch);
+  const findNs = measureNs(lookups, (key) => made.find(key), budgetMs, watch);
   yield;
-  const rangeNs = range === null ? null : measureNs(asked, (key) => range(key, RANGE_ROWS), budgetMs, watch);
+  const rangeNs = range === null ? null : measureNs(lookups, (key) => range(key, RANGE_ROWS), budgetMs, watch);
   yield;
   return { findNs, rangeNs, ...measureChanges(made, others, budgetMs, watch) };
 }
@@ -66,7 +66,7 @@ function measureNs(keys: readonly string[], run: (key: string) => unknown, budge
   return ((watch() - startedAt) / calls) * 1e6;
 }
 
-/** Inserts and deletes in turns of at most `TURN` keys, so that the size stays about the same. */
+/** Inserts and deletes in turns of at most `BATCH_KEYS` keys, so that the size stays about the same. */
 function measureChanges(
   made: StructureAdapter,
   keys: readonly string[],
@@ -74,8 +74,8 @@ function measureChanges(
   watch: MillisecondClock,
 ): { readonly insertNs: number; readonly deleteNs: number } {
   let [insertMs, deleteMs, calls] = [0, 0, 0];
-  for (let from = 0; insertMs + deleteMs < 2 * budgetMs; from = (from + TURN) % keys.length) {
-    const turn = keys.slice(from, from + TURN);
+  for (let from = 0; insertMs + deleteMs < 2 * budgetMs; from = (from + BATCH_KEYS) % keys.length) {
+    const turn = keys.slice(from, from + BATCH_KEYS);
     const startedAt = watch();
     for (const key of turn) made.insert(key);
     const insertedAt = watch();

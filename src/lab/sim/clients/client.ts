@@ -86,7 +86,7 @@ export class SimClient {
   /** Virtual time at which the simulated client began its last successful operation; -1 if there is none. */
   succeededFrom = -1;
   /** The same for its last operation that a leader had reason to refuse. */
-  excusedFrom = -1;
+  mayFailFrom = -1;
 
   constructor(name: string, options: SimClientOptions) {
     this.#name = name;
@@ -225,7 +225,7 @@ export class SimClient {
       };
       // The refusal of a feature is the right answer while a member has not reported it, so it counts as service.
       const needsFeature = proposal.needsTransactionFeature || proposal.needsWideFeature;
-      if (needsFeature && this.#options.referee.features.mayRefuse(replica.coreStatus())) this.excusedFrom = current.callMs;
+      if (needsFeature && this.#options.referee.features.mayRefuse(replica.coreStatus())) this.mayFailFrom = current.callMs;
       replica.propose(proposal.data, deadline, answered, proposal);
     });
   }

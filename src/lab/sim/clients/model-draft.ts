@@ -121,12 +121,12 @@ export class ModelDraft {
 function select(rows: readonly KeyValue[], selection: RowSelection | undefined, isReverse: boolean): readonly KeyValue[] {
   const isIn = (revision: number, [min, max]: RowSelection['created'] = [0, revision]): boolean =>
     min <= revision && revision <= max;
-  const kept = rows.filter((kv) => isIn(kv.createRevision, selection?.created) && isIn(kv.modRevision, selection?.modified));
+  const matching = rows.filter((kv) => isIn(kv.createRevision, selection?.created) && isIn(kv.modRevision, selection?.modified));
   const by = selection?.sortBy ?? 'key';
-  if (by === 'key') return isReverse ? kept.toReversed() : kept;
+  if (by === 'key') return isReverse ? matching.toReversed() : matching;
   const order = (a: KeyValue, b: KeyValue): number =>
     by === 'value' ? Buffer.compare(textToBytes(a.value), textToBytes(b.value)) : numbersOf(a)[by] - numbersOf(b)[by];
-  return kept.sort((a, b) => (isReverse ? order(b, a) : order(a, b)));
+  return matching.sort((a, b) => (isReverse ? order(b, a) : order(a, b)));
 }
 
 function numbersOf(kv: KeyValue | null) {

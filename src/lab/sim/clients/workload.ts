@@ -101,9 +101,9 @@ export class SimClientWorkload {
 
   /** Whether every simulated client has succeeded with an operation begun after `sinceMs`, and one of them with a put. */
   hasProgressed(sinceMs: number, isMemberAway = false): boolean {
-    const isExcused = (client: SimClient): boolean => isMemberAway && client.excusedFrom >= sinceMs;
-    const hasWritten = this.#wroteFrom >= sinceMs || this.#clients.every(isExcused);
-    return hasWritten && this.#clients.every((client) => client.succeededFrom >= sinceMs || isExcused(client));
+    const mayFail = (client: SimClient): boolean => isMemberAway && client.mayFailFrom >= sinceMs;
+    const hasWritten = this.#wroteFrom >= sinceMs || this.#clients.every(mayFail);
+    return hasWritten && this.#clients.every((client) => client.succeededFrom >= sinceMs || mayFail(client));
   }
 
   /** Called when all simulated faults are healed: the clients' own connections then lose no more messages either. */

@@ -8,7 +8,7 @@ import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 
 /** A change is requested again after this time if there was no leader, or another change was in progress. */
-const ASK_AGAIN_MS = 400;
+const RETRY_MS = 400;
 const MAX_ATTEMPTS = 8;
 const TIMEOUT_MS = 2_000;
 
@@ -37,7 +37,7 @@ export class SimMemberChangeInjector {
   add(id: NodeId, staysLearner: boolean): void {
     this.#cluster.expectMemberChange();
     this.#cluster.addNode(id).start();
-    this.#ask(() => ({ type: 'add', id, url: `ws://${id}`, staysLearner }), MAX_ATTEMPTS);
+    this.#request(() => ({ type: 'add', id, url: `ws://${id}`, staysLearner }), MAX_ATTEMPTS);
   }
 
   remove(node: NodeId | 'leader'): void {
@@ -45,11 +45,11 @@ export class SimMemberChangeInjector {
   }
 
   promote(id: NodeId, isForced: boolean): void {
-    this.#ask(() => ({ type: 'promote', id }), MAX_ATTEMPTS, isForced);
+    this.#request(() => ({ type: 'promote', id }), MAX_ATTEMPTS, isForced);
   }
 
   reuseName(): void {
-    this.#ask(
+    this.#request(
       () =>
         this.#removed === null ? null : { type: 'add', id: this.#removed, url: `ws://${this.#removed}`, staysLearner: false },
       MAX_ATTEMPTS,
@@ -63,18 +63,18 @@ export class SimMemberChangeInjector {
   /** If `node` is `leader`, each attempt determines again which node that is. */
   #change(node: NodeId | 'leader', changeOf: (id: NodeId) => MembershipChange): void {
     this.#cluster.expectMemberChange();
-    this.#ask(() => {
+    this.#request(() => {
       const id = node === 'leader' ? this.#cluster.leader()?.id : node;
       return id === undefined ? null : changeOf(id);
     }, MAX_ATTEMPTS);
   }
 
-  #ask(changeOf: () => MembershipChange | null, attempts: number, isForced = false): void {
+  #request(changeOf: () => MembershipChange | null, attempts: number, isForced = false): void {
     if (this.#isHealed) return;
     const leader = this.#cluster.leader();
     const change = changeOf();
     const again = (): void => {
-      if (attempts > 1) this.#cluster.queue.after(ASK_AGAIN_MS, () => this.#ask(changeOf, attempts - 1, isForced));
+      if (attempts > 1) this.#cluster.queue.after(RETRY_MS, () => this.#request(changeOf, attempts - 1, isForced));
     };
     if (leader === null || change === null || leader.state !== 'up') {
       again();

@@ -134,9 +134,9 @@ export class SimCluster {
     const statuses = [...this.#nodes.values()].flatMap(({ replica }) => replica?.coreStatus() ?? []);
     // If all simulated nodes are down, the configuration is unknown, and these may be the disks of all voters.
     if (statuses.length === 0) return false;
-    const whole = new Set(statuses.filter(({ id, repairing }) => !repairing && !ids.includes(id)).map(({ id }) => id));
+    const intact = new Set(statuses.filter(({ id, repairing }) => !repairing && !ids.includes(id)).map(({ id }) => id));
     const halves = statuses.flatMap(({ configuration: { outgoing, voters } }) => [voters, outgoing]);
-    return halves.every((half) => half.length === 0 || 2 * half.filter((id) => whole.has(id)).length > half.length);
+    return halves.every((half) => half.length === 0 || 2 * half.filter((id) => intact.has(id)).length > half.length);
   }
 
   get elections(): number {
@@ -349,7 +349,7 @@ export class SimCluster {
         onRole?.(id, event.role);
         note(id, `becomes ${event.role} of term ${event.term}: ${event.reason}`);
       },
-      onTrouble: (_, error) => {
+      onSnapshotError: (_, error) => {
         // After a failed read of the history, the leader sends the snapshot alone.
         if (this.#nodes.get(id)?.disk.failed === true) this.referee.mayLoseHistory();
         note(id, `snapshot failed: ${error.message}`);

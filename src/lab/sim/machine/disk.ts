@@ -37,7 +37,7 @@ export class SimDisk {
   /** Whether an error was injected since the node's last start, so that the process may stop because of it. */
   failed = false;
   /** Whether a bit was flipped on the simulated disk since the node's last start, so that the log may need a repair. */
-  rotten = false;
+  isCorrupted = false;
 
   constructor(options: SimDiskOptions) {
     this.#options = options;
@@ -106,7 +106,7 @@ export class SimDisk {
     });
     const path = paths[found];
     if (path === undefined || !this.#memory.flip(path, at, bit)) return null;
-    this.rotten = true;
+    this.isCorrupted = true;
     return `${path} byte ${at} bit ${bit}`;
   }
 

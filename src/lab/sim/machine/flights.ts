@@ -1,7 +1,7 @@
 /** The messages on their way between simulated nodes. It traces them, and lets a user deliver, drop, duplicate or hold each. */
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
-import type { Flight, FlightVerb } from '../../../ops/cluster/trace/debugger.ts';
+import type { FlightVerb, InFlightMessage } from '../../../ops/cluster/trace/debugger.ts';
 import { MessageTracer, traceMessage } from '../../../store/node/trace/tracer.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
 import type { DropReason, MessageObserver, SentRecord, TracedMessage, TraceRecord } from '../../../store/replica/trace.ts';
@@ -45,7 +45,7 @@ export interface SimFlightsOptions {
 export class SimFlights {
   readonly #options: SimFlightsOptions;
   readonly #open = new Map<number, TrackedFlight>();
-  /** By the sender's object. */
+  /** Keyed by the sender's object. */
   readonly #byMessage = new WeakMap<RaftMessage, TrackedFlight>();
   #nextId = 1;
   #gate: FlightGate | null = null;
@@ -57,7 +57,7 @@ export class SimFlights {
     this.#options = options;
   }
 
-  list(): readonly Flight[] {
+  list(): readonly InFlightMessage[] {
     return [...this.#open.values()].flatMap((tracked) => {
       const { id, sentAt, state, arrivesAt } = tracked;
       const isHeld = state === 'held';
@@ -116,7 +116,7 @@ export class SimFlights {
   }
 
   /** Loses the messages in flight that `isLost` accepts, as a link fault would. */
-  loseAll(isLost: (flight: Flight) => boolean): void {
+  loseAll(isLost: (flight: InFlightMessage) => boolean): void {
     for (const { id } of this.list().filter(isLost)) {
       const tracked = this.#open.get(id);
       if (tracked !== undefined) this.#drop(tracked, 'link-fault');

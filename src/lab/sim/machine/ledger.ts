@@ -51,8 +51,8 @@ export class SimDiskDurabilityChecker {
     };
   }
 
-  /** Throws if an acknowledged batch is missing or was replaced. With `rotten` (flipped bits), damage is acceptable. */
-  checkRecovered(recovered: RecoveredNodeState, rotten: boolean): void {
+  /** Throws if an acknowledged batch is missing or was replaced. With `isCorrupted` (flipped bits), damage is acceptable. */
+  checkRecovered(recovered: RecoveredNodeState, isCorrupted: boolean): void {
     const { entries, hardState, offset } = recovered;
     // An earlier start of the simulated node may already have removed the damage, and ended before the log was open.
     // Its new term may equal one that never reached the disk: a node acknowledges nothing in such a term.
@@ -60,7 +60,7 @@ export class SimDiskDurabilityChecker {
     const wasRepaired = isNewRepair && !this.#written().some((state) => isSame(state, hardState));
     if (recovered.damage === null && !wasRepaired) this.#checkWhole(recovered);
     else {
-      assert(rotten, 'only rot damages a log', () => ({ node: this.#node, damage: recovered.damage }));
+      assert(isCorrupted, 'only rot damages a log', () => ({ node: this.#node, damage: recovered.damage }));
       this.#checkRepairing(recovered);
     }
     if (entries.length === 0 && offset.index > 0) this.#history.push({ ...offset, isReset: true });

@@ -48,7 +48,7 @@ export interface SimNodeOptions {
   readonly onDiskStep: (node: SimNode, step: PendingSimDiskOperation) => void;
   readonly onEvent: (id: NodeId, event: RaftEvent) => void;
   /** Called when a snapshot of the simulated node failed for an acceptable reason, such as an injected disk error. */
-  readonly onTrouble: (id: NodeId, error: Error) => void;
+  readonly onSnapshotError: (id: NodeId, error: Error) => void;
   /** Called when a snapshot has lost its history through an injected disk error. */
   readonly onHistoryLost: (error: Error) => void;
   /** Called when the process of the simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
@@ -181,11 +181,11 @@ export class SimNode {
         this.#refuse(error);
         return;
       }
-      this.#ledger.checkRecovered(opened.recovered, this.disk.rotten);
+      this.#ledger.checkRecovered(opened.recovered, this.disk.isCorrupted);
       this.#checkSnapshots();
       this.#options.onRecovered(id, opened.recovered);
       this.disk.failed = false;
-      this.disk.rotten = false;
+      this.disk.isCorrupted = false;
       this.#serve(life, opened, settings);
     });
   }
@@ -194,7 +194,7 @@ export class SimNode {
   #checkSnapshots(): void {
     const damaged = this.disk.paths(DAMAGED_SNAPSHOT);
     const { length } = damaged;
-    assert(this.disk.rotten || length === this.#damagedSnapshots, 'only rot damages a snapshot', () => [this.id, damaged]);
+    assert(this.disk.isCorrupted || length === this.#damagedSnapshots, 'only rot damages a snapshot', () => [this.id, damaged]);
     this.#damagedSnapshots = length;
   }
 
@@ -258,7 +258,7 @@ export class SimNode {
 
   #serve(life: number, { store, snapshots, recovered }: OpenedRaftLogStore, settings: SimNodeRaftSettings): void {
     const { electionMs, heartbeatMs } = settings;
-    const { id, random, network, flights, replicaSettings, snapshotPolicy, onEvent, onTrouble } = this.#options;
+    const { id, random, network, flights, replicaSettings, snapshotPolicy, onEvent, onSnapshotError } = this.#options;
     const { leaseMs, ...rest } = replicaSettings;
     const clock = this.#clockOf(life);
     const lifeRandom = random.fork(`life ${life}`);
@@ -287,8 +287,8 @@ export class SimNode {
       electionMs,
       onDivergence: (found) => assert(found === null, 'replicas find no difference between their states', () => ({ id, found })),
       onEvent: (event) => onEvent(id, event),
-      onTrouble: (error) => {
-        if (this.#mayFail(error)) onTrouble(id, error);
+      onSnapshotError: (error) => {
+        if (this.#mayFail(error)) onSnapshotError(id, error);
         else this.#fatal(error);
       },
       onHistoryLost: (error) => {
@@ -350,7 +350,7 @@ export class SimNode {
 
   /** True after an injected error or a flipped bit, and for a snapshot that was deleted while it was being sent. */
   #mayFail(error: Error): boolean {
-    return this.disk.failed || this.disk.rotten || error instanceof MissingFileError;
+    return this.disk.failed || this.disk.isCorrupted || error instanceof MissingFileError;
   }
 
   /**

@@ -34,38 +34,38 @@ export async function clone(op: Operator): Promise<void> {
 
 /** A machine is reverted to an earlier disk, and first connects to a node that lags but has seen the newer one. */
 export async function revert(op: Operator): Promise<void> {
-  const [id, lagging, whole] = op.draw();
+  const [id, lagging, intact] = op.draw();
   await saveDisk(op, id);
   await op.settle();
   await op.stop(lagging);
   await op.write();
-  await op.stop(id, whole);
+  await op.stop(id, intact);
   revertDisk(op, id);
   op.site.start(id, lagging);
   if (await electsLeader(op, [id, lagging]))
-    throw new Error(`the reverted ${id} and ${lagging} elect a leader without the writes that only ${whole} has`);
-  op.site.start(whole);
+    throw new Error(`the reverted ${id} and ${lagging} elect a leader without the writes that only ${intact} has`);
+  op.site.start(intact);
 }
 
 /** The same while the lagging node is down, so that it cannot know. Writes are lost, and the intact node must keep them. */
 export async function rewind(op: Operator): Promise<void> {
-  const [id, lagging, whole] = op.draw();
+  const [id, lagging, intact] = op.draw();
   await Promise.all([op.programs.stopWriters(), op.programs.stopWatchesAndLocks()]);
   await op.stop(lagging);
   await saveDisk(op, id);
   await op.settle();
   const revision = await writeUnrecorded(op, 'lost');
-  await op.until(`${whole} does not apply a write`, async () => (await op.status(whole)).revision >= revision);
+  await op.until(`${intact} does not apply a write`, async () => (await op.status(intact)).revision >= revision);
   // A node stores how far it has committed only with its next entry.
   await writeUnrecorded(op, 'later');
-  await op.stop(id, whole);
+  await op.stop(id, intact);
   revertDisk(op, id);
   op.site.start(id, lagging);
   await op.settle();
   // A further election gives the new history a later term than the lost one.
   if (op.flip()) for (const each of [id, lagging]) await op.makeLeader(each);
   await writeUnrecorded(op, 'forked');
-  op.site.start(whole);
+  op.site.start(intact);
   // If both histories have the same term, their logs look equal, and only the hashes of the data differ.
   const { id: stopped } = await op.until('two histories are merged, and no node stops serving', async () => {
     const statuses = await Promise.all(op.members.map((each) => op.status(each)));

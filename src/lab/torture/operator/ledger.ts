@@ -14,7 +14,7 @@ export class Ledger {
   readonly #acks: Ack[] = [];
   readonly #clusterOf = new Map<string, string>();
   /** For each cluster that was given up, which of its writes the next one must have. */
-  readonly #kept = new Map<string, (ack: Ack) => boolean>();
+  readonly #survives = new Map<string, (ack: Ack) => boolean>();
   readonly #highest = new Map<string, number>();
   readonly #violations = new Set<string>();
 
@@ -32,8 +32,8 @@ export class Ledger {
   }
 
   /** Records the loss that `recover` or `restore` has announced. */
-  giveUp(cluster: string, isKept: (ack: Ack) => boolean): void {
-    this.#kept.set(cluster, isKept);
+  giveUp(cluster: string, survives: (ack: Ack) => boolean): void {
+    this.#survives.set(cluster, survives);
   }
 
   /** Records a number that must grow through all clusters of the run. */
@@ -45,7 +45,7 @@ export class Ledger {
 
   /** Returns all violations. `read` reads the store; writes that are acknowledged meanwhile wait for the next check. */
   async check(read: () => Promise<readonly KeyValue[]>): Promise<readonly string[]> {
-    const due = this.#acks.filter((ack) => this.#kept.get(ack.cluster)?.(ack) ?? true);
+    const due = this.#acks.filter((ack) => this.#survives.get(ack.cluster)?.(ack) ?? true);
     const stored = new Map((await read()).map((kv) => [kv.key, kv]));
     const lost = due.filter(({ key, revision }) => stored.get(key)?.modRevision !== revision);
     const twice = due.filter(({ key }) => (stored.get(key)?.version ?? 0) > 1);

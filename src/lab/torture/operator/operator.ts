@@ -16,7 +16,7 @@ import { withSlowdown } from './slowdown.ts';
 
 /** A bound for one step that hangs, not for a slow machine. */
 const STEP_MS = 30_000;
-const ASK_MS = 5_000;
+const REQUEST_MS = 5_000;
 /** For a write that is expected to fail. */
 const TRY_MS = 1_500;
 const POLL_MS = 150;
@@ -115,7 +115,7 @@ export class Operator {
   async makeLeader(id: string): Promise<void> {
     await this.until(`${id} does not become leader`, async () => {
       const { leader } = await this.status(id);
-      if (leader !== null && leader !== id) await this.#ask(this.urlOf(leader), 'cluster.transferLeadership', { to: id });
+      if (leader !== null && leader !== id) await this.#request(this.urlOf(leader), 'cluster.transferLeadership', { to: id });
       return leader === id;
     });
   }
@@ -125,7 +125,7 @@ export class Operator {
   }
 
   async statusAt(url: string): Promise<MemberStatus> {
-    return parseRpcResult('node.status', await this.#ask(url, 'node.status', {}));
+    return parseRpcResult('node.status', await this.#request(url, 'node.status', {}));
   }
 
   /** Waits until each running member has its vote, and serves linearizable reads. */
@@ -137,7 +137,7 @@ export class Operator {
         if (leader === null) throw new Error(waitsFor ?? 'it knows no leader');
         const { outgoing, voters } = configuration;
         if (repairing || outgoing.length > 0 || !running.every((each) => voters.includes(asNodeId(each)))) return false;
-        return this.#ask(this.urlOf(id), 'kv.get', { key: 'probe' });
+        return this.#request(this.urlOf(id), 'kv.get', { key: 'probe' });
       });
     }
   }
@@ -190,13 +190,13 @@ export class Operator {
     if (violations.length > 0) throw new Error(violations.join('; '));
   }
 
-  /** Repeats `ask` while it rejects or returns false. */
-  async until<T>(violation: string, ask: () => Promise<T | false>, timeoutMs = STEP_MS): Promise<T> {
+  /** Repeats `probe` while it rejects or returns false. */
+  async until<T>(violation: string, probe: () => Promise<T | false>, timeoutMs = STEP_MS): Promise<T> {
     let cause = '';
     const attempt = async (): Promise<{ readonly value: T } | false> => {
       this.site.assertNoCrash();
       try {
-        const value = await ask();
+        const value = await probe();
         cause = '';
         return value !== false && { value };
       } catch (error) {
@@ -220,7 +220,7 @@ export class Operator {
       url,
       ca: admin.ca,
       token: token ?? admin.token,
-      timeoutMs: withSlowdown(ASK_MS),
+      timeoutMs: withSlowdown(REQUEST_MS),
       ...listeners,
     });
   }
@@ -230,10 +230,10 @@ export class Operator {
     await Promise.all([this.programs.stopWriters(), this.programs.stopWatchesAndLocks(), this.site.close()]);
   }
 
-  async #ask(url: string, method: string, params: object): Promise<unknown> {
+  async #request(url: string, method: string, params: object): Promise<unknown> {
     const known = this.#connections.get(url);
     const connection = known?.open === true ? known : await this.dial(url);
     this.#connections.set(url, connection);
-    return connection.request(method, params, withSlowdown(ASK_MS));
+    return connection.request(method, params, withSlowdown(REQUEST_MS));
   }
 }

@@ -48,15 +48,15 @@ async function restart(op: Operator): Promise<void> {
 
 /** A machine is set up again, and first connects to a node that lacks the newest writes. */
 async function reinstall(op: Operator): Promise<void> {
-  const [lost, lagging, whole] = op.draw();
+  const [lost, lagging, intact] = op.draw();
   await op.stop(lagging);
   await op.write();
-  await op.stop(lost, whole);
+  await op.stop(lost, intact);
   op.site.install(lost);
   op.site.start(lagging);
   if (await electsLeader(op, [lost, lagging]))
-    throw new Error(`${lost} and ${lagging} elect a leader without the writes that only ${whole} has`);
-  op.site.start(whole);
+    throw new Error(`${lost} and ${lagging} elect a leader without the writes that only ${intact} has`);
+  op.site.start(intact);
 }
 
 /** A dead machine is replaced by a new member, at the same address or another. */

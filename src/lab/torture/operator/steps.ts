@@ -20,13 +20,13 @@ export async function createCluster(op: Operator, command: string, count: number
 }
 
 export async function electsLeader(op: Operator, ids: readonly string[]): Promise<boolean> {
-  const ask = async (): Promise<boolean> => {
+  const probe = async (): Promise<boolean> => {
     const statuses = await Promise.all(ids.map((id) => op.until(`${id} does not start`, () => op.status(id))));
     return statuses.some(({ role }) => role === 'leader');
   };
   return (
-    (await ask()) ||
-    (await poll(ask, { timeoutMs: withSlowdown(ELECTION_CHANCE_MS), intervalMs: 250, signal: op.signal })) === true
+    (await probe()) ||
+    (await poll(probe, { timeoutMs: withSlowdown(ELECTION_CHANCE_MS), intervalMs: 250, signal: op.signal })) === true
   );
 }
 

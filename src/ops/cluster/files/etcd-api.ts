@@ -14,7 +14,7 @@ import { findFreePorts, isPortFree } from './ports.ts';
 import { replacePrivateFile } from './private-files.ts';
 
 export interface EtcdApiSettings {
-  /** On one machine the first of consecutive ports. Default: free ports for a local cluster, else 2379. */
+  /** Nodes on one machine use consecutive ports from this one. Default: 2379, or free ports if local. */
   readonly port?: number | undefined;
   readonly noLogin?: boolean | undefined;
 }

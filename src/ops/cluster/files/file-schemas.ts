@@ -1,7 +1,4 @@
-/**
- * Schemas of the files in a cluster's folder. Only this module imports the schema library, so creating a cluster does not load
- * it.
- */
+/** Schemas of the files in a cluster's folder. They are separate so that creating a cluster does not load the schema library. */
 
 import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -64,6 +61,7 @@ export type ClusterConfig = z.infer<typeof ClusterConfig>;
 /** Schema of `pid.json`, which identifies the process that was last started for a node. */
 export const NodeProcessRecord = z.strictObject({
   pid: z.int().min(2),
+  /** The start time of the process, as the operating system reports it. */
   started: z.string().min(1).max(128),
   /** Device and inode of its working directory, on systems without /proc. */
   folder: z.string().max(64).optional(),
@@ -73,6 +71,7 @@ export type NodeProcessRecord = z.infer<typeof NodeProcessRecord>;
 export const activeFaultLedgerSchema = lazyValue(() =>
   z.strictObject({
     nextId: z.int().min(1),
+    /** Nodes whose logs were corrupted by a fault. */
     rotten: z.array(nodeName).max(LIMITS.maxNodes),
     faults: z
       .array(
@@ -112,17 +111,17 @@ export function parseJsonFileTextOrNull<T>(schema: z.ZodType<T>, text: string): 
   }
 }
 
-/** Throws a ClusterError with the file's path, the first problem, and the advice `next`. */
-export function parseJsonFileOrThrow<T>(schema: z.ZodType<T>, text: string, path: string, next: string): T {
+/** Throws a ClusterError with the file's path, the first problem, and `advice`. */
+export function parseJsonFileOrThrow<T>(schema: z.ZodType<T>, text: string, path: string, advice: string): T {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
     const found = findJsonSyntaxProblem(text);
-    throw new ClusterError(`${path} is ${text === '' ? 'empty' : `not JSON: line ${found?.line}: ${found?.problem}`}. ${next}`);
+    throw new ClusterError(`${path} is ${text === '' ? 'empty' : `not JSON: line ${found?.line}: ${found?.problem}`}. ${advice}`);
   }
   const checked = schema.safeParse(value);
   if (checked.success) return checked.data;
   const issue = checked.error.issues[0];
-  throw new ClusterError(`${path} is damaged at '${issue?.path.join('.') ?? ''}': ${issue?.message ?? 'unknown'}. ${next}`);
+  throw new ClusterError(`${path} is damaged at '${issue?.path.join('.') ?? ''}': ${issue?.message ?? 'unknown'}. ${advice}`);
 }

@@ -18,7 +18,7 @@ export interface FolderSettings extends ResolvedSettings {
   readonly notes: readonly string[];
 }
 
-/** `statuses`: those of the nodes that answer. */
+/** `statuses` has only the nodes that respond. */
 export async function readFolderSettings(
   dir: string,
   access: ConnectionConfig,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { parseAccessTokens } from '../../../store/node/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
-import { describeNodeConfigMistakes } from '../../../store/node/config-mistakes.ts';
+import { describeNodeConfigErrors } from '../../../store/node/config-errors.ts';
 import { belongTogether } from '../../../store/node/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
@@ -87,10 +87,10 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
   const found = await readConfig(source, member.id);
   if (found === null && !isTarget && source.caKey === null) return null;
   const config = applySettings(updateConfig(found, member, access), source.settings);
-  const [mistake] = describeNodeConfigMistakes(config, NodeConfig.safeParse(config));
-  if (mistake !== undefined)
+  const [configError] = describeNodeConfigErrors(config, NodeConfig.safeParse(config));
+  if (configError !== undefined)
     throw new ClusterError(
-      `${member.id} could not start with the settings in ${paths.access(dir)}, so nothing was changed: ${mistake}`,
+      `${member.id} could not start with the settings in ${paths.access(dir)}, so nothing was changed: ${configError}`,
     );
   const files = await planCertificate(source, member, isTarget || found === null);
   for (const role of TOKEN_ROLES) {
@@ -99,7 +99,7 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
   const isOtherHistory = found !== null && found.clusterId !== access.clusterId;
   const hasChanged =
     source.renews !== true && (isTarget || isOtherHistory || !isSameList(found?.members ?? [], access.members, 'url'));
-  // A node writes members.json when it starts. Data without it are those of `restore`, and contain the first members.
+  // A node writes members.json when it starts. Data without it come from `restore`, and contain the first members.
   const hasOldData = isOtherHistory || (hasChanged && !existsSync(join(folder, MEMBERS_FILE_NAME)));
   if (hasChanged) files.set(MEMBERS_FILE_NAME, formatMembersFile({ members: access.members, configured: access.members }));
   files.set('node.json', `${JSON.stringify(config, null, 2)}\n`);

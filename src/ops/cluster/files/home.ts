@@ -8,7 +8,7 @@ import { quoteForPosixShell } from '../../../base/text/quote.ts';
 
 const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
-/** The default folder for clusters: `$RAFTKV_HOME`, else the platform's folder for application data. */
+/** The default folder for clusters: `$RAFTKV_HOME`, or the platform's folder for application data. */
 export function defaultClustersHome(): string {
   const { RAFTKV_HOME } = process.env;
   return RAFTKV_HOME ? resolve(RAFTKV_HOME) : join(userDataDir(), 'raftkv-tui');

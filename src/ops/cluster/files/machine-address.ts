@@ -13,17 +13,17 @@ const NODE_ID = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 const HOST_NAME = /^(?=.{1,253}$)[A-Za-z0-9_]([A-Za-z0-9_-]{0,62})(\.[A-Za-z0-9_]([A-Za-z0-9_-]{0,62}))*$/;
 const MAX_PORT = 65_535;
 
-/** Parses the names and addresses of nodes, such as `n1=host1:7000`. Throws a UsageError that lists all mistakes at once. */
+/** Parses the names and addresses of nodes, such as `n1=host1:7000`. Throws a UsageError that lists all errors at once. */
 export function parseMachineAddresses(texts: readonly string[]): readonly MachineAddress[] {
   const parsed = texts.map((text) => ({ text, result: parseMachineAddress(text) }));
   const machines = parsed.flatMap(({ result }) => (typeof result === 'string' ? [] : [result]));
-  const mistakes = [
+  const problems = [
     ...parsed.flatMap(({ text, result }) => (typeof result === 'string' ? [`"${text}" ${result}`] : [])),
     ...duplicatesOf(machines.map(({ id }) => id)).map((id) => `${id} is listed twice`),
     ...duplicatesOf(machines.map(formatHostAndPort)).map((address) => `two nodes have the address ${address}`),
   ];
-  if (mistakes.length > 0)
-    throw new UsageError(mistakes.join('; '), { next: 'write each node as NAME=HOST:PORT, like n1=host1:7000' });
+  if (problems.length > 0)
+    throw new UsageError(problems.join('; '), { next: 'write each node as NAME=HOST:PORT, like n1=host1:7000' });
   return machines;
 }
 

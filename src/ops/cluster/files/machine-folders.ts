@@ -10,7 +10,7 @@ import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import type { NodeConfig } from '../../../store/node/config.ts';
-import { describeNodeConfigMistakes } from '../../../store/node/config-mistakes.ts';
+import { describeNodeConfigErrors } from '../../../store/node/config-errors.ts';
 import { type CertificateWithKey, createCertificateAuthority, issueNodeCertificate } from './certificates.ts';
 import { type AccessTokenRole, createAccessToken } from './directory.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from './machine-address.ts';
@@ -62,8 +62,8 @@ export async function createMachineFolders(options: MachineFoldersOptions): Prom
     settings: options.settings ?? {},
   };
   for (const config of options.machines.map((machine) => nodeConfigOf(machine, access))) {
-    const [mistake] = describeNodeConfigMistakes(config, { success: true, data: config });
-    if (mistake !== undefined) throw new ClusterError(`${config.id} could not start with these options: ${mistake}`);
+    const [problem] = describeNodeConfigErrors(config, { success: true, data: config });
+    if (problem !== undefined) throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
   }
   await refuseUsedFolder(dir);
   await mkdir(dirname(dir), { recursive: true });

@@ -7,7 +7,7 @@ import { cliCommandForCluster } from '../files/home.ts';
 import { isNodeRunningFromFolderCopy } from '../processes/processes.ts';
 import { findNodesWithOccupiedPorts } from './usable-ports.ts';
 
-const ASK_MS = 500;
+const REQUEST_MS = 500;
 
 /** Rejects while nodes of another copy of this cluster run. `processes` are the nodes of the copy in `dir`. */
 export async function assertNoRunningClusterCopy(
@@ -32,7 +32,7 @@ async function findAnsweringNode(dir: string, nodes: readonly MemberWithProcess[
   const [token, { dialNode }] = await Promise.all([readAccessToken(dir, 'client'), import('../../../client/dial.ts')]);
   const responses = await Promise.all(
     nodes.map(async (node) => {
-      const request = { url: node.url, token, ca: null, timeoutMs: ASK_MS, onNotification: () => {}, onClose: () => {} };
+      const request = { url: node.url, token, ca: null, timeoutMs: REQUEST_MS, onNotification: () => {}, onClose: () => {} };
       const connection = await dialNode(request).catch(() => null);
       connection?.close();
       return connection === null ? null : node;

@@ -36,21 +36,21 @@ export interface RefillOptions {
 export async function refillNodeFromLeader(options: RefillOptions, node: NodeId): Promise<ClusterActionResult> {
   const { dir } = options;
   await waitForOtherNodes(options, node);
-  const kept = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
+  const movedTo = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
   await withClusterFolderLock(dir, async () => {
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.
     await mkdir(clusterFilePaths.data(dir, node), { recursive: true, mode: 0o700 });
-    await rename(clusterFilePaths.data(dir, node), kept);
+    await rename(clusterFilePaths.data(dir, node), movedTo);
     // The node's log of disk operations describes the old data folder, which was moved aside, so the log is deleted.
     await rm(clusterFilePaths.operations(dir, node), { force: true });
     await createPrivateDir(clusterFilePaths.data(dir, node));
     await fsyncDir(clusterFilePaths.node(dir, node));
     await spawnNodeProcess(dir, node);
   });
-  const leader = await waitUntilEqual(options, node, kept);
-  return { text: `refilled ${node} from ${leader}; its old data is in ${kept}`, fault: null };
+  const leader = await waitUntilEqual(options, node, movedTo);
+  return { text: `refilled ${node} from ${leader}; its old data is in ${movedTo}`, fault: null };
 }
 
 /** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
@@ -80,8 +80,8 @@ function isCaughtUp({ id, repairing, divergence, halted }: MemberStatus, leader:
   return match >= leader.commitIndex;
 }
 
-/** Waits until the emptied node has the leader's state, and returns the leader. `kept` has the old data. */
-async function waitUntilEqual({ dir, file, client }: RefillOptions, node: NodeId, kept: string): Promise<NodeId> {
+/** Waits until the emptied node has the leader's state, and returns the leader. `movedTo` has the old data. */
+async function waitUntilEqual({ dir, file, client }: RefillOptions, node: NodeId, movedTo: string): Promise<NodeId> {
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   while (!deadline.hasPassed) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
@@ -91,18 +91,18 @@ async function waitUntilEqual({ dir, file, client }: RefillOptions, node: NodeId
       // The refilled node has applied the leader's whole log from the beginning, so its state is correct. If it differs from the
       // leader's state, the leader's must be damaged.
       throw new ClusterError(
-        `${node} was refilled from the log of ${leader.id} and still differs, so the data of ${leader.id} is damaged. Make ${node} the leader (transfer ${node}), then refill ${leader.id}. The old data of ${node} is in ${kept}`,
+        `${node} was refilled from the log of ${leader.id} and still differs, so the data of ${leader.id} is damaged. Make ${node} the leader (transfer ${node}), then refill ${leader.id}. The old data of ${node} is in ${movedTo}`,
       );
     }
     if (own === undefined && (await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
-      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data is in ${kept}`);
+      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data is in ${movedTo}`);
     }
     deadline.update(own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : progressFingerprint(own));
     await sleep(POLL_MS);
   }
   throw new ClusterError(
-    `${node} was restarted with an empty folder and is still catching up; status shows its progress. Its old data is in ${kept}`,
+    `${node} was restarted with an empty folder and is still catching up; status shows its progress. Its old data is in ${movedTo}`,
   );
 }
 

@@ -17,7 +17,7 @@ import {
   readOperatorFile,
 } from '../files/operator-folder.ts';
 
-const ASK_MS = 3_000;
+const REQUEST_MS = 3_000;
 const ELECTION_WAIT_MS = 15_000;
 const RETRY_MS = 200;
 
@@ -81,13 +81,13 @@ function locateMembers(
 
 /** Asks the nodes at `urls`, and the members that they report. */
 async function survey(dir: string, urls: readonly string[], access: ConnectionConfig): Promise<readonly NodeResponse[]> {
-  const asked = new Set<string>();
+  const queried = new Set<string>();
   const problems: string[] = [];
   const visit = async (url: string): Promise<readonly NodeResponse[]> => {
-    if (asked.has(url)) return [];
-    asked.add(url);
+    if (queried.has(url)) return [];
+    queried.add(url);
     try {
-      const response = await ask(dir, url, access);
+      const response = await queryNode(dir, url, access);
       const others = response.members.filter((member) => isSafeTokenDestination(member.url, url));
       return [response, ...(await Promise.all(others.map((member) => visit(member.url)))).flat()];
     } catch (error) {
@@ -101,11 +101,11 @@ async function survey(dir: string, urls: readonly string[], access: ConnectionCo
   return responses;
 }
 
-async function ask(dir: string, url: string, access: ConnectionConfig): Promise<NodeResponse> {
+async function queryNode(dir: string, url: string, access: ConnectionConfig): Promise<NodeResponse> {
   const connection = await dial(dir, 'admin', url);
   try {
-    const status = parseRpcResult('node.status', await connection.request('node.status', {}, ASK_MS));
-    const listed = parseRpcResult('cluster.members', await connection.request('cluster.members', {}, ASK_MS));
+    const status = parseRpcResult('node.status', await connection.request('node.status', {}, REQUEST_MS));
+    const listed = parseRpcResult('cluster.members', await connection.request('cluster.members', {}, REQUEST_MS));
     // Release 0.1.0 reports no cluster id, and its members never change.
     const { clusterId, members } = listed.clusterId === undefined ? access : { ...listed, clusterId: listed.clusterId };
     return { url, status, clusterId, members: members.map((member) => ({ id: member.id, url: member.url })) };
@@ -147,5 +147,5 @@ async function assertAccepted(dir: string, role: AccessTokenRole, { status, url 
 async function dial(dir: string, role: AccessTokenRole, url: string): Promise<NodeConnection> {
   const token = parseFirstAccessToken(await readOperatorFile(paths.token(dir, role)));
   const ca = await readOperatorFile(paths.authority(dir));
-  return dialNode({ url, token, ca, timeoutMs: ASK_MS, onNotification: () => {}, onClose: () => {} });
+  return dialNode({ url, token, ca, timeoutMs: REQUEST_MS, onNotification: () => {}, onClose: () => {} });
 }

@@ -29,7 +29,7 @@ import { requestMembershipChange } from './request-change.ts';
 /** How long adding a member waits for it to catch up. After that, it continues in the background. */
 const CATCH_UP_MS = 30_000;
 const POLL_MS = 50;
-const ASK_MS = 1_000;
+const REQUEST_MS = 1_000;
 /** Waited with the cluster's lock held. Other commands wait longer for it, so they can still heal a blocking fault. */
 const CHANGE_TIMEOUT_MS = 8_000;
 
@@ -132,9 +132,9 @@ async function removeLocalMember(control: LocalChangeOptions, action: Change<'re
     await stopNode(dir, node);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
-    const kept = `${clusterFilePaths.node(dir, node)}-removed`;
-    await rename(clusterFilePaths.node(dir, node), kept);
-    return { text: `${node} is not a member and has stopped; its data is kept in ${kept} until you delete it`, fault: null };
+    const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
+    await rename(clusterFilePaths.node(dir, node), movedTo);
+    return { text: `${node} is not a member and has stopped; its data is kept in ${movedTo} until you delete it`, fault: null };
   });
 }
 
@@ -185,7 +185,7 @@ function isRefusedAs(error: unknown, reason: MembershipRefusalReason): boolean {
 async function waitUntilRunning({ dir, admin }: LocalChangeOptions, node: NodeId): Promise<void> {
   const giveUpAt = performance.now() + NODE_PROGRESS_TIMEOUT_MS;
   while (performance.now() < giveUpAt) {
-    if ((await admin.status(node, { deadlineMs: ASK_MS, retry: false }).catch(() => null)) !== null) return;
+    if ((await admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null)) !== null) return;
     if ((await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
       throw new ClusterError(
@@ -199,7 +199,7 @@ async function waitUntilRunning({ dir, admin }: LocalChangeOptions, node: NodeId
 async function waitUntilVoter(admin: ClusterClient, node: NodeId): Promise<boolean> {
   const giveUpAt = performance.now() + CATCH_UP_MS;
   while (performance.now() < giveUpAt) {
-    const members = await admin.members(node, { deadlineMs: ASK_MS, retry: false }).catch(() => []);
+    const members = await admin.members(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => []);
     if (members.some(({ id, role }) => id === node && role === 'voter')) return true;
     await sleep(POLL_MS);
   }

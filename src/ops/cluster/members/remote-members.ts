@@ -13,7 +13,7 @@ import { type ConnectionConfig, readConnectionConfig } from '../files/operator-f
 import { readLiveAccess } from './live-access.ts';
 import { requestMembershipChange } from './request-change.ts';
 
-const ASK_MS = 15_000;
+const REQUEST_MS = 15_000;
 
 export interface RemoteChangeOptions {
   readonly admin: ClusterClient;
@@ -134,8 +134,8 @@ async function change(
 /** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */
 async function findContact({ admin, nodes }: RemoteChangeOptions, dir: string): Promise<Members[number]> {
   const answered = new AbortController();
-  const ask = async ({ id, url }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string }> => ({
-    ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: ASK_MS, signal: answered.signal })),
+  const query = async ({ id, url }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string }> => ({
+    ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: REQUEST_MS, signal: answered.signal })),
     id,
     url,
   });
@@ -144,7 +144,7 @@ async function findContact({ admin, nodes }: RemoteChangeOptions, dir: string): 
     id,
     url,
     clusterId = access.clusterId,
-  } = await Promise.any(nodes().map(ask)).catch(() => {
+  } = await Promise.any(nodes().map(query)).catch(() => {
     throw new ClusterError('No node answers, so nothing was changed. See status.');
   });
   answered.abort();

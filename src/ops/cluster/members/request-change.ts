@@ -14,7 +14,7 @@ const TIMEOUT_MS = 15_000;
 /** A leader that has not responded to an attempt by then may have been replaced. */
 const ATTEMPT_MS = 3_000;
 const RETRY_MS = 50;
-const ASK_MS = 1_000;
+const REQUEST_MS = 1_000;
 
 export interface ChangeRequestOptions {
   readonly admin: Pick<ClusterClient, 'admin' | 'status'>;
@@ -55,7 +55,7 @@ export async function requestMembershipChange(
     wasDone ??= isChangeDone(method, params.id, leader);
     try {
       const deadlineMs = Math.min(ATTEMPT_MS, timeoutMs);
-      await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + ASK_MS, retry: false });
+      await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + REQUEST_MS, retry: false });
       return;
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
@@ -89,7 +89,7 @@ function isChangeDone(method: MembershipRpcMethod, id: string, { configuration }
 
 async function findLeader(admin: ChangeRequestOptions['admin'], nodes: readonly NodeId[]): Promise<MemberStatus | null> {
   const responses = await Promise.all(
-    nodes.map((node) => admin.status(node, { deadlineMs: ASK_MS, retry: false }).catch(() => null)),
+    nodes.map((node) => admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null)),
   );
   const leaders = responses.flatMap((status) => (status?.role === 'leader' ? [status] : []));
   return leaders.toSorted((one, other) => other.term - one.term)[0] ?? null;

@@ -21,7 +21,7 @@ export interface DetachedCliProcess {
 
 export interface DetachedCliOptions {
   readonly logFile: string;
-  /** Working directory of the program to start. Default: that of this process, or the root if it is a user's program. */
+  /** Working directory of the program to start. Default: the current one, or the root in a user's program. */
   readonly folder?: string;
   readonly piped?: boolean;
 }

@@ -1,6 +1,6 @@
 /**
  * Encodes the lines of a recording of a cluster. Each line has the changes of the cluster status since the previous line, and the
- * events between them. Pure.
+ * events between them.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -120,9 +120,9 @@ export class FrameEncoder {
     this.#fields.set(id, known);
     const changed: Record<string, unknown> = {};
     for (const [name, value] of Object.entries(status)) {
-      const kept = typeof value === 'object' ? JSON.stringify(value) : value;
-      if (known.get(name) === kept && known.has(name)) continue;
-      known.set(name, kept);
+      const encoded = typeof value === 'object' ? JSON.stringify(value) : value;
+      if (known.get(name) === encoded && known.has(name)) continue;
+      known.set(name, encoded);
       changed[name] = value;
     }
     return changed;

@@ -137,8 +137,8 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
   const { id, url, pid, state, seen, status } = change;
   const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
   const { exitReason = old?.exitReason, gone = [] } = change;
-  const kept = Object.fromEntries(Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)));
-  const merged = status === undefined ? (old?.status ?? null) : status === null ? null : { ...kept, ...status };
+  const unchanged = Object.fromEntries(Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)));
+  const merged = status === undefined ? (old?.status ?? null) : status === null ? null : { ...unchanged, ...status };
   return {
     id,
     url: url ?? old?.url ?? '',

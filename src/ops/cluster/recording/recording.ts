@@ -89,10 +89,10 @@ export class ClusterRecording {
     return status;
   }
 
-  #keep(kept: StoredFrame): void {
-    this.#frames.push(kept);
-    this.#bytes += kept.line.length;
-    if (kept.events.length > 0) this.#events = null;
+  #keep(stored: StoredFrame): void {
+    this.#frames.push(stored);
+    this.#bytes += stored.line.length;
+    if (stored.events.length > 0) this.#events = null;
     while (this.#bytes > this.#limitBytes && this.#frames.some(({ key }, i) => key && i > 0)) this.#evict();
   }
 
@@ -115,14 +115,14 @@ export class ClusterRecording {
 
   /** Returns the number of the recording's newest frame that is not after `time`, or of the oldest frame if all are later. */
   frameAt(time: number): number {
-    const found = this.#frames.findLastIndex((kept) => kept.time <= time);
+    const found = this.#frames.findLastIndex((stored) => stored.time <= time);
     return this.#first + Math.max(0, found);
   }
 
   /** Times in the result are milliseconds since 1970. For a discarded frame, returns the oldest remaining status. */
   statusAt(frame: number): ClusterStatus {
     const at = Math.min(this.#frames.length - 1, Math.max(0, frame - this.#first));
-    const key = this.#frames.findLastIndex((kept, i) => kept.key && i <= at);
+    const key = this.#frames.findLastIndex((stored, i) => stored.key && i <= at);
     const known = this.#decoded !== null ? this.#decoded.frame - this.#first : -1;
     const reuse = this.#decoded !== null && known >= key && known <= at;
     let status = reuse ? (this.#decoded?.status ?? null) : null;
@@ -135,8 +135,8 @@ export class ClusterRecording {
 
   checksAt(frame: number): SafetyChecks | null {
     const at = Math.min(this.#frames.length - 1, Math.max(0, frame - this.#first));
-    const key = this.#frames.findLastIndex((kept, i) => kept.key && i <= at);
-    const withChecks = this.#frames.findLast((kept, i) => kept.checks && i <= at && i >= key);
+    const key = this.#frames.findLastIndex((stored, i) => stored.key && i <= at);
+    const withChecks = this.#frames.findLast((stored, i) => stored.checks && i <= at && i >= key);
     const checks = withChecks === undefined ? undefined : parseRecordingFrame(withChecks.line).checks;
     return checks === undefined ? null : decodeRecordedChecks(checks);
   }

@@ -48,13 +48,13 @@ export async function planRecovery(dirs: ReadonlyMap<string, string>, members: r
     throw new ClusterError(`No disk has any data left. Restore a backup: raftkv-tui restore FILE${problems.join('')}`);
   }
   const voters = best.configuration?.voters ?? members;
-  const whole = nodes.filter(({ id, state }) => state === 'whole' && voters.some((voter) => voter === id));
-  if (whole.length >= majority(voters.length)) {
-    const names = whole.map(({ id }) => id).join(', ');
+  const intact = nodes.filter(({ id, state }) => state === 'whole' && voters.some((voter) => voter === id));
+  if (intact.length >= majority(voters.length)) {
+    const names = intact.map(({ id }) => id).join(', ');
     throw new ClusterError(`Nothing was changed: a majority is intact (${names}). The cluster needs no recovery: start it.`);
   }
   const isJoint = (best.configuration?.outgoing.length ?? 0) > 0;
-  const losesNothing = !isJoint && whole.length > voters.length - majority(voters.length);
+  const losesNothing = !isJoint && intact.length > voters.length - majority(voters.length);
   return { nodes, best, voters, lastTime: lastTimeOf(best), losesNothing };
 }
 

@@ -9,7 +9,7 @@ export type FlightVerb = (typeof FLIGHT_VERBS)[number];
 /** Virtual time per real time. */
 export const DEBUG_SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10] as const;
 
-export interface Flight {
+export interface InFlightMessage {
   readonly id: number;
   readonly message: TracedMessage;
   readonly sentAt: number;
@@ -20,10 +20,10 @@ export interface Flight {
   readonly isPostponed?: boolean;
 }
 
-const UPKEEP = new Set(['hello', 'state-hash', 'lease-promise']);
+const AUXILIARY = new Set(['hello', 'state-hash', 'lease-promise']);
 
 /** Whether a message is this implementation's own, and not part of Raft as the paper describes it. */
-export const isUpkeep = ({ kind }: TracedMessage): boolean => UPKEEP.has(kind);
+export const isAuxiliary = ({ kind }: TracedMessage): boolean => AUXILIARY.has(kind);
 
 export interface GoalStatus {
   /** Number of goals reached. If that is `count`, the exercise is solved and `text` is empty. */
@@ -50,8 +50,8 @@ export interface DebuggerStatus {
   readonly isRunning: boolean;
   readonly speed: number;
   /** In the order of their sending. */
-  readonly flights: readonly Flight[];
-  /** Of the loaded scenario; empty without one. */
+  readonly flights: readonly InFlightMessage[];
+  /** Taken from the loaded scenario; empty without one. */
   readonly title: string;
   /** The newest text of the scenario. */
   readonly narration: string | null;
@@ -80,7 +80,7 @@ export type DebuggerRequest =
   | { readonly type: 'speed'; readonly speed: number }
   | { readonly type: 'flight'; readonly verb: FlightVerb; readonly id: number }
   | { readonly type: 'timeout' | 'nominate' | 'replicate' | 'kill-or-restart'; readonly node: NodeId }
-  /** Goes to this node if it leads, else to the leader. `write` is `KEY=VALUE`, or `KEY=VALUE to NODE`. */
+  /** Goes to this node if it leads, otherwise to the leader. `write` is `KEY=VALUE`, or `KEY=VALUE to NODE`. */
   | { readonly type: 'propose'; readonly node: NodeId | null; readonly write?: string }
   | { readonly type: 'until'; readonly condition: string }
   | { readonly type: 'save'; readonly file: string | null };

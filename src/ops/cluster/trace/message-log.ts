@@ -1,6 +1,6 @@
 /**
  * Joins the trace records of all nodes into one list of messages. Messages carry no number on the wire, so the records of the
- * sender and the receiver are paired by content. Pure.
+ * sender and the receiver are paired by content.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type {
@@ -20,7 +20,7 @@ export interface MessageRow {
   readonly message: TracedMessage;
   readonly sent: SentRecord | null;
   readonly end: ReceivedRecord | DroppedRecord | null;
-  /** A heartbeat, its reply or other upkeep that changed nothing. */
+  /** A heartbeat, its reply or another routine message that changed nothing. */
   readonly isRoutine: boolean;
 }
 
@@ -50,7 +50,7 @@ const MAX_ROWS = { routine: 1_000, other: 3_000, preVote: 1_000, election: 2_000
 const EVICT_EVERY = 500;
 /** Equal records further apart than this are different messages. */
 const PAIR_MS = 10_000;
-const UPKEEP = new Set(['heartbeat', 'lease-promise', 'state-hash', 'hello']);
+const ROUTINE_KINDS = new Set(['heartbeat', 'lease-promise', 'state-hash', 'hello']);
 const QUIET_VERDICTS = new Set(['log-matches', 'matched', 'accepted']);
 
 type MessageRecord = Exclude<TraceRecord, RoleRecord>;
@@ -169,7 +169,7 @@ export class MessageLog {
     const { kind, from, to, fields } = record.message;
     if (record.type === 'dropped') return record.reason !== 'by-user';
     const isQuiet = record.type === 'sent' || QUIET_VERDICTS.has(record.verdict);
-    if (kind !== 'append-reply' && kind !== 'append' && kind !== 'heartbeat') return isQuiet && UPKEEP.has(kind);
+    if (kind !== 'append-reply' && kind !== 'append' && kind !== 'heartbeat') return isQuiet && ROUTINE_KINDS.has(kind);
     const name = record.type === 'sent' ? `${from} ${to}` : `${to} ${from}`;
     if (kind !== 'append-reply') {
       // The trace may begin with this request.
@@ -183,16 +183,16 @@ export class MessageLog {
 
   #evict(): void {
     const room = { ...MAX_ROWS } as Record<keyof typeof MAX_ROWS, number>;
-    const kept: TraceRow[] = [];
+    const retained: TraceRow[] = [];
     let beforeElection = 0;
     for (const row of this.#rows.toReversed()) {
       const kind = classOf(row);
       // The pre-votes just before an election belong to it.
       beforeElection = kind === 'election' ? 100 : beforeElection - Number(kind === 'preVote');
-      if (room[kind === 'preVote' && beforeElection > 0 ? 'election' : kind]-- > 0) kept.push(row);
+      if (room[kind === 'preVote' && beforeElection > 0 ? 'election' : kind]-- > 0) retained.push(row);
       else if (row.type === 'message' && (row.sent === null || row.end === null)) this.#close(row);
     }
-    this.#rows = kept.reverse();
+    this.#rows = retained.reverse();
   }
 }
 

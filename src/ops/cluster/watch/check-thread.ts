@@ -29,13 +29,13 @@ function checkHistory(title: string, operations: readonly RecordedOperation[]): 
   while (check.advance());
   const report = check.report();
   const violations = report.violations.map(({ rule, text }) => `${rule}: ${text}`);
-  const broken = report.verdict === 'not-linearizable';
+  const isViolated = report.verdict === 'not-linearizable';
   return {
     verdict: report.verdict,
     violations,
     states: report.states,
-    timeline: broken ? renderTimelineText(report, { width: TIMELINE_WIDTH, ascii: false }) : [],
-    page: broken ? renderTimelineHtml(report, { title, lines: violations }) : null,
+    timeline: isViolated ? renderTimelineText(report, { width: TIMELINE_WIDTH, ascii: false }) : [],
+    page: isViolated ? renderTimelineHtml(report, { title, lines: violations }) : null,
   };
 }
 

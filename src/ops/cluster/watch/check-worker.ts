@@ -20,12 +20,12 @@ export class CheckWorker {
   }
 
   check(title: string, operations: readonly RecordedOperation[]): Promise<HistoryVerdict> {
-    return this.#ask({ type: 'history', title, operations }) as Promise<HistoryVerdict>;
+    return this.#request({ type: 'history', title, operations }) as Promise<HistoryVerdict>;
   }
 
   /** Checks the operations of one program, beside which others may have written. */
   checkWindows(operations: readonly RecordedOperation[]): Promise<WindowedVerdict> {
-    return this.#ask({ type: 'windows', operations }) as Promise<WindowedVerdict>;
+    return this.#request({ type: 'windows', operations }) as Promise<WindowedVerdict>;
   }
 
   async close(): Promise<void> {
@@ -34,7 +34,7 @@ export class CheckWorker {
     await thread?.terminate();
   }
 
-  #ask(request: CheckRequest): Promise<unknown> {
+  #request(request: CheckRequest): Promise<unknown> {
     this.#thread ??= this.#start();
     this.#thread.postMessage(request);
     this.#thread.ref();

@@ -14,7 +14,7 @@ import { findNodeProcess } from '../processes/processes.ts';
 import { RaftEventFormatter } from './event-formatter.ts';
 import { ClusterFolderWatcher } from './folder-watch.ts';
 import type { LiveClusterChecks } from './live-checks.ts';
-import type { MemberTracker } from './member-follower.ts';
+import type { MemberTracker } from './member-tracker.ts';
 import { NodeWatch } from './node-watch.ts';
 import { describeSilence, judgeSilentNode, NO_ANSWER } from './silent-nodes.ts';
 import type { ClusterStatusStore } from './status-store.ts';
@@ -32,8 +32,8 @@ const REMEMBERED_EVENTS = 512;
 
 export interface ClusterMonitorOptions {
   readonly client: ClusterClient;
-  readonly keeper: ClusterStatusStore;
-  readonly members: Pick<MemberTracker, 'poll' | 'hear'>;
+  readonly statuses: ClusterStatusStore;
+  readonly members: Pick<MemberTracker, 'poll' | 'onStatus'>;
   /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
   readonly dir: string | null;
   readonly checks: Pick<LiveClusterChecks, 'observe' | 'event' | 'lost'>;
@@ -60,7 +60,8 @@ export class ClusterMonitor {
   constructor(options: ClusterMonitorOptions) {
     this.#options = options;
     if (options.dir === null)
-      for (const { id } of options.keeper.status.nodes) options.keeper.updateNode(id, { unknown: 'it has not been asked yet' });
+      for (const { id } of options.statuses.status.nodes)
+        options.statuses.updateNode(id, { unknown: 'it has not been asked yet' });
   }
 
   start(): void {
@@ -71,8 +72,8 @@ export class ClusterMonitor {
 
   #followNodes(): void {
     if (!this.#started || this.#stopped) return;
-    const { client, keeper, dir } = this.#options;
-    const ids = keeper.status.nodes.map(({ id }) => id);
+    const { client, statuses, dir } = this.#options;
+    const ids = statuses.status.nodes.map(({ id }) => id);
     for (const [id, node] of this.#nodes) {
       if (ids.includes(id)) continue;
       node.stop();
@@ -80,7 +81,7 @@ export class ClusterMonitor {
     }
     // A local cluster is replaced when its folder says so.
     const onOtherCluster = (): void => {
-      if (dir === null) keeper.updateReplaced([...this.#nodes.values()].every(({ connected }) => !connected));
+      if (dir === null) statuses.updateReplaced([...this.#nodes.values()].every(({ connected }) => !connected));
     };
     for (const id of ids) {
       if (this.#nodes.has(id)) continue;
@@ -110,29 +111,29 @@ export class ClusterMonitor {
   }
 
   noteStatus(id: NodeId, status: MemberStatus): void {
-    const { dir, keeper } = this.#options;
+    const { dir, statuses } = this.#options;
     const state = dir === null ? ({ state: 'up' } as const) : {};
-    keeper.updateNode(id, { ...state, status, seenAt: performance.now(), silence: undefined, unknown: undefined });
+    statuses.updateNode(id, { ...state, status, seenAt: performance.now(), silence: undefined, unknown: undefined });
     this.#judgeSilentNodes();
   }
 
   noteFailure(id: NodeId, error: unknown): void {
-    const { dir, keeper } = this.#options;
-    const silence = describeSilence(id, keeper.node(id)?.url ?? '', error);
+    const { dir, statuses } = this.#options;
+    const silence = describeSilence(id, statuses.node(id)?.url ?? '', error);
     // A process on this machine that does not listen is starting or has ended.
     const isExplained = dir !== null && classifyConnectFailure(silence) === 'not-listening';
     if (!isExplained) this.#noteSilence(id, silence);
   }
 
   #noteSilence(id: NodeId, silence: string): void {
-    this.#options.keeper.updateNode(id, { silence });
+    this.#options.statuses.updateNode(id, { silence });
     this.#judgeSilentNodes();
   }
 
   #judgeSilentNodes(): void {
-    const { dir, keeper } = this.#options;
-    const { nodes } = keeper.status;
-    for (const node of nodes) keeper.updateNode(node.id, judgeSilentNode(node, nodes, dir !== null));
+    const { dir, statuses } = this.#options;
+    const { nodes } = statuses.status;
+    for (const node of nodes) statuses.updateNode(node.id, judgeSilentNode(node, nodes, dir !== null));
   }
 
   breach(text: string): void {
@@ -157,7 +158,7 @@ export class ClusterMonitor {
 
   #schedulePoll(): void {
     if (this.#stopped) return;
-    const isWatched = this.#folder?.works === true && this.#options.keeper.status.faults.every(({ until }) => until === null);
+    const isWatched = this.#folder?.works === true && this.#options.statuses.status.faults.every(({ until }) => until === null);
     const due = async (): Promise<void> => {
       await this.poll();
       this.#options.onPoll();
@@ -172,7 +173,7 @@ export class ClusterMonitor {
     if (now - this.#lookedAt < POLL_MS) return;
     const isStrange = ({ id: other, state, seenAt }: ObservedNode): boolean =>
       other === id ? state !== 'up' : state === 'up' && seenAt !== null && now - seenAt > SILENT_MS;
-    if (this.#options.keeper.status.nodes.some(isStrange)) void this.poll();
+    if (this.#options.statuses.status.nodes.some(isStrange)) void this.poll();
   }
 
   /** Reports an event for a fault that ends immediately, and so is not in the fault ledger. */
@@ -181,26 +182,26 @@ export class ClusterMonitor {
   }
 
   async #pollAll(): Promise<void> {
-    const { dir, keeper } = this.#options;
+    const { dir, statuses } = this.#options;
     if (dir === null) return;
     this.#lookedAt = performance.now();
     if (await this.#options.members.poll()) this.#followNodes();
     const first = !this.#lookedOnce;
     const [{ faults }, ...found] = await Promise.all([
       readLedger(dir),
-      ...keeper.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
+      ...statuses.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
     this.#lookedOnce = true;
     const active = faults.map(toActiveFault);
-    if (!first) this.#reportFaults(keeper.status.faults, active);
+    if (!first) this.#reportFaults(statuses.status.faults, active);
     // The cluster status is updated with faults before processes: faults explain why a process has ended.
-    keeper.updateFaults(active);
+    statuses.updateFaults(active);
     for (const { id, state, pid, isStopped = false } of found) {
-      const old = keeper.node(id);
+      const old = statuses.node(id);
       if (old === null) continue;
-      keeper.updateProcess(id, { state, pid, isStopped }, this.#nodes.get(id)?.connected ?? false);
-      if (state !== 'down') keeper.updateNode(id, { exitReason: undefined });
-      else if (!isStopped) keeper.updateNode(id, { exitReason: (await findNodeExitError(dir, id))?.slice(0, 1_000) });
+      statuses.updateProcess(id, { state, pid, isStopped }, this.#nodes.get(id)?.connected ?? false);
+      if (state !== 'down') statuses.updateNode(id, { exitReason: undefined });
+      else if (!isStopped) statuses.updateNode(id, { exitReason: (await findNodeExitError(dir, id))?.slice(0, 1_000) });
       if (!first) await this.#reportProcess(old, { state, pid });
       if (state === 'up') this.#nodes.get(id)?.retryNow();
     }
@@ -233,8 +234,8 @@ export class ClusterMonitor {
   }
 
   async #reportExit(id: NodeId, pid: number | null): Promise<void> {
-    const { dir, keeper } = this.#options;
-    const killed = keeper.status.faults.findLast(
+    const { dir, statuses } = this.#options;
+    const killed = statuses.status.faults.findLast(
       ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
     );
     if (killed !== undefined || dir === null) {
@@ -250,22 +251,22 @@ export class ClusterMonitor {
       if (!connected) void this.poll();
       return;
     }
-    if (connected) this.#options.keeper.updateReplaced(false);
-    else this.#noteSilence(id, this.#options.keeper.node(id)?.silence ?? 'its connection was closed');
+    if (connected) this.#options.statuses.updateReplaced(false);
+    else this.#noteSilence(id, this.#options.statuses.node(id)?.silence ?? 'its connection was closed');
     this.#emit(id, 'process', connected ? 'info' : 'warn', connected ? 'connected' : 'not reachable');
   }
 
   #followMembers(status: MemberStatus): void {
-    void this.#options.members.hear(status).then((isOther) => {
+    void this.#options.members.onStatus(status).then((isOther) => {
       if (isOther) this.#followNodes();
     });
   }
 
   #onEvent(event: NodeEvent): void {
-    const { keeper, dir } = this.#options;
+    const { statuses, dir } = this.#options;
     switch (event.topic) {
       case 'status':
-        this.#reportDivergence(event.node, keeper.node(event.node)?.status?.divergence, event.status.divergence);
+        this.#reportDivergence(event.node, statuses.node(event.node)?.status?.divergence, event.status.divergence);
         this.noteStatus(event.node, event.status);
         this.#reportMembers(event.status, event.time);
         if (dir !== null) this.#notice(event.node);
@@ -274,8 +275,8 @@ export class ClusterMonitor {
         return;
       case 'raft': {
         this.#options.checks.event(event.node, event.event);
-        const lists = keeper.node(event.node)?.status?.configuration;
-        const voters = lists === undefined ? keeper.status.nodes.length : new Set([...lists.voters, ...lists.outgoing]).size;
+        const lists = statuses.node(event.node)?.status?.configuration;
+        const voters = lists === undefined ? statuses.status.nodes.length : new Set([...lists.voters, ...lists.outgoing]).size;
         const words = this.#words.describe(event.node, event.time, event.event, voters);
         if (words !== null) this.#emit(event.node, words.kind, words.severity, words.text, null, event.time, event.event);
         return;
@@ -288,7 +289,7 @@ export class ClusterMonitor {
   }
 
   #reportMembers({ id, configuration, term }: MemberStatus, time: number): void {
-    const { status } = this.#options.keeper;
+    const { status } = this.#options.statuses;
     if (id !== status.leader || term < status.term) return;
     const text = this.#configuration === null ? null : describeMemberChange(this.#configuration, configuration);
     this.#configuration = configuration;

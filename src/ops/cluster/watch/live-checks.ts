@@ -28,7 +28,7 @@ export class LiveClusterChecks {
     this.#onBreach = onBreach;
     this.#invariants = new LiveInvariantMonitor({
       logRows,
-      onBroken: ({ id, detail }) => {
+      onViolation: ({ id, detail }) => {
         onBreach(`${id} is broken: ${detail}`);
         this.#announce();
       },

@@ -28,13 +28,13 @@ import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
 import { WriteCounter } from './write-count.ts';
 
 /** Entries, state hashes and acknowledgements are kept for this many indexes below the newest commit index. */
-const KEPT_ENTRIES = 8_192;
+const MAX_ENTRIES = 8_192;
 const FORGET_STEP = 1_024;
-const KEPT_TERMS = 1_024;
+const MAX_TERMS = 1_024;
 
 export interface InvariantCallbacks {
   readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
-  readonly onBroken: (broken: InvariantCheckResult) => void;
+  readonly onViolation: (violation: InvariantCheckResult) => void;
 }
 
 interface Vote {
@@ -50,7 +50,7 @@ interface Verdict {
 
 export class LiveInvariantMonitor {
   readonly #options: InvariantCallbacks;
-  readonly #checker = new ClusterInvariantChecker((broken) => this.#onViolation(broken));
+  readonly #checker = new ClusterInvariantChecker((violation) => this.#onViolation(violation));
   readonly #writes = new WriteCounter(({ from, to, writes }) => {
     const grown = to.revision - from.revision;
     const holds = grown >= 0 && grown <= writes;
@@ -100,7 +100,7 @@ export class LiveInvariantMonitor {
     if (status.waitsFor !== undefined) this.#onDiskLost(id);
     const vote = this.#lost.get(id) ?? null;
     if (this.#lost.delete(id)) this.#checker.restarted(id);
-    if (vote !== null) this.#checkKept(vote, status);
+    if (vote !== null) this.#checkVoteHeld(vote, status);
     this.#checker.observe({ status, ...tailOf(status) });
     for (const { index, hash } of status.checkpoints) this.#checker.applied(id, index, hash);
     this.#writes.applied(appliedIndex, revision);
@@ -157,9 +157,9 @@ export class LiveInvariantMonitor {
    * Terms are not compared, since a status may report a term that is not durable yet. Votes are not compared while a
    * connection lasts, since a status may then be older than the vote.
    */
-  #checkKept({ term, candidate }: Vote, { id, term: now, votedFor }: MemberStatus): void {
-    const kept = now > term || (now === term && votedFor === candidate);
-    this.#checker.noted('one-vote', kept, 'a node keeps the vote that it has sent', () => ({
+  #checkVoteHeld({ term, candidate }: Vote, { id, term: now, votedFor }: MemberStatus): void {
+    const voteHolds = now > term || (now === term && votedFor === candidate);
+    this.#checker.noted('one-vote', voteHolds, 'a node keeps the vote that it has sent', () => ({
       id,
       term,
       candidate,
@@ -189,10 +189,10 @@ export class LiveInvariantMonitor {
   }
 
   #prune(): void {
-    const upTo = this.#newestCommit - KEPT_ENTRIES;
+    const upTo = this.#newestCommit - MAX_ENTRIES;
     if (upTo < this.#forgotten + FORGET_STEP) return;
     this.#forgotten = upTo;
-    this.#checker.forget(upTo, this.#newestTerm - KEPT_TERMS);
+    this.#checker.forget(upTo, this.#newestTerm - MAX_TERMS);
   }
 
   #count(): void {
@@ -211,7 +211,7 @@ export class LiveInvariantMonitor {
     verdict.detail = message;
     this.#count();
     const result = this.results().find(({ id }) => id === invariant);
-    if (result !== undefined) this.#options.onBroken(result);
+    if (result !== undefined) this.#options.onViolation(result);
   }
 }
 

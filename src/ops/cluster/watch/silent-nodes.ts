@@ -1,4 +1,4 @@
-/** Decides the state of a node that this program cannot ask, from what the other nodes report of it. Pure. */
+/** Decides the state of a node that this program cannot ask, from what the other nodes report of it. */
 import { classifyConnectFailure, describeDialFailure } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent } from '../../../store/replica/status.ts';
 import type { ObservedNode } from '../driver.ts';

@@ -15,10 +15,10 @@ const REFUSALS: Readonly<Record<string, string>> = {
 };
 
 interface Subscription {
-  /** The detail that the node has accepted or refused; null without a connection. */
+  /** Whether the last request was for a detailed trace; null without a connection. */
   isDetailed: boolean | null;
-  isAsking: boolean;
-  askedAt: number;
+  isPending: boolean;
+  sentAt: number;
   /** Time of the newest record, by the node's clock. */
   newest: number;
 }
@@ -59,17 +59,16 @@ export class TraceWatch implements MessageFeed {
 
   #follow(): void {
     for (const { id, state } of this.#stopped ? [] : this.#cluster.status().nodes) {
-      const node = this.#nodes.get(id) ?? { isDetailed: null, isAsking: false, askedAt: -RETRY_MS, newest: 0 };
+      const node = this.#nodes.get(id) ?? { isDetailed: null, isPending: false, sentAt: -RETRY_MS, newest: 0 };
       this.#nodes.set(id, node);
-      const isDue =
-        node.isDetailed === null ? performance.now() - node.askedAt >= RETRY_MS : node.isDetailed !== this.#isDetailed;
-      if (state === 'up' && isDue && !node.isAsking) void this.#subscribe(id, node);
+      const isDue = node.isDetailed === null ? performance.now() - node.sentAt >= RETRY_MS : node.isDetailed !== this.#isDetailed;
+      if (state === 'up' && isDue && !node.isPending) void this.#subscribe(id, node);
     }
   }
 
   async #subscribe(id: NodeId, node: Subscription): Promise<void> {
     const isDetailed = this.#isDetailed;
-    Object.assign(node, { isDetailed, isAsking: true, askedAt: performance.now() });
+    Object.assign(node, { isDetailed, isPending: true, sentAt: performance.now() });
     const onRecords = (records: readonly TraceRecord[], omitted: number): void => {
       if (this.#stopped) return;
       for (const record of records) this.#log.add(record);
@@ -82,16 +81,16 @@ export class TraceWatch implements MessageFeed {
     };
     const wanted = { isDetailed, after: node.newest };
     try {
-      const kept = await this.#admin.trace(id, wanted, { onRecords, onEnd }, { deadlineMs: SUBSCRIBE_MS, retry: false });
+      const buffered = await this.#admin.trace(id, wanted, { onRecords, onEnd }, { deadlineMs: SUBSCRIBE_MS, retry: false });
       this.#log.setProblem(id, null);
-      onRecords(kept, 0);
+      onRecords(buffered, 0);
     } catch (error) {
       const refusal = error instanceof RpcError ? REFUSALS[error.kind] : undefined;
       if (refusal === undefined) onEnd();
       else this.#log.setProblem(id, refusal);
       onRecords([], 0);
     }
-    node.isAsking = false;
+    node.isPending = false;
     if (node.isDetailed !== null) this.#follow();
   }
 }

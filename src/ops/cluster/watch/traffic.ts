@@ -11,7 +11,7 @@ import { StateHasher } from '../../../store/kv/state-hash.ts';
 import type { LinearizabilityStatus } from '../driver.ts';
 
 /** Number of waiting operations at which their linearizability check starts at once, instead of after a pause in the calls. */
-const SLICE = 1_024;
+const BATCH_SIZE = 1_024;
 /** Operations that may wait while others are checked. At the limit, the older ones are left out. */
 const MAX_WAITING = 4_096;
 const PAUSE_MS = 200;
@@ -101,12 +101,12 @@ export class LinearizabilityMonitor {
     this.#newest = operation;
     if (operation.outcome !== 'ok') return;
     if (this.#waiting.length >= MAX_WAITING) {
-      this.#omit(this.#waiting.length - SLICE);
-      this.#waiting = this.#waiting.slice(-SLICE);
+      this.#omit(this.#waiting.length - BATCH_SIZE);
+      this.#waiting = this.#waiting.slice(-BATCH_SIZE);
     }
     this.#waiting.push(operation);
     if (this.#judging) return;
-    if (this.#waiting.length >= SLICE) this.#runCheck();
+    if (this.#waiting.length >= BATCH_SIZE) this.#runCheck();
     else if (this.#timer === null) this.#wait();
     else if (performance.now() - this.#waitingSince < MAX_WAIT_MS) this.#timer.refresh();
   }
@@ -193,8 +193,8 @@ function shortRange({
   count,
   more,
 }: NonNullable<RecordedOperationResponse['range']>): NonNullable<RecordedOperationResponse['range']> {
-  const kept = kvs.slice(0, MAX_ROWS).map(({ key, value }) => ({ key, value: shortenValue(value) }));
-  return { kvs: kept, count, more: more === true || kvs.length > MAX_ROWS };
+  const rows = kvs.slice(0, MAX_ROWS).map(({ key, value }) => ({ key, value: shortenValue(value) }));
+  return { kvs: rows, count, more: more === true || kvs.length > MAX_ROWS };
 }
 
 /** Two different values get the same short form only with a probability of 1 in 2^53. */

@@ -6,7 +6,7 @@
 import type { LogRow } from '../../../store/replica/status.ts';
 import { SequenceNumberSet } from './sequence-set.ts';
 
-const KEPT = 8_192;
+const MAX_COUNTS = 8_192;
 const MAX_WAITING = 256;
 
 interface Point {
@@ -45,7 +45,7 @@ export class WriteCounter {
       if (row.index > next) this.#beginAt(row.index - 1);
       this.#counts.push((this.#counts.at(-1) ?? 0) + (this.#isNew(row) ? 1 : 0));
     }
-    if (this.#counts.length > 2 * KEPT) this.#trim();
+    if (this.#counts.length > 2 * MAX_COUNTS) this.#trim();
     this.#checkWaiting();
   }
 
@@ -95,7 +95,7 @@ export class WriteCounter {
   /** Adds `by` to the number of stored sequence numbers of writes. At the limit, the older map of them is dropped. */
   #grow(by: number): void {
     this.#room += by;
-    if (this.#room < KEPT) return;
+    if (this.#room < MAX_COUNTS) return;
     this.#olderNames = this.#names;
     this.#names = new Map();
     this.#room = 0;
@@ -108,7 +108,7 @@ export class WriteCounter {
   }
 
   #trim(): void {
-    const gone = this.#counts.length - KEPT;
+    const gone = this.#counts.length - MAX_COUNTS;
     this.#counts = this.#counts.slice(gone);
     this.#base += gone;
   }

@@ -24,9 +24,9 @@ export const CAN_STOP_COMMAND = defineCommand({
     await driver.refresh(REFRESH_MS);
     const nodes = parseNodeSet(getRequiredArgument(args, 'nodes'), nodeScope(context));
     const judge = (): StopVerdict => judgeStop(driver.status(), nodes);
-    const askAgain = (): Promise<boolean> => driver.refresh(REFRESH_MS).then(() => judge().canStop);
+    const recheck = (): Promise<boolean> => driver.refresh(REFRESH_MS).then(() => judge().canStop);
     const timeoutMs = args.flags.wait;
-    if (timeoutMs !== null && !judge().canStop) await poll(askAgain, { timeoutMs, intervalMs: RETRY_MS, signal });
+    if (timeoutMs !== null && !judge().canStop) await poll(recheck, { timeoutMs, intervalMs: RETRY_MS, signal });
     const verdict = judge();
     if (driver.status().nodes.some(isReporting))
       return {

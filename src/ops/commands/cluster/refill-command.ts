@@ -1,7 +1,4 @@
-/**
- * The `refill` command: copies all data of a node anew from the leader. Shows first what only this node has, and keeps the node's
- * old data.
- */
+/** `refill` copies a node's data from the leader again. It first shows what only this node has, and keeps the old data. */
 
 import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
@@ -59,8 +56,8 @@ async function fill(
   json: object,
   isAgreed: boolean,
 ): Promise<CommandResult> {
-  const { driver, readOnly } = context;
-  const confirm = readOnly === undefined && driver.gate?.isOpen !== false ? context.confirm : undefined;
+  const { driver, readOnlyReason } = context;
+  const confirm = readOnlyReason === undefined && driver.gate?.isOpen !== false ? context.confirm : undefined;
   if (!isAgreed) {
     const question = predictActionConsequence(driver.status(), { type: 'refill', node });
     const isConfirmed = (await confirm?.(report, question)) ?? false;

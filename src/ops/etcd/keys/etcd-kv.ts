@@ -19,7 +19,8 @@ import { decodeTransaction, encodeTransaction } from './transaction.ts';
 import { watchEtcdKeys } from './watch-keys.ts';
 
 type Result<M extends RpcMethodName> = Promise<RpcMethodResult<M>>;
-type Read = Omit<RouteOptions, 'deadlineMs'> & Pick<RpcMethodParamsInput<'kv.get'>, 'deadlineMs' | 'consistency' | 'revision'>;
+type ReadOptions = Omit<RouteOptions, 'deadlineMs'> &
+  Pick<RpcMethodParamsInput<'kv.get'>, 'deadlineMs' | 'consistency' | 'revision'>;
 
 export function etcdClient(caller: EtcdCaller): KvClient {
   const kv: KvClient = new KvClient({
@@ -51,7 +52,7 @@ export function etcdClient(caller: EtcdCaller): KvClient {
 }
 
 function writeCalls(caller: EtcdCaller): CallTable {
-  const write = ({ deadlineMs, signal }: CallOptions): EtcdCallOptions => ({
+  const forWrite = ({ deadlineMs, signal }: CallOptions): EtcdCallOptions => ({
     deadlineMs,
     signal,
     changes: true,
@@ -60,11 +61,11 @@ function writeCalls(caller: EtcdCaller): CallTable {
   return {
     'kv.put': async (params, options) => {
       const request = { key: textToBytes(params.key), value: encodeValue(params), lease: encodeLease(params.lease) };
-      const response = await caller.call('Put', request, write(options));
+      const response = await caller.call('Put', request, forWrite(options));
       return { revision: revisionOf(response), index: asLogIndex(0), term: asTerm(Number(response.header?.raft_term ?? 0)) };
     },
     'kv.delete': async ({ key }, options) => {
-      const response = await caller.call('DeleteRange', encodeRange({ key }), write(options));
+      const response = await caller.call('DeleteRange', encodeRange({ key }), forWrite(options));
       return { deleted: response.deleted > 0, revision: revisionOf(response) };
     },
     'kv.cas': async ({ key, expect, value }, options) => {
@@ -73,26 +74,27 @@ function writeCalls(caller: EtcdCaller): CallTable {
         success: [{ type: 'put', key, value }],
         failure: [{ type: 'range', key }],
       });
-      const response = await caller.call('Txn', request, write(options));
+      const response = await caller.call('Txn', request, forWrite(options));
       const found = response.responses[0]?.response_range?.kvs[0];
       const current = response.succeeded ? value : found === undefined ? null : bytesToText(found.value);
       return { swapped: response.succeeded, current, revision: revisionOf(response) };
     },
-    'kv.txn': async (params, options) => decodeTransaction(await caller.call('Txn', encodeTransaction(params), write(options))),
+    'kv.txn': async (params, options) =>
+      decodeTransaction(await caller.call('Txn', encodeTransaction(params), forWrite(options))),
     'kv.compact': async ({ revision }, options) => {
-      const response = await caller.call('Compact', { revision }, write(options));
+      const response = await caller.call('Compact', { revision }, forWrite(options));
       return { compactedBelow: asRevision(revision), revision: revisionOf(response) };
     },
   };
 }
 
-async function get(caller: EtcdCaller, key: string, options: Read): Result<'kv.get'> {
+async function get(caller: EtcdCaller, key: string, options: ReadOptions): Result<'kv.get'> {
   const response = await read(caller, encodeRange({ key }), options);
   const [found] = response.kvs;
   return { kv: found === undefined ? null : decodeKeyValue(found), revision: options.revision ?? revisionOf(response) };
 }
 
-async function range(caller: EtcdCaller, query: RangeQuery, options: Read): Result<'kv.range'> {
+async function range(caller: EtcdCaller, query: RangeQuery, options: ReadOptions): Result<'kv.range'> {
   const limit = query.limit || LIMITS.rangeRows;
   try {
     if (query.reverse && !query.countOnly) return await lastKeys(caller, { ...query, limit }, options);
@@ -108,7 +110,7 @@ async function range(caller: EtcdCaller, query: RangeQuery, options: Read): Resu
 }
 
 /** To sort in descending order, etcd would read the whole range with its values. So the first key to read is found by counting. */
-async function lastKeys(caller: EtcdCaller, query: RangeQuery, options: Read): Result<'kv.range'> {
+async function lastKeys(caller: EtcdCaller, query: RangeQuery, options: ReadOptions): Result<'kv.range'> {
   const bounds = encodeRange(query);
   const first = await read(caller, { ...bounds, count_only: true }, options);
   const pinned = { ...options, revision: options.revision ?? revisionOf(first) };
@@ -129,7 +131,7 @@ async function lastKeys(caller: EtcdCaller, query: RangeQuery, options: Read): R
   };
 }
 
-function read(caller: EtcdCaller, request: Request<'Range'>, options: Read): Promise<RangeResponse> {
+function read(caller: EtcdCaller, request: Request<'Range'>, options: ReadOptions): Promise<RangeResponse> {
   const { consistency, deadlineMs, node, revision, signal } = options;
   const serializable = consistency === 'stale';
   return caller.call('Range', { ...request, revision, serializable }, { node, deadlineMs, signal, needsLeader: !serializable });

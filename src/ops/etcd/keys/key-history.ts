@@ -1,6 +1,4 @@
-/**
- * Reads the versions of one key from etcd. etcd lists none, so each older version is read at the revision before the newer one.
- */
+/** Reads a key's versions from etcd, which cannot list them. Each is read at the revision before the next newer one. */
 import { asRevision, type Revision } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type {
@@ -36,8 +34,8 @@ export class EtcdKeyHistoryReader {
 
   /** Returns the versions of a key in etcd, newest first. `more` is set if there are older versions that were not read. */
   async read(key: string, { before, limit = 0 }: HistoryPage, options: ReadOptions): Promise<KeyHistoryWithOptionalOrigins> {
-    const asked = before === undefined ? options : { ...options, revision: before - 1 };
-    const { kv, revision } = await this.#kv.get(key, asked);
+    const readOptions = before === undefined ? options : { ...options, revision: before - 1 };
+    const { kv, revision } = await this.#kv.get(key, readOptions);
     const max = limit === 0 ? MAX_VERSIONS : Math.min(limit, MAX_VERSIONS);
     const versions: KeyVersionWithOptionalOrigin[] = [];
     let next: Predecessor =

@@ -14,15 +14,15 @@ export interface EtcdLastKeysSearchOptions {
 }
 
 /** The search for the last etcd keys may end when it covers up to this many times the wanted number of keys. */
-const SPARE = 4;
+const EXCESS_FACTOR = 4;
 /** Each round determines one more byte of the first key, with about 12 count requests. */
 const MAX_ROUNDS = 12;
 
 export async function findStartOfLastEtcdKeys({ keysFrom, start, wanted }: EtcdLastKeysSearchOptions): Promise<Buffer> {
-  const isEnough = ({ count }: EtcdKeyCountWithFirstKey): boolean => count >= wanted && count <= wanted * SPARE;
+  const isEnough = ({ count }: EtcdKeyCountWithFirstKey): boolean => count >= wanted && count <= wanted * EXCESS_FACTOR;
   let found = await keysFrom(start);
   let low = start;
-  for (let round = 0; round < MAX_ROUNDS && found.first !== null && found.count > wanted * SPARE; round += 1) {
+  for (let round = 0; round < MAX_ROUNDS && found.first !== null && found.count > wanted * EXCESS_FACTOR; round += 1) {
     low = found.first;
     const points = listEtcdKeySearchPrefixes(low);
     // The search for the last etcd keys goes from the end of the list in growing steps: counting is cheaper the fewer keys are

@@ -64,7 +64,7 @@ export function lacksLeader(error: unknown): error is EtcdCallError {
   return isRefusal(error) && /no leader/.test(error.message);
 }
 
-/** Requests that etcd refused before it proposed them. Their status code is that of a lost connection. */
+/** Requests that etcd refused before it proposed them. They have the status code of a lost connection. */
 const NOT_PROPOSED = /no leader|rpc not supported for learner|not capable|raft proposal dropped/;
 
 /** Refusals that are known by their text, since the code differs between releases and services. */

@@ -1,6 +1,4 @@
-/**
- * Counts the requests that this program sends to each etcd member, so that the console can show the load that it causes itself.
- */
+/** Counts the requests sent to each etcd member, so that the console can show the load that it causes. */
 
 const WINDOW_MS = 10_000;
 

@@ -1,4 +1,4 @@
-/** Finds out whether the cluster takes writes. These are symptoms: they count whether or not a cause is known. Pure. */
+/** Finds out whether the cluster takes writes. These are symptoms: they count whether or not a cause is known. */
 
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
@@ -136,7 +136,7 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   const reporting = cluster.nodes.filter(isReporting);
   const [waitsFor] = reporting.flatMap(({ status }) => status.waitsFor ?? []);
   const damaged = reporting.filter(({ status }) => status.repairing).map(({ id }) => id);
-  const whole = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
+  const intact = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
   // Nodes with empty disks also wait in a new cluster, and for a member that has not answered.
   const allReport = reporting.length === cluster.nodes.length;
   const hasHalted = allReport && reporting.some(({ status }) => status.lastIndex > 0);
@@ -144,10 +144,10 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
     const firstSteps = [{ ...byHand('restore a backup'), when: 'if the cluster is not new' }];
     return { kind, ...no(`leader: ${waitsFor}`), evidence: ['No node has any data.'], firstSteps };
   }
-  if (waitsFor !== undefined && (whole >= quorum || !hasHalted))
+  if (waitsFor !== undefined && (intact >= quorum || !hasHalted))
     return { kind, ...no(`leader: ${waitsFor}`), ...endWait(cluster, unknown) };
-  if (whole < quorum) {
-    const cause = `${list(damaged)} lost entries, and ${formatCountWithNoun(whole, 'undamaged log')} cannot elect a leader`;
+  if (intact < quorum) {
+    const cause = `${list(damaged)} lost entries, and ${formatCountWithNoun(intact, 'undamaged log')} cannot elect a leader`;
     const evidence = waitsFor === undefined ? [] : [`${waitsFor}.`];
     return { kind, nodes: damaged, ...writesAre('stopped', cause), evidence, remedy: recoverFromLostDisks(cluster) };
   }

@@ -1,4 +1,4 @@
-/** Finds the few nodes that explain many broken connections. Pure. */
+/** Finds the few nodes that explain many broken connections. */
 
 export interface Blamed {
   readonly nodes: readonly string[];
@@ -15,8 +15,8 @@ export function blameNodes(
   all: readonly string[],
   trusted: readonly (string | null)[],
 ): readonly Blamed[] {
-  const peersOf = (id: string, among: typeof pairs): readonly string[] =>
-    all.filter((other) => among.some(([a, b]) => (a === id && b === other) || (a === other && b === id)));
+  const peersOf = (id: string, links: typeof pairs): readonly string[] =>
+    all.filter((other) => links.some(([a, b]) => (a === id && b === other) || (a === other && b === id)));
   if (all.length > 1 && all.every((id) => peersOf(id, pairs).length === all.length - 1)) return [{ nodes: all, peers: [] }];
   const groups = new Map<string, Blamed>();
   for (let left = pairs; ; ) {

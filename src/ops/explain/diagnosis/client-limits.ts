@@ -1,4 +1,4 @@
-/** Finds nodes that have reached their limit of connections or watches, or are near it. Pure. */
+/** Finds nodes that have reached their limit of connections or watches, or are near it. */
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { describeLimit, LIMIT_SETTINGS, type LimitName } from '../../../store/net/client-limit.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';

@@ -1,4 +1,4 @@
-/** Finds connections that fail for a certificate, a token or a refusal, and the nodes that are to blame. Pure. */
+/** Finds connections that fail for a certificate, a token or a refusal, and the nodes that are to blame. */
 
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { type ConnectFailureCause, classifyConnectFailure } from '../../../store/net/connect-problem.ts';

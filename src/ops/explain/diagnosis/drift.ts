@@ -1,4 +1,4 @@
-/** Finds nodes whose settings, tokens or authorities differ from the operator's folder, or without one from each other. Pure. */
+/** Finds nodes whose settings, tokens or authorities differ from the operator's folder, or without one from each other. */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { CredentialFingerprint } from '../../../store/net/api/service.ts';
 import type { ClusterSettings } from '../../../store/replica/status.ts';

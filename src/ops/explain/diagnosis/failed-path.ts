@@ -1,4 +1,4 @@
-/** What to check when connections to a running node fail. The step follows from how they fail, and claims no cause. Pure. */
+/** What to check when connections to a running node fail. The step follows from how they fail, and claims no cause. */
 
 import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';

@@ -1,4 +1,4 @@
-/** Finds nodes that have stopped taking part because of their disks, and second copies of a member. Pure. */
+/** Finds nodes that have stopped taking part because of their disks, and second copies of a member. */
 import { majority } from '../../../base/majority.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { Halt } from '../../../store/replica/halt.ts';

@@ -1,4 +1,4 @@
-/** How many nodes may fail, and whether certain ones may stop. Only nodes that answer and could take writes count. Pure. */
+/** How many nodes may fail, and whether certain ones may stop. Only nodes that answer and could take writes count. */
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';

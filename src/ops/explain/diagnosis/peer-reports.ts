@@ -1,4 +1,4 @@
-/** Finds what peers know of a node that this program may not reach: an unfinished move, or a lack of file descriptors. Pure. */
+/** Finds what peers know of a node that this program may not reach: an unfinished move, or a lack of file descriptors. */
 import { sameUrl } from '../../../base/same-url.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';

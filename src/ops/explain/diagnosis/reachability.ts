@@ -1,4 +1,4 @@
-/** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. Pure. */
+/** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. */
 
 import type { NodeId } from '../../../base/brand.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
@@ -82,13 +82,13 @@ function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[]
   const link = reportOn(node, peer.id);
   if (link === undefined) return [];
   if (reachesHaltedPeer(link)) return [`${node.id} reaches only a halted process of ${peer.id}, such as an old copy.`];
-  const facts = [
+  const details = [
     ...(isPeerSilent(link) ? [`has not heard from ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
     ...(link.connected
       ? []
       : [`has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${withoutTlsHint(link.failure)}`}`]),
   ];
-  return facts.length === 0 ? [] : [`${node.id} ${facts.join(', and ')}.`];
+  return details.length === 0 ? [] : [`${node.id} ${details.join(', and ')}.`];
 }
 
 function describeMissingEntries(cluster: ClusterStatus, node: ObservedNode): readonly string[] {
@@ -97,9 +97,9 @@ function describeMissingEntries(cluster: ClusterStatus, node: ObservedNode): rea
   return matchIndex === 0 || lag <= 0 ? [] : [`It lacks ${formatCountWithNoun(lag, 'entry', 'entries')}.`];
 }
 
-function findBrokenLinks(cluster: ClusterStatus, among: readonly ObservedNode[]): readonly Finding[] {
+function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNode[]): readonly Finding[] {
   // A node without a status is starting, unless it is known why it gives none.
-  const nodes = among.filter((node) => isServing(node) && (node.status !== null || node.silence !== undefined));
+  const nodes = candidates.filter((node) => isServing(node) && (node.status !== null || node.silence !== undefined));
   const all = idsOf(nodes);
   const { leader } = cluster;
   const cuts = new Set(observeConnectivity(cluster).cuts);

@@ -1,4 +1,4 @@
-/** Steps of remedies that depend on where a cluster runs: on this machine, or on others. Pure. */
+/** Steps of remedies that depend on where a cluster runs: on this machine, or on others. */
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';

@@ -1,4 +1,4 @@
-/** What the nodes report of themselves and of each other. Pure. */
+/** What the nodes report of themselves and of each other. */
 import type { NodeId } from '../../../base/brand.ts';
 import { isPeerSilent, type MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';

@@ -1,4 +1,4 @@
-/** Finds problems of the nodes' disks, memory, logs and data. Pure. */
+/** Finds problems of the nodes' disks, memory, logs and data. */
 
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
@@ -77,8 +77,10 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
 function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
   if (status.snapshotFailure === undefined) return null;
   const { count, error } = status.snapshotFailure;
-  const kept = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
-  const evidence = [`${formatCountWithNoun(count, 'attempt')} failed. Its log has ${kept} and grows until a snapshot succeeds.`];
+  const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
+  const evidence = [
+    `${formatCountWithNoun(count, 'attempt')} failed. Its log has ${logSize} and grows until a snapshot succeeds.`,
+  ];
   const remedy = [
     onMachines(cluster, [id], `make data/snap of ${id} a writable folder with free space; the next snapshot clears this`),
   ];

@@ -1,4 +1,4 @@
-/** Sums the findings up in one line, for the console's status line and for screen readers. Pure. */
+/** Sums the findings up in one line, for the console's status line and for screen readers. */
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { describeFinding, type Finding, type FindingKind, type FindingSeverity, type RemedyStep } from '../finding.ts';

@@ -1,4 +1,4 @@
-/** Finds what needs attention although the cluster serves: load, elections, certificates, clocks, members and versions. Pure. */
+/** Finds what needs attention although the cluster serves: load, elections, certificates, clocks, members and versions. */
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterAudit } from '../../cluster/driver.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';

@@ -85,7 +85,7 @@ function byPairs(samples: readonly CsvSample[], top: number): CsvSample | string
 
 const nameOf = ({ separator }: CsvSample): string => (separator === '\t' ? 'tabs' : separator);
 
-function split({ text, isWhole }: Sample, separator: string): CsvSample {
+function split({ text, isComplete }: Sample, separator: string): CsvSample {
   const rows: Row[] = [];
   const on_record = (cells: string[], { lines }: { readonly lines: number }): null => {
     if (!isEmptyRow(cells)) rows.push({ cells, line: lines });
@@ -94,7 +94,7 @@ function split({ text, isWhole }: Sample, separator: string): CsvSample {
   const beginning = text.slice(0, SAMPLE_UNITS);
   try {
     parseWhole(beginning, { ...OPTIONS, delimiter: separator, on_record });
-    if ((!isWhole || text.length > SAMPLE_UNITS) && rows.length > 1 && !beginning.endsWith('\n')) rows.pop();
+    if ((!isComplete || text.length > SAMPLE_UNITS) && rows.length > 1 && !beginning.endsWith('\n')) rows.pop();
   } catch {
     // The rows before a syntax error are enough; the import reports it in its place.
   }

@@ -1,7 +1,7 @@
 /** Decodes an import file strictly: an invalid byte is an error with a line, never a replacement character. */
 import { isUtf8 } from 'node:buffer';
 import { detectEncoding } from '../../../base/text/edited-text.ts';
-import { type Doubt, excerpt } from './items.ts';
+import { excerpt, type ImportWarning } from './items.ts';
 
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
@@ -62,9 +62,9 @@ export function countLineEnds(text: string): number {
   return count;
 }
 
-/** The first line that is not UTF-8. It casts doubt on those before it: some Chinese words in GBK are valid UTF-8 too. */
-export function findInvalidUtf8(head: Buffer, isWhole: boolean): Doubt | null {
-  const complete = isWhole ? head : head.subarray(0, head.findLastIndex((byte) => byte < 0x80) + 1);
+/** Finds the first line that is not UTF-8. Earlier lines may be misread too: some Chinese words in GBK are valid UTF-8. */
+export function findInvalidUtf8(head: Buffer, isComplete: boolean): ImportWarning | null {
+  const complete = isComplete ? head : head.subarray(0, head.findLastIndex((byte) => byte < 0x80) + 1);
   if (isUtf8(complete)) return null;
   let at = 0;
   for (const bytes of cutAfterLines(complete)) {

@@ -5,21 +5,21 @@ import { ETCD_MEMBERS, type JsonObject, parseObject, parseRecord } from './json.
 import { guessKey, JsonSplitter, type Part, type SplitOptions, splitMember } from './json-splitter.ts';
 
 const SAMPLE_PARTS = 1_000;
-const STEP = 4_096;
+const CHUNK_UNITS = 4_096;
 /** Such as `true` and `8080`, which are valid base64 by chance. */
 const WORD_OR_NUMBER = /^(?:[A-Z]?[a-z/]+|\d+|[A-Z]{4})$/;
 
 /** One format, or those between which the user must choose. */
 type Detection = ImportFormat | readonly ImportFormat[];
 
-function firstParts({ text, isWhole }: Sample, options: SplitOptions = {}): readonly Part[] {
+function firstParts({ text, isComplete }: Sample, options: SplitOptions = {}): readonly Part[] {
   const splitter = new JsonSplitter(options);
   const parts: Part[] = [];
-  for (let at = 0; at < text.length; at += STEP) {
-    parts.push(...splitter.push(text.slice(at, at + STEP)));
+  for (let at = 0; at < text.length; at += CHUNK_UNITS) {
+    parts.push(...splitter.push(text.slice(at, at + CHUNK_UNITS)));
     if (parts.length >= SAMPLE_PARTS || parts.at(-1)?.type === 'problem') return parts;
   }
-  return isWhole ? [...parts, ...splitter.end()] : parts;
+  return isComplete ? [...parts, ...splitter.end()] : parts;
 }
 
 export function detectJson(sample: Sample, isNamedNdjson: boolean): Detection {
@@ -90,7 +90,7 @@ export function isSequence(sample: Sample): boolean {
 }
 
 export function mayBeJson(sample: Sample, firstLine: string): boolean {
-  if (firstParts({ text: firstLine, isWhole: false }).some(({ type }) => type === 'problem')) return false;
+  if (firstParts({ text: firstLine, isComplete: false }).some(({ type }) => type === 'problem')) return false;
   const [first] = firstParts(sample);
   if (first === undefined) return true;
   return (

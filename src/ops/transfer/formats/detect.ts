@@ -1,4 +1,4 @@
-/** Detects the format of an import file by its name and the structure of its beginning. In doubt, it throws a UsageError. */
+/** Detects the format of an import file by its name and the structure of its beginning. Throws a UsageError if unsure. */
 import { basename } from 'node:path';
 import { UsageError } from '../../../base/usage-error.ts';
 import { detectJson, mayBeJson } from './detect-json.ts';

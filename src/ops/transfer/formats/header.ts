@@ -1,7 +1,7 @@
 /** Finds the header of a CSV or TSV table, and rows at its top that may not be data. */
 import { compareKeys } from '../../../store/kv/key-order.ts';
 import { countLineEnds } from './decode.ts';
-import { type Doubt, excerpt } from './items.ts';
+import { excerpt, type ImportWarning } from './items.ts';
 import { MARK_COLUMN } from './spreadsheet.ts';
 
 export type Cells = readonly string[];
@@ -123,14 +123,14 @@ export function mayBeExport(sample: TableSample): boolean {
 }
 
 /** Null if it is clear where the data begin. */
-export function findDoubt(sample: TableSample, options: TableOptions): Doubt | null {
+export function findWarning(sample: TableSample, options: TableOptions): ImportWarning | null {
   const top = sample.rows.slice(0, TOP_ROWS);
   if (top[0] === undefined || options.headerRows !== null) return null;
-  if (hasTitle(top)) return doubtAtTop(top, options) ?? ask(top, 0, 'a title', 0);
+  if (hasTitle(top)) return checkTop(top, options) ?? warn(top, 0, 'a title', 0);
   if (!mayHaveHeader(sample) && !hasNames(options.columns))
-    return mayBeExport(sample) && !namesColumns(top[0].cells) ? null : doubtAtTop(top, options);
+    return mayBeExport(sample) && !namesColumns(top[0].cells) ? null : checkTop(top, options);
   const header = parseHeader(top[0].cells, options.columns);
-  return isHeader(header) ? doubtBelow(header, sample, options) : doubtAtTop(top, options);
+  return isHeader(header) ? checkBelow(header, sample, options) : checkTop(top, options);
 }
 
 /** One filled cell and an empty row, above rows without gaps. */
@@ -139,32 +139,32 @@ function hasTitle([first, second, third]: readonly Row[]): boolean {
   return second.line > first.line + 1 + countLineEnds(second.cells.join()) && third?.line === second.line + 1;
 }
 
-function doubtAtTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Doubt | null {
+function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): ImportWarning | null {
   const named = rows.findIndex(({ cells }) => isHeader(parseHeader(cells, columns)));
-  if (named >= 0 || hasNames(columns)) return ask(rows, named, 'a header', hasNames(columns) ? null : 0);
+  if (named >= 0 || hasNames(columns)) return warn(rows, named, 'a header', hasNames(columns) ? null : 0);
   // Further down, a pair of types is a record.
   const labelled = rows.findIndex(({ cells }, i) => cells.length === 2 && (i < 2 ? looksLikeHeader(...cells) : hasLabels(cells)));
-  if (labelled >= 0) return ask(rows, labelled, 'a header', 0);
+  if (labelled >= 0) return warn(rows, labelled, 'a header', 0);
   const data = rows.findIndex(({ cells }) => !isComment(cells[0] ?? ''));
   const comments = data < 0 ? rows.length : data;
   const areSkipped = skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2);
-  return areSkipped ? null : ask(rows, comments - 1, 'a comment', 0);
+  return areSkipped ? null : warn(rows, comments - 1, 'a comment', 0);
 }
 
-function doubtBelow(header: Header, sample: TableSample, { skipBad }: TableOptions): Doubt | null {
+function checkBelow(header: Header, sample: TableSample, { skipBad }: TableOptions): ImportWarning | null {
   const { rows } = sample;
   const second = rows[1]?.cells;
   if (second === undefined) return null;
   const again = rows.find(({ cells }, i) => i > 0 && repeats(cells, header));
   if (again !== undefined && !skipBad && !mayBeExport(sample)) {
-    return again === rows[1] ? ask(rows, 1, 'a second header', 1) : { message: REPEATED_HEADER, line: again.line };
+    return again === rows[1] ? warn(rows, 1, 'a second header', 1) : { message: REPEATED_HEADER, line: again.line };
   }
   if (again === rows[1] || header.marks >= 0 || mayBeExport(sample)) return null;
-  if (second[header.key] === '' && !skipBad) return ask(rows, 1, 'a second header', null);
-  return looksLikeHeader(second[header.key], second[header.value]) ? ask(rows, 1, 'a second header', 1) : null;
+  if (second[header.key] === '' && !skipBad) return warn(rows, 1, 'a second header', null);
+  return looksLikeHeader(second[header.key], second[header.value]) ? warn(rows, 1, 'a second header', 1) : null;
 }
 
-function ask(rows: readonly Row[], index: number, what: string, asData: number | null): Doubt | null {
+function warn(rows: readonly Row[], index: number, what: string, asData: number | null): ImportWarning | null {
   const row = rows[index];
   if (row === undefined) return null;
   const otherwise = asData === null ? '' : `, or --header-rows ${asData} if it is a record`;

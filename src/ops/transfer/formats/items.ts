@@ -45,7 +45,7 @@ export type Parsed = ImportRecord | Problem;
 export type Item = (Parsed | Note) & Place;
 
 /** A reason to write nothing until an option says how to read the file. */
-export interface Doubt {
+export interface ImportWarning {
   readonly line: number;
   readonly message: string;
 }
@@ -53,7 +53,7 @@ export interface Doubt {
 /** The beginning of a file, from which its format and layout are detected. */
 export interface Sample {
   readonly text: string;
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 /** In UTF-16 units: each byte of key and value may be written as a six-character escape. */

@@ -12,12 +12,12 @@ export interface LineParser {
 }
 
 /** The complete lines of a sample, or its only one. */
-export function firstLines({ text, isWhole }: Sample, limit: number): readonly string[] {
+export function firstLines({ text, isComplete }: Sample, limit: number): readonly string[] {
   const lines = text.split(/\r\n?|\n/, limit);
-  return isWhole || lines.length === 1 ? lines : lines.slice(0, -1);
+  return isComplete || lines.length === 1 ? lines : lines.slice(0, -1);
 }
 
-/** Yields one batch for each chunk of UTF-8. `offset` is that of the first byte. */
+/** Yields one batch for each chunk of UTF-8. `offset` locates the first byte. */
 export async function* readLines(
   source: AsyncIterable<Uint8Array>,
   parser: LineParser,
@@ -40,7 +40,7 @@ interface RawLine {
 class LineSplitter {
   readonly #lineEnd: number;
   #parts: Uint8Array[] = [];
-  #kept = 0;
+  #buffered = 0;
   #tooLong = false;
   #offset: number;
   #line = 0;
@@ -65,13 +65,13 @@ class LineSplitter {
   }
 
   end(): readonly RawLine[] {
-    return this.#kept > 0 || this.#tooLong ? [this.#take()] : [];
+    return this.#buffered > 0 || this.#tooLong ? [this.#take()] : [];
   }
 
   #keep(part: Uint8Array): void {
     if (part.length === 0 || this.#tooLong) return;
-    this.#kept += part.length;
-    if (this.#kept > MAX_RECORD_LENGTH) {
+    this.#buffered += part.length;
+    if (this.#buffered > MAX_RECORD_LENGTH) {
       this.#tooLong = true;
       this.#parts = [];
     } else this.#parts.push(part);
@@ -80,7 +80,7 @@ class LineSplitter {
   #take(): RawLine {
     const bytes = this.#tooLong ? null : this.#parts.length === 1 ? (this.#parts[0] ?? null) : Buffer.concat(this.#parts);
     this.#parts = [];
-    this.#kept = 0;
+    this.#buffered = 0;
     this.#tooLong = false;
     this.#line += 1;
     return { bytes, line: this.#line, end: this.#offset };

@@ -56,7 +56,7 @@ export interface PackedChange {
 
 export class PackedKeyChanges {
   readonly #rows = new PackedRecordQueue();
-  /** By the number of the record since the start. */
+  /** Indexed by the record's number since the start. */
   readonly #values = new Map<number, readonly [value: StoredValue, former: StoredValue]>();
   #dropped = 0;
 

@@ -84,14 +84,14 @@ export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
     const { bytes, view } = this.#renew(slot, valueBytes, lease);
     const at = this.#offset(slot);
     const valueAt = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
-    const facts = { createRevision, modRevision, version, valueBytes, lease };
+    const meta = { createRevision, modRevision, version, valueBytes, lease };
     if (isString) bytes.write(value, valueAt, valueBytes, 'utf8');
     else if (valueBytes > MAX_COPIED_BYTES) this.#shared.set(slot, value);
     else value.bytes.copy(bytes, valueAt);
     const part = isString
-      ? hashKeyWithPackedValue(key, view, valueAt, facts)
-      : hashKeyWithPackedValue(key, createMemoryPageFromBuffer(value.bytes).view, 0, facts);
-    this.#seal(view, at, facts, isString || value.isText, part);
+      ? hashKeyWithPackedValue(key, view, valueAt, meta)
+      : hashKeyWithPackedValue(key, createMemoryPageFromBuffer(value.bytes).view, 0, meta);
+    this.#seal(view, at, meta, isString || value.isText, part);
   }
 
   clear(slot: number): void {
@@ -108,7 +108,6 @@ export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
     return this.#page(slot).view.getFloat64(this.#offset(slot) + MOD_AT, true);
   }
 
-  /** Stores the value of a key from a snapshot's chunk in the key's slot. */
   restore(slot: number, key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void {
     const { keyAt, valueAt, valueBytes, lease, isText } = record;
     const { bytes, view } = this.#renew(slot, valueBytes, lease);

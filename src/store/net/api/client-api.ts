@@ -1,6 +1,4 @@
-/**
- * RPC handlers for the methods of clients and admins. They receive validated parameters, and return results or throw RpcErrors.
- */
+/** RPC handlers for clients and admins. They receive validated parameters, and return results or throw RpcErrors. */
 
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';

@@ -5,7 +5,6 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { LeaderForwarder } from './forwarder.ts';
 import type { NodeKvService } from './service.ts';
 
-/** Holds client requests until this node knows a leader. One timer checks for all of them, at this interval in milliseconds. */
 const POLL_MS = 10;
 
 interface Waiter {
@@ -13,6 +12,7 @@ interface Waiter {
   readonly done: (found: boolean) => void;
 }
 
+/** Holds client requests until this node knows a leader. One timer polls for all of them. */
 class LeaderWaitQueue {
   readonly #isKnown: () => boolean;
   #waiters: Waiter[] = [];
@@ -54,7 +54,7 @@ interface Forwardable {
 export type CallAccessKind = 'read' | 'write';
 export type LocalNodeCallHandler = (deadlineMs: number) => Promise<unknown>;
 
-interface LeadersCall {
+interface RoutedCall {
   readonly method: string;
   readonly params: Forwardable;
   readonly effect: CallAccessKind;
@@ -78,9 +78,8 @@ export class LeaderCallRouter {
 
   /**
    * Runs a client's call with `local`. If this node does not lead, forwards the call to the leader, or waits for one, until the
-   * deadline. A write is repeated only after a definite refusal, so nothing is done twice; a read after any failure to answer. A
-   * read starts on this node, where `local` asks the leader only for an index. If that fails, the whole read is forwarded to the
-   * leader.
+   * deadline. A write is retried only after a definite refusal, so nothing is done twice. A read is also retried after an unknown
+   * outcome. It starts on this node, where `local` requests only an index from the leader. If that fails, the read is forwarded.
    */
   async run(method: string, params: Forwardable, effect: CallAccessKind, local: LocalNodeCallHandler): Promise<unknown> {
     const call = { method, params, effect, local };
@@ -90,13 +89,13 @@ export class LeaderCallRouter {
       // The first attempt to answer a call is made outside of the retry loop, because nearly every call succeeds immediately.
       return await (effect === 'read' && params.forward ? local(deadlineMs) : this.#attempt(call, deadlineMs));
     } catch (error) {
-      if (!mayAskAgain(error, call)) throw error;
-      return this.#askAgain(call, until, error);
+      if (!isRetryable(error, call)) throw error;
+      return this.#retry(call, until, error);
     }
   }
 
   /** Retries a client's call until the time `until`, after the first attempt was refused with `refusal`. */
-  async #askAgain(call: LeadersCall, until: number, refusal: unknown): Promise<unknown> {
+  async #retry(call: RoutedCall, until: number, refusal: unknown): Promise<unknown> {
     let leaderIsKnown = call.effect === 'read' && this.#service.leader() !== null;
     for (;;) {
       if (!leaderIsKnown && !(await this.#leaderWait.wait(until))) throw noQuorum(refusal);
@@ -104,12 +103,12 @@ export class LeaderCallRouter {
       try {
         return await this.#attempt(call, until - performance.now());
       } catch (error) {
-        if (!mayAskAgain(error, call)) throw error;
+        if (!isRetryable(error, call)) throw error;
       }
     }
   }
 
-  async #attempt({ method, params, local }: LeadersCall, remainingMs: number): Promise<unknown> {
+  async #attempt({ method, params, local }: RoutedCall, remainingMs: number): Promise<unknown> {
     // The leader is looked up only after this node has refused a call because it does not lead. This saves a busy leader the
     // lookup for each call.
     const leader = this.#refusedHere ? this.#service.leader() : null;
@@ -135,7 +134,7 @@ function noQuorum(refusal: unknown): RpcError {
 }
 
 /** Whether a failed client call can be tried again: nothing was done, or repeating it is harmless. */
-function mayAskAgain(error: unknown, { params, effect }: LeadersCall): boolean {
+function isRetryable(error: unknown, { params, effect }: RoutedCall): boolean {
   if (!params.forward || !(error instanceof RpcError)) return false;
   const { kind } = error;
   return kind === 'NOT_LEADER' || kind === 'NO_QUORUM' || (effect === 'read' && kind === 'UNKNOWN_OUTCOME');

@@ -15,7 +15,7 @@ import { meaningOf } from './requests.ts';
 /** The version that is reported to clients. Kubernetes sends requests for progress from this one on. */
 export const ETCD_VERSION = '3.5.13';
 /** How long another member may take to report its status. */
-const ASK_MS = 500;
+const REQUEST_MS = 500;
 const LEARN_EVERY_MS = 500;
 const POLL_MS = 10;
 
@@ -49,8 +49,8 @@ export class EtcdCluster {
   async members(isPlain: boolean): Promise<Init<etcd.MemberListResponse>> {
     const members = this.#options.service.members();
     // A member that is known already is not waited for.
-    const asked = members.map((member) => ({ isKnown: this.#reports.has(member.id), done: this.#ask(member) }));
-    await Promise.all(asked.map(({ isKnown, done }) => isKnown || done));
+    const queries = members.map((member) => ({ isKnown: this.#reports.has(member.id), done: this.#query(member) }));
+    await Promise.all(queries.map(({ isKnown, done }) => isKnown || done));
     return {
       members: members.map(({ id, url, role }) => {
         const reported = this.#reports.get(id)?.etcdApi?.url;
@@ -64,11 +64,11 @@ export class EtcdCluster {
   async learn(signal: AbortSignal): Promise<void> {
     for (await pause(LEARN_EVERY_MS, signal); !signal.aborted; await pause(LEARN_EVERY_MS, signal)) {
       const unknown = this.#options.service.members().filter(({ id }) => !this.#reports.has(id));
-      await Promise.all(unknown.map((member) => this.#ask(member, LIMITS.requestDeadlineMs)));
+      await Promise.all(unknown.map((member) => this.#query(member, LIMITS.requestDeadlineMs)));
     }
   }
 
-  async #ask(member: ClusterMember, timeoutMs = ASK_MS): Promise<void> {
+  async #query(member: ClusterMember, timeoutMs = REQUEST_MS): Promise<void> {
     const { self, service, forwarder } = this.#options;
     try {
       const status =
@@ -109,7 +109,7 @@ export class EtcdCluster {
       );
     const wanted = meaningOf('alarm', { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' }, alarm);
     const members = this.#options.service.members();
-    await Promise.all(members.map((member) => this.#ask(member)));
+    await Promise.all(members.map((member) => this.#query(member)));
     const all = members.flatMap(({ id }) =>
       alarmsOf(this.#reports.get(id) ?? {}).map((it) => ({ memberID: this.#idOf(id), alarm: it })),
     );

@@ -47,7 +47,7 @@ export class GrpcServer {
     this.#api = api;
   }
 
-  /** `socket` is that of the connection, or its TLS socket. `onCall` runs before a call's body is read. */
+  /** `socket` is the connection's TCP or TLS socket. `onCall` runs before a call's body is read. */
   serve(socket: Socket, connection: EtcdConnection, onCall: () => void): void {
     const session = performServerHandshake(socket, SESSION_OPTIONS);
     const open = { pending: 0, longLived: 0, allowed: 0 };

@@ -14,7 +14,7 @@ import { mapSlices, type PaceStep } from './slices.ts';
 
 const PAGE = { rows: LIMITS.rangeRows, bytes: Number.POSITIVE_INFINITY };
 
-/** One call that reads. */
+/** Runs the ranges of one call, and limits their total size. */
 export class Reading {
   readonly #store: () => ReadableStore;
   readonly #pace: PaceStep;
@@ -49,8 +49,8 @@ export class Reading {
     return txnResponseOf(request, { ...reply, results }, this.#store().leaseIds);
   }
 
-  /** `asked` is 0 for the newest revision. `seen` is that revision, if the call has seen it already. */
-  async #gather({ query, selection }: RangeOperation, asked: number, seen: number | null): Promise<StoredRange> {
+  /** `requested` is 0 for the newest revision. `seen` is that revision, if the call has seen it already. */
+  async #gather({ query, selection }: RangeOperation, requested: number, seen: number | null): Promise<StoredRange> {
     const limit = query.limit || Number.POSITIVE_INFINITY;
     const keysOnly = query.keysOnly && selection?.sortBy !== 'value';
     let scan = selection === undefined ? query : { ...query, limit: 0, reverse: false, keysOnly };
@@ -62,14 +62,14 @@ export class Reading {
     const step = (): void => {
       const store = this.#store();
       newest ??= store.revision;
-      if (asked > newest) throw etcdError('future-revision');
-      const at = asRevision(asked || newest);
+      if (requested > newest) throw etcdError('future-revision');
+      const at = asRevision(requested || newest);
       const page = at === store.revision ? store.range(scan, PAGE) : store.rangeAt(scan, at, PAGE);
-      const kept = selection === undefined ? page.kvs : page.kvs.filter((kv) => isSelected(kv, selection));
+      const matching = selection === undefined ? page.kvs : page.kvs.filter((kv) => isSelected(kv, selection));
       count ??= page.count;
-      found += kept.length;
-      rows.push(...kept);
-      this.#add(kept, 1);
+      found += matching.length;
+      rows.push(...matching);
+      this.#add(matching, 1);
       const last = page.kvs.at(-1)?.key ?? '';
       isDone = !page.more || (selection === undefined && found >= limit);
       if (selection !== undefined && (isDone || rows.length > 2 * limit || this.#isTooLarge)) {

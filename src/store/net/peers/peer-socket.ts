@@ -74,7 +74,6 @@ export class PeerSocket {
     return this.#socket.readyState === this.#socket.OPEN;
   }
 
-  /** The text of the peer's latest ping. */
   get pingText(): string {
     return this.#pingText;
   }

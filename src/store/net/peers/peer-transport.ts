@@ -51,7 +51,7 @@ export interface PeerTransportOptions {
   readonly memberList?: () => VoterList;
   /** Called when a peer has refused this node's connection, with the peer's voter list. */
   readonly onPeerMembers?: (peer: NodeId, list: VoterList) => void;
-  /** Returns the URLs that this node announces, that of its node.json first. */
+  /** Returns the URLs that this node announces, with the one from node.json first. */
   readonly ownUrls?: () => readonly string[];
   /** Called when a new connection proves that a node, perhaps this one, is at the URL that its own node.json names. */
   readonly onLocated?: (node: NodeId, url: string) => void;

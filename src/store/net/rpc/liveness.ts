@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks';
 import type { WebSocket } from 'ws';
 
 /** Number of unanswered pings after which a connection counts as dead. */
-const MISSES = 2;
+const MAX_MISSED_PINGS = 2;
 /** Maximum number of pings that the other end may send in `everyMs`. More are treated as a flood. */
 const PINGS_PER_ROUND = 256;
 /** Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298 §2). */
@@ -32,7 +32,7 @@ export class ConnectionLivenessMonitor {
   #roundMs = 0;
   #heard = true;
   /** Number of pings that the other end has not answered since it was last heard from. */
-  #asked = 0;
+  #unanswered = 0;
   #pings = 0;
   #sentAt: number | null = null;
   #pingedAt = 0;
@@ -82,13 +82,13 @@ export class ConnectionLivenessMonitor {
     this.#arm();
     this.#pings = 0;
     if (this.#options.paused()) return;
-    if (this.#heard) this.#asked = 0;
-    if (this.#asked >= MISSES) {
+    if (this.#heard) this.#unanswered = 0;
+    if (this.#unanswered >= MAX_MISSED_PINGS) {
       this.#options.onDead('no answer to pings');
       return;
     }
     if (this.#options.measures || !this.#heard) {
-      this.#asked += 1;
+      this.#unanswered += 1;
       this.#ping();
     }
     this.#heard = false;

@@ -36,7 +36,7 @@ export class OutgoingRpcCalls {
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer = (): void => {};
 
-  /** `send` sends the text of a call. It returns null on success, else the reason why the call was not sent. */
+  /** `send` sends the text of a call. It returns null, or the reason why the call was not sent. */
   constructor(send: (call: string) => UnsentCallReason | null) {
     this.#send = send;
   }

@@ -39,8 +39,8 @@ export class DiskOperationLog {
     const { restartBytes = RESTART_BYTES, maxBytes = MAX_BYTES } = limits;
     let log: DiskOperationLog;
     try {
-      const kept = fs.existsSync(path) && fs.statSync(path).size <= restartBytes;
-      const size = kept ? decodeDiskOperations(fs.readFileSync(path)).endBytes : begin(path, dataDir);
+      const isReused = fs.existsSync(path) && fs.statSync(path).size <= restartBytes;
+      const size = isReused ? decodeDiskOperations(fs.readFileSync(path)).endBytes : begin(path, dataDir);
       fs.truncateSync(path, size);
       log = new DiskOperationLog(path, fs.openSync(path, 'a', FILE_MODE), size, maxBytes);
     } catch {

@@ -43,11 +43,11 @@ const NOTHING = Buffer.alloc(0);
 
 export function encodeDiskOperation(operation: DiskOperation, bytes: Buffer = NOTHING): readonly Buffer[] {
   const json = Buffer.from(JSON.stringify(operation));
-  const kept = stripTrailingZeroBytes(bytes);
+  const trimmed = stripTrailingZeroBytes(bytes);
   const head = Buffer.alloc(HEAD_BYTES);
   head.writeUInt32LE(json.length, 0);
-  head.writeUInt32LE(kept.length, 4);
-  return [head, json, kept];
+  head.writeUInt32LE(trimmed.length, 4);
+  return [head, json, trimmed];
 }
 
 /** Returns the complete records and where they end. If the process was killed, a partial record may follow. */

@@ -14,7 +14,7 @@ import { MessageTracer, type TraceSink } from './tracer.ts';
 const WINDOW_MS = 200;
 const RECORDS_PER_WINDOW = 16;
 /** Pre-votes are kept apart until a vote follows: an isolated node asks forever, which must not evict the last election. */
-const KEPT_PRE_VOTES = 128;
+const MAX_PRE_VOTES = 128;
 /** Above this many unsent bytes a subscriber gets only elections. */
 const LAGGING_BYTES = 262_144;
 /** Above this many it is disconnected. It reads the kept elections when it subscribes again. */
@@ -77,8 +77,8 @@ export class TracePublisher implements TraceSink, TraceService {
     this.#setSubscriber(connection, isDetailed);
     if (!isNew) return [];
     connection.whenClosed(() => this.#setSubscriber(connection, null));
-    const kept = [...this.#elections, ...this.#preVotes].filter(({ time }) => time > after);
-    return kept.sort((a, b) => a.time - b.time);
+    const buffered = [...this.#elections, ...this.#preVotes].filter(({ time }) => time > after);
+    return buffered.sort((a, b) => a.time - b.time);
   }
 
   stop(): void {
@@ -94,10 +94,10 @@ export class TracePublisher implements TraceSink, TraceService {
 
   #keep(record: TraceRecord): void {
     if (isBeforeVote(record)) {
-      if (this.#preVotes.push(record) > KEPT_PRE_VOTES) this.#preVotes.shift();
+      if (this.#preVotes.push(record) > MAX_PRE_VOTES) this.#preVotes.shift();
       return;
     }
-    this.#elections = [...this.#elections, ...this.#preVotes, record].slice(KEPT_PRE_VOTES - LIMITS.traceRecords);
+    this.#elections = [...this.#elections, ...this.#preVotes, record].slice(MAX_PRE_VOTES - LIMITS.traceRecords);
     this.#preVotes = [];
   }
 

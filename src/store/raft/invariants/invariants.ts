@@ -35,7 +35,7 @@ interface KnownEntry {
   readonly next: KnownEntry | null;
 }
 
-const CHUNK = 64;
+const PAGE_ENTRIES = 64;
 /**
  * Number of `forget` calls after which all stored entries are searched for old ones. The other calls look only at new indexes:
  * only a member that is far behind still reports entries that were pruned before.
@@ -43,7 +43,7 @@ const CHUNK = 64;
 const WALK_EVERY = 8;
 
 export class ClusterInvariantChecker {
-  readonly #onBroken: (broken: ClusterInvariantViolation) => void;
+  readonly #onViolation: (violation: ClusterInvariantViolation) => void;
   readonly #checked = new Map<ClusterInvariantId, number>();
   readonly #seen = new Map<NodeId, NodeState>();
   readonly #leaders = new Map<Term, NodeId>();
@@ -58,13 +58,13 @@ export class ClusterInvariantChecker {
   #forgotten = 0;
   #forgets = 0;
 
-  /** `onBroken` is called with each violation, and the checks continue. Without it, the first violation is thrown. */
+  /** `onViolation` is called with each violation, and the checks continue. Without it, the first violation is thrown. */
   constructor(
-    onBroken: (broken: ClusterInvariantViolation) => void = (broken) => {
-      throw broken;
+    onViolation: (violation: ClusterInvariantViolation) => void = (violation) => {
+      throw violation;
     },
   ) {
-    this.#onBroken = onBroken;
+    this.#onViolation = onViolation;
   }
 
   /** The highest log index that any member was seen to regard as committed. */
@@ -191,7 +191,7 @@ export class ClusterInvariantChecker {
 
   #check(promise: ClusterInvariantId, holds: boolean, what: string, detail: () => unknown): void {
     this.#checked.set(promise, (this.#checked.get(promise) ?? 0) + 1);
-    if (!holds) this.#onBroken(new ClusterInvariantViolation(promise, what, detail()));
+    if (!holds) this.#onViolation(new ClusterInvariantViolation(promise, what, detail()));
   }
 
   /**
@@ -218,7 +218,7 @@ export class ClusterInvariantChecker {
     }
     log.cutTo(kept);
     for (let from = logIndexAfter(log.last); from <= last; from = logIndexAfter(log.last)) {
-      const page = entries(from, Math.min(CHUNK, last - from + 1));
+      const page = entries(from, Math.min(PAGE_ENTRIES, last - from + 1));
       for (const entry of page) {
         this.#checkEntry(entry, log.at(entry.index - 1) ?? null);
         log.push(entry.term);
@@ -372,8 +372,8 @@ function commonLength(log: LogEntryTerms, first: number, last: number, entries: 
   const newest = Math.min(log.last, last);
   // Usually no entry was replaced, so a comparison of the last one is enough.
   if (newest >= least && entries(asLogIndex(newest), 1)[0]?.term === log.at(newest)) return newest;
-  for (let end = newest; end >= least; end -= CHUNK) {
-    const start = Math.max(least, end - CHUNK + 1);
+  for (let end = newest; end >= least; end -= PAGE_ENTRIES) {
+    const start = Math.max(least, end - PAGE_ENTRIES + 1);
     const chunk = entries(asLogIndex(start), end - start + 1);
     const agreeing = chunk.findLast((entry) => log.at(entry.index) === entry.term);
     if (agreeing !== undefined) return agreeing.index;

@@ -212,7 +212,7 @@ export class RaftLog {
     return bytes;
   }
 
-  /** Index of the last log entry that is packed as bytes; that of `#offset` if none is. */
+  /** Index of the last log entry that is packed as bytes, or of `#offset` if none is. */
   get #packedTo(): number {
     return this.#offset.index + this.#packed.length;
   }

@@ -18,7 +18,7 @@ interface InForce {
 }
 
 export class MembershipHistory {
-  /** In log order. The first one is that of the cluster's creation or of a snapshot, and is never truncated. */
+  /** In log order. The first one comes from the cluster's creation or a snapshot, and is never truncated. */
   #history: InForce[];
   #members: readonly NodeId[];
 
@@ -69,7 +69,7 @@ export class MembershipHistory {
     return { since, voters: outgoing.length > 0 ? outgoing : voters };
   }
 
-  /** Replaces all known configurations by that of a snapshot, after which the log restarts (openraft#1808). */
+  /** Replaces all known configurations with a snapshot's, after which the log restarts (openraft#1808). */
   restore({ configuration, configuredAt = asLogIndex(0), last }: SnapshotMetadata): void {
     this.#history = [{ from: last.index, since: configuredAt, configuration }];
     this.#follow(configuration);
@@ -77,8 +77,8 @@ export class MembershipHistory {
 
   /** Drops member configurations older than the one that applies at `upTo`. */
   compact(upTo: LogIndex): void {
-    const kept = this.#history.findLastIndex(({ from }) => from <= upTo);
-    if (kept > 0) this.#history = this.#history.slice(kept);
+    const first = this.#history.findLastIndex(({ from }) => from <= upTo);
+    if (first > 0) this.#history = this.#history.slice(first);
   }
 
   get current(): MembershipConfiguration {

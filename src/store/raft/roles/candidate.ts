@@ -44,8 +44,8 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
       state.castVote(state.id);
     }
     const preVote = this.role === 'pre-candidate';
-    const asked = preVote ? nextTerm(state.term) : state.term;
-    state.outbox.emit({ type: 'election', term: asked, preVote, reason });
+    const voteTerm = preVote ? nextTerm(state.term) : state.term;
+    state.outbox.emit({ type: 'election', term: voteTerm, preVote, reason });
     state.emitRole(this.role, reason);
     for (const to of state.membership.members) {
       if (to === state.id || !state.membership.isVoter(to)) continue;
@@ -54,7 +54,7 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
         type: 'vote-request',
         from: state.id,
         to,
-        term: asked,
+        term: voteTerm,
         last: { index, term },
         preVote,
         transfer: this.#stage === 'transfer',

@@ -4,7 +4,7 @@ import type { ReadIndexReply, ReadIndexTicket } from '../messages.ts';
 import type { RaftState } from '../state.ts';
 
 interface PendingRequest {
-  readonly askedAt: Millis;
+  readonly sentAt: Millis;
   readonly tickets: readonly ReadIndexTicket[];
 }
 
@@ -12,7 +12,7 @@ export class FollowerReadIndexRequests {
   readonly #state: RaftState;
   #waiting: ReadIndexTicket[] = [];
   /** Unanswered read-index requests to the leader by number, oldest first. */
-  readonly #asked = new Map<number, PendingRequest>();
+  readonly #sent = new Map<number, PendingRequest>();
   /** The leader to which the unanswered read-index requests were sent. `#term` is its term. */
   #leader: NodeId | null = null;
   #term: Term | null = null;
@@ -23,8 +23,8 @@ export class FollowerReadIndexRequests {
 
   /** Time at which the oldest read-index request to the leader is given up; Infinity if there is none. */
   get deadline(): Millis {
-    const [oldest] = this.#asked.values();
-    return asMillis(oldest === undefined ? Number.POSITIVE_INFINITY : oldest.askedAt + this.#state.electionMs);
+    const [oldest] = this.#sent.values();
+    return asMillis(oldest === undefined ? Number.POSITIVE_INFINITY : oldest.sentAt + this.#state.electionMs);
   }
 
   add(ticket: ReadIndexTicket): void {
@@ -35,7 +35,7 @@ export class FollowerReadIndexRequests {
   ask(): void {
     const { id: from, leaderHint: to, now, outbox, term } = this.#state;
     if (to !== this.#leader || term !== this.#term) {
-      this.#failAsked();
+      this.#failSent();
       this.#leader = to;
       this.#term = term;
     }
@@ -45,7 +45,7 @@ export class FollowerReadIndexRequests {
       return;
     }
     const read = this.#state.nextRead();
-    this.#asked.set(read, { askedAt: now, tickets: this.#waiting });
+    this.#sent.set(read, { sentAt: now, tickets: this.#waiting });
     this.#waiting = [];
     outbox.send({ type: 'read-index-request', from, to, term, read });
   }
@@ -56,9 +56,9 @@ export class FollowerReadIndexRequests {
    * the leader answers them.
    */
   answered({ from, index, read }: ReadIndexReply): void {
-    const question = this.#asked.get(read);
+    const question = this.#sent.get(read);
     if (question === undefined || from !== this.#leader) return;
-    this.#asked.delete(read);
+    this.#sent.delete(read);
     const { limits, log, outbox } = this.#state;
     if (index === null || index > log.lastIndex + limits.appendEntries) outbox.fail(question.tickets);
     else outbox.grant(question.tickets, index);
@@ -66,21 +66,21 @@ export class FollowerReadIndexRequests {
 
   tick(): void {
     const { electionMs, now, outbox } = this.#state;
-    for (const [read, { askedAt, tickets }] of this.#asked) {
-      if (askedAt + electionMs > now) return;
-      this.#asked.delete(read);
+    for (const [read, { sentAt, tickets }] of this.#sent) {
+      if (sentAt + electionMs > now) return;
+      this.#sent.delete(read);
       outbox.fail(tickets);
     }
   }
 
   leave(): void {
-    this.#failAsked();
+    this.#failSent();
     this.#state.outbox.fail(this.#waiting);
     this.#waiting = [];
   }
 
-  #failAsked(): void {
-    for (const { tickets } of this.#asked.values()) this.#state.outbox.fail(tickets);
-    this.#asked.clear();
+  #failSent(): void {
+    for (const { tickets } of this.#sent.values()) this.#state.outbox.fail(tickets);
+    this.#sent.clear();
   }
 }

@@ -27,7 +27,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
   }
 
   /** Whether this follower knows a leader that it can ask for the index of a linearizable read. */
-  get mayAskLeader(): boolean {
+  get canForwardReads(): boolean {
     return this.#state.leaderHint !== null;
   }
 

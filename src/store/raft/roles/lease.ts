@@ -8,9 +8,9 @@ import type { LeaderLeaseAck } from '../messages.ts';
 import { highestQuorumValue } from '../quorum.ts';
 import type { HardState, MembershipConfiguration } from '../stored-state.ts';
 
-interface AskedRound {
+interface SentRound {
   readonly round: number;
-  readonly askedAt: Millis;
+  readonly sentAt: Millis;
 }
 
 export class LeaderLease {
@@ -18,7 +18,7 @@ export class LeaderLease {
   /** The share of a promised time that the lease lasts. The rest allows for voters whose clocks run faster. */
   readonly #share: number;
   /** Read rounds that may still begin a lease, oldest first. */
-  #asked: AskedRound[] = [];
+  #sent: SentRound[] = [];
   /** The newest promise of each voter to withhold its vote. */
   readonly #promises = new Map<NodeId, LeaderLeaseAck>();
   #until: Millis = asMillis(0);
@@ -34,10 +34,10 @@ export class LeaderLease {
   }
 
   /** Notes that a read round was sent to all voters. Their promises can begin a lease at this time. */
-  asked(round: number, askedAt: Millis): void {
+  asked(round: number, sentAt: Millis): void {
     if (this.#leaseMs === 0) return;
-    this.#asked = this.#asked.filter((earlier) => earlier.askedAt + this.#leaseMs > askedAt);
-    this.#asked.push({ round, askedAt });
+    this.#sent = this.#sent.filter((earlier) => earlier.sentAt + this.#leaseMs > sentAt);
+    this.#sent.push({ round, sentAt });
   }
 
   /** Notes that a voter withholds its vote since a read round. A majority of such promises extends the lease. */
@@ -47,10 +47,10 @@ export class LeaderLease {
     const confirmed = highestQuorumValue(configuration, (voter) =>
       voter === self ? Number.POSITIVE_INFINITY : (this.#promises.get(voter)?.readRound ?? 0),
     );
-    const newest = this.#asked.findLast(({ round }) => round <= confirmed);
+    const newest = this.#sent.findLast(({ round }) => round <= confirmed);
     if (newest === undefined) return;
     const shortest = Math.min(...Array.from(this.#promises.values(), ({ boundMs }) => boundMs));
-    const until = asMillis(newest.askedAt + Math.min(this.#leaseMs, this.#share * shortest));
+    const until = asMillis(newest.sentAt + Math.min(this.#leaseMs, this.#share * shortest));
     if (until > this.#until) this.#until = until;
   }
 

@@ -207,7 +207,7 @@ export class PeerReplicationTracker {
     now: Millis,
     pieceBytes: number,
     pieces: number,
-    patienceMs: number,
+    timeoutMs: number,
   ): { readonly offset: number; readonly count: number } | null {
     const sending = this.#sending;
     if (sending === null) return null;
@@ -218,21 +218,21 @@ export class PeerReplicationTracker {
     }
     const { acknowledged, sent, snapshot } = sending;
     if (sent >= snapshot.sizeBytes || sent >= acknowledged + pieces * pieceBytes) return null;
-    if (sent === acknowledged) sending.waitUntil = asMillis(now + patienceMs);
+    if (sent === acknowledged) sending.waitUntil = asMillis(now + timeoutMs);
     const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
     sending.sent += count;
     return { offset: sent, count };
   }
 
   /** The peer wants the piece at byte `next`: further on, or at 0 if it lost what it had. */
-  pieceAnswered(last: LogEntryId, next: number, now: Millis, patienceMs: number): void {
+  pieceAnswered(last: LogEntryId, next: number, now: Millis, timeoutMs: number): void {
     const sending = this.#sending;
     if (sending === null || sending.snapshot.last.index !== last.index || next > sending.snapshot.sizeBytes) return;
     sending.wanted = next;
     if (next > sending.acknowledged) {
       sending.acknowledged = next;
       sending.sent = Math.max(sending.sent, next);
-      sending.waitUntil = asMillis(now + patienceMs);
+      sending.waitUntil = asMillis(now + timeoutMs);
     } else if (next < sending.acknowledged && next === 0) {
       sending.acknowledged = 0;
       sending.sent = 0;

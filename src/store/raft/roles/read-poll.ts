@@ -15,14 +15,14 @@ interface Asked {
 }
 
 export class ReadQuorumSelector {
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   /** Peers by the read rounds that they have confirmed, the quickest first. */
   #order: NodeId[] = [];
   #waitUntil = NEVER;
 
-  /** `patienceMs`: milliseconds that the leader waits for the selected few before it asks all members; 0 asks all at once. */
-  constructor(patienceMs: number) {
-    this.#patienceMs = patienceMs;
+  /** `timeoutMs`: milliseconds that the leader waits for the selected few before it asks all members; 0 asks all at once. */
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
   }
 
   /** Time at which all members are asked to confirm the read round, if the selected few have not done so. */
@@ -31,7 +31,7 @@ export class ReadQuorumSelector {
   }
 
   begun(now: Millis): void {
-    if (this.#waitUntil === NEVER) this.#waitUntil = asMillis(now + this.#patienceMs);
+    if (this.#waitUntil === NEVER) this.#waitUntil = asMillis(now + this.#timeoutMs);
   }
 
   /** Notes that no read waits for confirmation, so the other members need not be asked. */

@@ -39,10 +39,10 @@ export class ReadIndexRounds {
     return this.#rounds.length > 0;
   }
 
-  /** Time at which the longest waiting read has waited for `patienceMs`; Infinity if none waits. */
-  deadline(patienceMs: number): Millis {
+  /** Time at which the longest waiting read has waited for `timeoutMs`; Infinity if none waits. */
+  deadline(timeoutMs: number): Millis {
     const oldest = this.#rounds[0]?.startedAt ?? this.#waitingSince;
-    return asMillis(oldest === null ? Number.POSITIVE_INFINITY : oldest + patienceMs);
+    return asMillis(oldest === null ? Number.POSITIVE_INFINITY : oldest + timeoutMs);
   }
 
   add(reader: ReadIndexRequester, now: Millis): void {

@@ -39,19 +39,19 @@ export class SimFileContents {
     this.changes = [];
   }
 
-  /** Content of a simulated file after a power loss: each sector of each unsynced write survives with probability `kept`. */
-  afterPowerLoss(random: RandomSource, kept: number): Buffer {
+  /** The content after a power loss. Each sector of an unsynced write survives with probability `survivalRate`. */
+  afterPowerLoss(random: RandomSource, survivalRate: number): Buffer {
     let bytes: Buffer = Buffer.from(this.durable);
     for (const change of this.changes) {
       if ('sizeBytes' in change) {
-        if (random.next() < kept) bytes = applyChange(bytes, change);
+        if (random.next() < survivalRate) bytes = applyChange(bytes, change);
         continue;
       }
       const end = change.at + change.bytes.length;
       if (random.next() < 0.5) bytes = applyChange(bytes, { at: Math.max(bytes.length, end), bytes: Buffer.alloc(0) });
       for (let from = change.at; from < end; ) {
         const to = Math.min(end, from - (from % SIM_DISK_SECTOR_BYTES) + SIM_DISK_SECTOR_BYTES);
-        if (random.next() < kept)
+        if (random.next() < survivalRate)
           bytes = applyChange(bytes, { at: from, bytes: change.bytes.subarray(from - change.at, to - change.at) });
         from = to;
       }

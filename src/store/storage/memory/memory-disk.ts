@@ -102,16 +102,16 @@ export class CrashableMemoryDisk implements Disk {
     return next;
   }
 
-  /** The simulated disk after a power loss. Each change that was not synced is kept with probability `kept`. */
-  afterPowerLoss(random: RandomSource, kept = [0, 0.5, 0.9, 1][random.integer(0, 4)] ?? 0): CrashableMemoryDisk {
+  /** The simulated disk after a power loss. Each change that was not synced is kept with probability `survivalRate`. */
+  afterPowerLoss(random: RandomSource, survivalRate = [0, 0.5, 0.9, 1][random.integer(0, 4)] ?? 0): CrashableMemoryDisk {
     const names = new Map(this.#durableNames);
     for (const change of this.#nameChanges) {
-      if (random.next() >= kept) continue;
+      if (random.next() >= survivalRate) continue;
       rename(names, change);
     }
     const next = new CrashableMemoryDisk();
     next.#dirs = new Set(this.#dirs);
-    for (const [path, contents] of names) next.put(path, contents.afterPowerLoss(random, kept));
+    for (const [path, contents] of names) next.put(path, contents.afterPowerLoss(random, survivalRate));
     return next;
   }
 

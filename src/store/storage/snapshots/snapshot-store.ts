@@ -157,9 +157,9 @@ export class SnapshotFileStore implements SnapshotStore {
 
   retire(done: ErrorFirstResultCallback<LogIndex>): void {
     const now = this.#disk.now();
-    const kept = this.#names.slice(-LIMITS.snapshotsKept);
+    const retained = this.#names.slice(-LIMITS.snapshotsKept);
     const gone = this.#names
-      .filter((name) => !kept.includes(name))
+      .filter((name) => !retained.includes(name))
       .filter((name) => now - (this.#readAt.get(name) ?? Number.NEGATIVE_INFINITY) > IN_USE_MS);
     this.#names = this.#names.filter((name) => !gone.includes(name));
     for (const name of gone) {
@@ -173,7 +173,7 @@ export class SnapshotFileStore implements SnapshotStore {
     ]);
     // Log index up to which the log may be removed: that of the oldest kept snapshot. With only one snapshot the whole log is
     // kept, since it is needed if that snapshot becomes corrupt.
-    const oldest = kept.length < LIMITS.snapshotsKept ? 0 : Number((kept[0] ?? '').slice(0, 16));
+    const oldest = retained.length < LIMITS.snapshotsKept ? 0 : Number((retained[0] ?? '').slice(0, 16));
     runInSequence([...steps, (next) => this.#disk.syncDir(this.#dir, next)], (error) => {
       if (error === null) done(null, asLogIndex(oldest));
       else done(error, null);
@@ -310,7 +310,7 @@ export class SnapshotFileStore implements SnapshotStore {
     this.#disk.create(path, onResult(fail, write));
   }
 
-  /** The name must be durable before that of the snapshot, or a crash could leave the snapshot without its history. */
+  /** This name must be durable before the snapshot's name, or a crash could leave the snapshot without its history. */
   #nameHistory(
     temporary: string,
     snapshot: SnapshotContentId,

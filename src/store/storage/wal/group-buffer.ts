@@ -1,7 +1,7 @@
 import type { RaftPersistBatch } from '../../raft/messages.ts';
 import { encodeLogRecord, FIRST_IN_BATCH, LAST_IN_BATCH, logRecordByteLength, readLogRecordHeaderChecksum } from './record.ts';
 
-const KEPT_BYTES = 8 * 1_024 * 1_024;
+const MAX_IDLE_BYTES = 8 * 1_024 * 1_024;
 const FIRST_BYTES = 64 * 1_024;
 
 interface GroupPlace {
@@ -67,7 +67,7 @@ export class GroupCommitEncoder {
 
   #fit(bytes: number): void {
     if (bytes <= this.#bytes.length) {
-      if (this.#bytes.length > KEPT_BYTES && bytes < FIRST_BYTES) this.#bytes = Buffer.allocUnsafe(FIRST_BYTES);
+      if (this.#bytes.length > MAX_IDLE_BYTES && bytes < FIRST_BYTES) this.#bytes = Buffer.allocUnsafe(FIRST_BYTES);
       return;
     }
     this.#bytes = Buffer.allocUnsafe(Math.max(bytes, this.#bytes.length * 2));

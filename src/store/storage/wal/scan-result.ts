@@ -55,7 +55,7 @@ export interface RaftLogScanResult {
   readonly salvaged: readonly LogEntry[];
 }
 
-/** Returns the id of the last entry of a log; for an empty log, that of the entry before the first. */
+/** Returns the id of the last entry of a log, or of the entry before the log if it is empty. */
 export const lastScannedLogEntryId = ({
   entries: { packed },
   offset,

@@ -194,10 +194,10 @@ class Scan {
       offset: this.#entries.offset,
       undo: [{ length: this.#entries.length, removed: [] }],
     };
-    const kept = Math.max(0, position);
-    if (kept < this.#entries.length) {
-      this.#open.undo.push({ length: kept, removed: this.#entries.from(kept) });
-      this.#entries.cut(kept);
+    const validCount = Math.max(0, position);
+    if (validCount < this.#entries.length) {
+      this.#open.undo.push({ length: validCount, removed: this.#entries.from(validCount) });
+      this.#entries.cut(validCount);
     }
     const index = asLogIndex(header.index);
     // If the previous log entry was in a removed segment, its term is unknown. This entry then only marks the start of the kept

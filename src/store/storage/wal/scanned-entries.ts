@@ -53,7 +53,7 @@ export class ScannedLogEntries {
   }
 }
 
-/** Returns index and term of the last log entry; if there are no entries, those of the entry before the first. */
+/** Returns index and term of the last log entry, or of the entry before the log if it is empty. */
 export function lastPackedLogEntryId(packed: PackedLogEntries, offset: LogEntryId): LogEntryId {
   const { length } = packed;
   return length === 0 ? offset : { index: asLogIndex(offset.index + length), term: packed.termAt(length - 1) };

@@ -43,7 +43,7 @@ export interface DurableLogEnd {
 }
 
 /** Share of the preallocated space that a full disk keeps for deletes and the first entries of new leaders. */
-const KEPT_SHARE = 1 / 4;
+const RESERVED_SHARE = 1 / 4;
 const SMALL_SHARE = 1 / 16;
 const PROBE_BYTES = 4_096;
 /** After this many checks, the log tries to grow although too few bytes seem free: that number is only a hint. */
@@ -169,8 +169,8 @@ export class LogSegmentWriter {
 
   #fits(bytes: number): boolean {
     const { aheadBytes } = this.#options.sizes;
-    const kept = this.#isSmall(bytes) ? 0 : aheadBytes * KEPT_SHARE;
-    return aheadBytes === 0 || this.#end + bytes + kept <= this.#allocated;
+    const reserved = this.#isSmall(bytes) ? 0 : aheadBytes * RESERVED_SHARE;
+    return aheadBytes === 0 || this.#end + bytes + reserved <= this.#allocated;
   }
 
   #growFor(bytes: number, done: ErrorFirstCallback): void {

@@ -1,11 +1,11 @@
-const WINDOW = 1_024;
+const MAX_SAMPLES = 1_024;
 
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk } from '../disk.ts';
 
 export class DiskSyncDurationStats {
   readonly #onSync: ((milliseconds: number) => void) | undefined;
-  readonly #ring = new Float64Array(WINDOW);
+  readonly #ring = new Float64Array(MAX_SAMPLES);
   #count = 0;
 
   constructor(onSync?: (milliseconds: number) => void) {
@@ -14,13 +14,13 @@ export class DiskSyncDurationStats {
 
   add(milliseconds: number): void {
     this.#onSync?.(milliseconds);
-    this.#ring[this.#count % WINDOW] = milliseconds;
+    this.#ring[this.#count % MAX_SAMPLES] = milliseconds;
     this.#count += 1;
   }
 
   /** Returns statistics of the node's last 1,024 disk syncs; `count` covers all since the start. */
   summary(): { readonly p50Ms: number; readonly p99Ms: number; readonly maxMs: number; readonly count: number } {
-    const recent = this.#ring.slice(0, Math.min(this.#count, WINDOW)).sort();
+    const recent = this.#ring.slice(0, Math.min(this.#count, MAX_SAMPLES)).sort();
     const at = (share: number): number => recent[Math.min(recent.length - 1, Math.floor(recent.length * share))] ?? 0;
     return { p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1), count: this.#count };
   }

@@ -59,7 +59,7 @@ describe('the fault menu', () => {
       for (const { line, action } of items) {
         const parsed = parseShellLineToCommand(line, context, 'console');
         expect(parsed.ok, line).toBe(true);
-        if (parsed.ok && action !== null) expect(parsed.line.action, line).toEqual(action);
+        if (parsed.ok && action !== null) expect(parsed.command.action, line).toEqual(action);
       }
     }
   });

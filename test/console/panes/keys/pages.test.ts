@@ -26,7 +26,7 @@ class Bench {
   constructor(count: number) {
     for (let i = 0; i < count; i += 1) this.driver.kv.set(`key:${String(i).padStart(6, '0')}`, `v${i}`);
     this.state = consoleState({ columns: 80, rows: 24 }, this.driver.status());
-    const world = {
+    const env = {
       driver: this.driver,
       history: new ShellHistory(null),
       quit: () => {},
@@ -44,7 +44,7 @@ class Bench {
       record: () => {},
       saveRecording: () => Promise.resolve('recording.ndjson'),
     };
-    this.#effects = new EffectRunner({ ...world, dispatch: (message) => this.#answer(message) });
+    this.#effects = new EffectRunner({ ...env, dispatch: (message) => this.#answer(message) });
   }
 
   send(message: Message): void {

@@ -15,7 +15,7 @@ import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts
 import { LESSONS } from '../../../../src/lab/lesson/lessons.ts';
 import type { LessonPage } from '../../../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../../../src/lab/lesson/text.ts';
-import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-world.ts';
+import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environment.ts';
 import { consoleState, press, send } from '../../../support/console-state.ts';
 import { expectGolden } from '../../../support/golden.ts';
 import { choosing, learn } from '../../../support/learner.ts';
@@ -68,8 +68,8 @@ const text = (state: State): string => renderFrame(state, UTF8_GLYPHS).rows.map(
 async function pagesOf(name: string, language: LessonLanguage): Promise<readonly LessonPage[]> {
   const lesson = LESSONS.find((each) => each.name === name);
   if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
-  const world = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null });
-  return (await learn(lesson, world, { react: choosing(0), language })).pages;
+  const env = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null });
+  return (await learn(lesson, env, { react: choosing(0), language })).pages;
 }
 
 describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
@@ -100,10 +100,10 @@ it('draws the skip list in the middle of its search', async () => {
   const lesson = LESSONS.find(({ name }) => name === 'skip-list');
   if (lesson === undefined) throw new Error('the lesson is missing');
   const frames: LessonPage[] = [];
-  const world = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
+  const env = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
   const [search] = lesson.parts;
   if (search === undefined) throw new Error('the part is missing');
-  await learn({ ...lesson, parts: [search] }, world, {
+  await learn({ ...lesson, parts: [search] }, env, {
     react: (shown) => {
       if (shown.figure !== null) frames.push(shown);
       return choosing(0)(shown);

@@ -15,8 +15,8 @@ it.each([
 ])('shows votes, logs and messages at %ix%i with %i nodes', async (columns, rows, count) => {
   const timeline = await Timeline.open(`cluster ${count} without sessions`);
   for (const line of ['kill n1', 'nominate n2']) await timeline.act(line);
-  const { world, log } = timeline.run;
-  const opened = press(consoleState({ columns, rows }, world.driver.status()), ['m']).state;
+  const { env, log } = timeline.run;
+  const opened = press(consoleState({ columns, rows }, env.driver.status()), ['m']).state;
   const { state } = send(opened, { type: 'trace', trace: log.trace });
   const frame = renderFrame(state, UTF8_GLYPHS).rows;
   expect([frame.length, Math.max(...frame.map(rowWidth))]).toEqual([rows, columns]);

@@ -20,10 +20,10 @@ function watchTwo(foreign = new Set<string>()) {
     },
   };
   const nodes = [n1, n2].map((id) => ({ id, url: `ws://127.0.0.1/${id}` }));
-  const keeper = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
+  const statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
   const checks = { observe: () => {}, event: () => {}, lost: () => {} };
-  const members = { poll: async () => false, hear: async () => false };
-  const watch = new ClusterMonitor({ client: client as ClusterClient, keeper, members, dir: null, onPoll: () => {}, checks });
+  const members = { poll: async () => false, onStatus: async () => false };
+  const watch = new ClusterMonitor({ client: client as ClusterClient, statuses, members, dir: null, onPoll: () => {}, checks });
   watch.start();
   const election = (node: typeof n1, time: number, seq: number): void =>
     speak.get(node)?.({
@@ -35,7 +35,7 @@ function watchTwo(foreign = new Set<string>()) {
     });
   const status = (node: typeof n1, changes: Partial<MemberStatus>): void =>
     speak.get(node)?.({ topic: 'status', node, time: asWallClockTime(1), status: fakeStatus(node, changes) });
-  return { keeper, watch, election, status };
+  return { statuses, watch, election, status };
 }
 
 describe('watching a cluster', () => {
@@ -70,10 +70,10 @@ describe('watching a cluster', () => {
 
   it('reports a replaced cluster only while none of its own nodes answers', async () => {
     const foreign = new Set([n1, n2]);
-    const { keeper, watch } = watchTwo(foreign);
-    await expect.poll(() => keeper.status.isReplaced).toBe(true);
+    const { statuses, watch } = watchTwo(foreign);
+    await expect.poll(() => statuses.status.isReplaced).toBe(true);
     foreign.delete(n1);
-    await expect.poll(() => keeper.status.isReplaced, { timeout: 10_000 }).toBe(false);
+    await expect.poll(() => statuses.status.isReplaced, { timeout: 10_000 }).toBe(false);
     watch.stop();
   });
 

@@ -48,7 +48,7 @@ function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
       asked.push({ node, from, limit });
       return (logs[node] ?? []).slice(from - 1, from - 1 + limit);
     },
-    onBroken: (promise) => broken.push(promise),
+    onViolation: (promise) => broken.push(promise),
   });
   const tell = (node: NodeId, changes: Partial<MemberStatus> = {}): void => {
     const rows = logs[node] ?? [];
@@ -218,7 +218,7 @@ describe('live invariants', () => {
   it('count a page the same whether two nodes share its object or not', async () => {
     const counts = await Promise.all(
       [rowsOf([1, 1, 2]), null].map(async (shared) => {
-        const live = new LiveInvariantMonitor({ logRows: async () => shared ?? rowsOf([1, 1, 2]), onBroken: () => {} });
+        const live = new LiveInvariantMonitor({ logRows: async () => shared ?? rowsOf([1, 1, 2]), onViolation: () => {} });
         const ends = { lastIndex: asLogIndex(3), lastTerm: asTerm(2), commitIndex: asLogIndex(3), durableIndex: asLogIndex(3) };
         const tail = { first: asLogIndex(1), terms: [asTerm(1), asTerm(1), asTerm(2)] };
         for (const node of [n1, n2, n3]) live.status(fakeStatus(node, { ...ends, term: asTerm(2), tail }));
@@ -270,7 +270,7 @@ async function watchSimulated(
       if (replica === null || replica === undefined) throw new Error('down');
       return replica.entries(from, limit).map(formatRaftLogRow);
     },
-    onBroken: (promise) => broken.push(promise),
+    onViolation: (promise) => broken.push(promise),
   });
   cluster.start();
   const start = cluster.queue.now;

@@ -35,7 +35,7 @@ describe('member', () => {
 
   it('lists also where nothing may be changed, and changes nothing there', async () => {
     const cluster = clusterOfThree();
-    const context = contextOf(cluster, { readOnly: 'this console only looks' });
+    const context = contextOf(cluster, { readOnlyReason: 'this console only looks' });
     expect((await runShellLine('member ls', context)).exit).toBe(0);
     expect((await runShellLine('member remove n2', context)).lines.join()).toContain('only looks');
     expect(cluster.actions).toEqual([]);

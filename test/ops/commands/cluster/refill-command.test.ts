@@ -146,7 +146,7 @@ describe('refill', () => {
     expect((await runShellLine('refill n1 --yes', contextOf(driver))).lines[0]).toContain(
       '(error) n1 is the leader, so it is the source of the data',
     );
-    expect((await runShellLine('refill n3 --yes', contextOf(driver, { readOnly: 'only looking' }))).lines[0]).toContain(
+    expect((await runShellLine('refill n3 --yes', contextOf(driver, { readOnlyReason: 'only looking' }))).lines[0]).toContain(
       'only looking',
     );
     expect(driver.actions).toEqual([]);

@@ -176,6 +176,6 @@ describe('compact', () => {
   it('is an action where the engine has database files', async () => {
     const cluster = fakeCluster(undefined, ['compaction']);
     const prepared = parseShellLineToCommand('compact 7', contextOf(cluster));
-    expect(prepared).toMatchObject({ ok: true, line: { action: { type: 'compact', revision: 7 } } });
+    expect(prepared).toMatchObject({ ok: true, command: { action: { type: 'compact', revision: 7 } } });
   });
 });

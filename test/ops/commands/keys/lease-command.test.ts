@@ -89,7 +89,7 @@ describe('lease', () => {
 
   it('reads leases where nothing may be changed, and changes none there', async () => {
     const cluster = fakeCluster();
-    const context = contextOf(cluster, { readOnly: 'this console only looks' });
+    const context = contextOf(cluster, { readOnlyReason: 'this console only looks' });
     expect((await runShellLine('lease ls', context)).exit).toBe(0);
     for (const line of ['lease grant 5s', 'compact 1', `txn 'put a 1'`, 'lock a', 'claim a b'])
       expect((await runShellLine(line, context)).lines, line).toEqual(['(error) this console only looks']);

@@ -9,11 +9,11 @@ import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/clust
 import { driverWith } from '../../ops/cluster/driver-with.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
-import type { ScenarioEnvironment } from './world.ts';
-import { directParams } from './world.ts';
+import type { ScenarioEnvironment } from './environment.ts';
+import { directParams } from './environment.ts';
 
 const POLL_MS = 20;
-const ASK_MS = 400;
+const REFRESH_MS = 400;
 
 export interface LiveEnvironmentOptions {
   readonly driver: ClusterDriver;
@@ -34,11 +34,11 @@ export class LiveEnvironment implements ScenarioEnvironment {
 
   at(node: NodeId): Call {
     return async (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) =>
-      parseRpcResult(method, await this.#ask(node, method, params, deadlineMs));
+      parseRpcResult(method, await this.#request(node, method, params, deadlineMs));
   }
 
   /** Uses a new connection. If connecting fails, nothing was executed; after that, a lost response is an unknown outcome. */
-  async #ask(node: NodeId, method: RpcMethodName, params: unknown, deadlineMs: number): Promise<unknown> {
+  async #request(node: NodeId, method: RpcMethodName, params: unknown, deadlineMs: number): Promise<unknown> {
     const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
     if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
     const until = performance.now() + deadlineMs;
@@ -83,7 +83,7 @@ export class LiveEnvironment implements ScenarioEnvironment {
 
   async poll(): Promise<void> {
     const since = performance.now();
-    await this.#options.driver.refresh(ASK_MS);
+    await this.#options.driver.refresh(REFRESH_MS);
     this.#lookedAt = since;
   }
 

@@ -2,19 +2,19 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterDriver, ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
 
-const REMEMBERED = 4_096;
+const MAX_EVENTS = 4_096;
 /** A node reports its longest stall for this long, so a stall that a fault caused is ignored for as long. */
 const STALL_WINDOW_MS = 21_000;
 
 export class TortureClusterObserver {
   readonly events: ClusterEvent[] = [];
   /** Descriptions of nodes whose process ended although no fault of the torture test could have caused it. */
-  readonly ended: string[] = [];
+  readonly unexpectedExits: string[] = [];
   longestStallMs = 0;
   leaderChanges = 0;
   readonly snapshots = { taken: 0, installed: 0 };
   readonly #driver: ClusterDriver;
-  readonly #excused = new Set<NodeId>();
+  readonly #mayExit = new Set<NodeId>();
   /** Time until which a blocked event loop counts as caused by a fault of the torture test, by node. */
   readonly #stalled = new Map<NodeId, number>();
   readonly #stop: readonly (() => void)[];
@@ -26,39 +26,39 @@ export class TortureClusterObserver {
     const { leader, term } = driver.status();
     this.#leader = leader;
     this.#term = term;
-    const past = Date.now();
+    const startedAt = Date.now();
     this.#stop = [
       driver.onStatus(() => this.#poll()),
       driver.onEvent((event) => {
-        if (event.time >= past) this.#onEvent(event);
+        if (event.time >= startedAt) this.#onEvent(event);
       }),
     ];
   }
 
-  get promises(): readonly InvariantCheckResult[] {
+  get invariants(): readonly InvariantCheckResult[] {
     return this.#driver.checks()?.promises ?? [];
   }
 
   /** Invariants that the cluster has violated, including violations found in the responses to the driver's own calls. */
-  get broken(): readonly string[] {
+  get violations(): readonly string[] {
     const checks = this.#driver.checks();
     if (checks === null) return [];
     const { promises, traffic } = checks;
-    const broken = promises.filter(({ state }) => state === 'broken').map(({ id, detail }) => `${id}: ${detail}`);
-    return traffic.verdict === 'not-linearizable' ? [...broken, `not linearizable: ${traffic.detail}`] : broken;
+    const violations = promises.filter(({ state }) => state === 'broken').map(({ id, detail }) => `${id}: ${detail}`);
+    return traffic.verdict === 'not-linearizable' ? [...violations, `not linearizable: ${traffic.detail}`] : violations;
   }
 
   /** A fault may end these processes or, with `stalls`, block them. Neither then counts as a failure. */
-  excuse(nodes: readonly NodeId[], stalls: boolean): void {
+  expectExit(nodes: readonly NodeId[], stalls: boolean): void {
     for (const node of nodes) {
-      this.#excused.add(node);
+      this.#mayExit.add(node);
       if (stalls) this.#stalled.set(node, performance.now() + STALL_WINDOW_MS);
     }
   }
 
   /** Called after the torture test has healed its faults: from then on an ended process is a failure. */
-  endExcuses(): void {
-    this.#excused.clear();
+  clearExpectedExits(): void {
+    this.#mayExit.clear();
   }
 
   stop(): void {
@@ -80,10 +80,10 @@ export class TortureClusterObserver {
   }
 
   #onEvent(event: ClusterEvent): void {
-    if (this.events.length < REMEMBERED) this.events.push(event);
+    if (this.events.length < MAX_EVENTS) this.events.push(event);
     const { raft } = event;
     if (raft?.type === 'snapshot' && raft.state !== 'sending') this.snapshots[raft.state] += 1;
-    const unasked = event.kind === 'process' && event.severity === 'error' && event.node !== null;
-    if (unasked && event.node !== null && !this.#excused.has(event.node)) this.ended.push(`${event.node} ${event.text}`);
+    const isExit = event.kind === 'process' && event.severity === 'error' && event.node !== null;
+    if (isExit && event.node !== null && !this.#mayExit.has(event.node)) this.unexpectedExits.push(`${event.node} ${event.text}`);
   }
 }

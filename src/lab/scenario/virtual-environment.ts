@@ -15,7 +15,7 @@ import { isFinal } from '../../client/caller.ts';
 import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
 import { toWatchEvent } from '../../client/watch/event-buffer.ts';
 import { describeRetry, isRetryableWriteMethod } from '../../client/write/exactly-once-writer.ts';
-import { type FlightVerb, isUpkeep } from '../../ops/cluster/trace/debugger.ts';
+import { type FlightVerb, isAuxiliary } from '../../ops/cluster/trace/debugger.ts';
 import { StateHasher } from '../../store/kv/state-hash.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
@@ -28,10 +28,10 @@ import { SimCluster } from '../sim/machine/cluster.ts';
 import type { FlightGate, SimFlights } from '../sim/machine/flights.ts';
 import { type SimNode, TURN_MS } from '../sim/machine/node.ts';
 import { SimTrace } from '../sim/trace.ts';
+import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from './environment.ts';
+import { directParams } from './environment.ts';
 import { SimulatedClusterDriver } from './virtual-driver.ts';
 import { VirtualConnection, VirtualServer } from './virtual-server.ts';
-import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from './world.ts';
-import { directParams } from './world.ts';
 
 const LATENCY_MS = [0.2, 1.5] as const;
 export const MEAN_ROUND_TRIP_MS = LATENCY_MS[0] + LATENCY_MS[1];
@@ -112,9 +112,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   static async open(shape: ScenarioClusterSpec, seed = SEED): Promise<VirtualEnvironment> {
-    const world = new VirtualEnvironment(shape, seed);
-    await world.start();
-    return world;
+    const env = new VirtualEnvironment(shape, seed);
+    await env.start();
+    return env;
   }
 
   async start(): Promise<void> {
@@ -185,7 +185,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     };
     // A message to a stopped node is lost immediately. Otherwise it would wait for the node's next start.
     const admits: FlightGate = (message) =>
-      gate(message) || isUpkeep(message) || this.#cluster.nodes.get(message.to)?.isRunning !== true;
+      gate(message) || isAuxiliary(message) || this.#cluster.nodes.get(message.to)?.isRunning !== true;
     for (let round = 0, seen = -1; round < MAX_QUIET_ROUNDS && (seen < flights.records || nodes.some(isBusy)); round += 1) {
       seen = flights.records;
       flights.admit(admits);
@@ -215,7 +215,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     };
   }
 
-  /** This world for a reader: no time passes in it, and its calls are peeks. */
+  /** A read-only view of this environment: no time passes, and its calls only peek. */
   untouched(): ScenarioEnvironment {
     const nothing = (): Promise<void> => Promise.resolve();
     return {
@@ -239,7 +239,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   at(node: NodeId): Call {
-    return (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) => this.#ask(node, method, params, deadlineMs);
+    return (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) => this.#request(node, method, params, deadlineMs);
   }
 
   async run<T>(work: Promise<T>): Promise<T> {
@@ -329,7 +329,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     while (this.now < end) {
       const target = choose();
       try {
-        if (target !== null) return await this.#ask(target, method, params, end - this.now, () => choose() !== target);
+        if (target !== null) return await this.#request(target, method, params, end - this.now, () => choose() !== target);
       } catch (error) {
         if (!(error instanceof RpcError) || (isFinal(error) && !mayHaveHappened)) throw error;
         if (error.outcome === 'unknown' && !isReadOnly(method)) mayHaveHappened = true;
@@ -375,7 +375,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     }
   }
 
-  #ask<M extends RpcMethodName>(
+  #request<M extends RpcMethodName>(
     id: NodeId,
     method: M,
     params: unknown,
@@ -405,11 +405,11 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
         return;
       }
       this.#openAt(id).add(closed);
-      const askRivals = (): void => {
+      const pollRivals = (): void => {
         if (shouldGiveUp()) closed();
-        else if (isOpen) queue.after(RIVAL_MS, askRivals);
+        else if (isOpen) queue.after(RIVAL_MS, pollRivals);
       };
-      queue.after(RIVAL_MS, askRivals);
+      queue.after(RIVAL_MS, pollRivals);
       const { life } = node;
       const answer = (settle: () => void): void => {
         this.#serving.delete(closed);

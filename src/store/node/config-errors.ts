@@ -4,7 +4,7 @@ import type { NodeConfig } from './config.ts';
 
 const LOOPBACK: readonly string[] = ['127.0.0.1', '::1', 'localhost'];
 
-export function describeNodeConfigMistakes(value: unknown, checked: z.ZodSafeParseResult<NodeConfig>): readonly string[] {
+export function describeNodeConfigErrors(value: unknown, checked: z.ZodSafeParseResult<NodeConfig>): readonly string[] {
   if (!checked.success) {
     return checked.error.issues.map(({ message, path }) => {
       const isMissing = path.length > 0 && valueAt(value, path) === undefined;
@@ -13,10 +13,10 @@ export function describeNodeConfigMistakes(value: unknown, checked: z.ZodSafePar
   }
   const { id, listen, members, tls, etcdApi } = checked.data;
   const ids = members.map((member) => member.id);
-  const twice = ids.filter((each, position) => ids.indexOf(each) !== position);
+  const repeated = ids.filter((each, position) => ids.indexOf(each) !== position);
   return [
     ...(ids.includes(id) ? [] : [`members: does not list this node, "${id}"; add it with its url`]),
-    ...(twice.length === 0 ? [] : [`members: ${[...new Set(twice)].join(', ')} is listed twice`]),
+    ...(repeated.length === 0 ? [] : [`members: ${[...new Set(repeated)].join(', ')} is listed twice`]),
     ...(tls !== undefined || LOOPBACK.includes(listen.host)
       ? []
       : [`tls: is required to listen on ${listen.host}; raftkv-tui init creates certificates`]),

@@ -7,8 +7,8 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
 import { parseLoggedCommand } from '../../ops/explain/node-texts.ts';
 import type { LogRow } from '../../store/replica/status.ts';
+import type { ScenarioEnvironment } from './environment.ts';
 import type { ScenarioNodeNames } from './names.ts';
-import type { ScenarioEnvironment } from './world.ts';
 
 /** Numbers terms in order of appearance. Real terms differ between runs, as the number of failed elections does. */
 class ScenarioTermLabels {
@@ -25,10 +25,10 @@ class ScenarioTermLabels {
   }
 }
 
-const PAGE = 256;
+const PAGE_ROWS = 256;
 
 export class ScenarioContext {
-  readonly world: ScenarioEnvironment;
+  readonly env: ScenarioEnvironment;
   readonly names: ScenarioNodeNames;
   readonly terms = new ScenarioTermLabels();
   /** Last log index before the scenario started. The scenario's output does not show earlier entries. */
@@ -36,16 +36,16 @@ export class ScenarioContext {
   /** The terms in which some node led when a statement began. */
   readonly #ledTerms = new Set<number>();
 
-  constructor(world: ScenarioEnvironment, names: ScenarioNodeNames) {
-    this.world = world;
+  constructor(env: ScenarioEnvironment, names: ScenarioNodeNames) {
+    this.env = env;
     this.names = names;
-    const { nodes, term } = world.driver.status();
+    const { nodes, term } = env.driver.status();
     this.#before = asLogIndex(Math.max(0, ...nodes.map(({ status }) => status?.lastIndex ?? 0)));
     this.terms.meet([term]);
   }
 
   get status(): ClusterStatus {
-    return this.world.driver.status();
+    return this.env.driver.status();
   }
 
   nodes(text: string): readonly NodeId[] {
@@ -57,7 +57,7 @@ export class ScenarioContext {
   }
 
   kvAt(node: NodeId): KvClient {
-    return this.world.driver.kv.wrap(() => this.world.at(node));
+    return this.env.driver.kv.wrap(() => this.env.at(node));
   }
 
   views(text: string): readonly ObservedNode[] {
@@ -70,17 +70,17 @@ export class ScenarioContext {
     const rows: LogRow[] = [];
     try {
       for (let from = logIndexAfter(this.#before); ; ) {
-        const page = await this.world.driver.logRows(node, from, PAGE);
+        const page = await this.env.driver.logRows(node, from, PAGE_ROWS);
         rows.push(...page);
         const last = page.at(-1);
-        if (last === undefined || page.length < PAGE) break;
+        if (last === undefined || page.length < PAGE_ROWS) break;
         from = logIndexAfter(last.index);
       }
     } catch {
       return null;
     }
     const shown = rows.filter(({ kind, text }) => kind !== 'command' || parseLoggedCommand(text).type !== 'open-session');
-    return this.world.virtual === undefined ? withoutBriefLeaders(shown, this.#ledTerms) : shown;
+    return this.env.virtual === undefined ? withoutBriefLeaders(shown, this.#ledTerms) : shown;
   }
 
   noteLeaders(): void {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withoutBriefLeaders } from '../../../src/lab/scenario/stage.ts';
+import { withoutBriefLeaders } from '../../../src/lab/scenario/context.ts';
 import { fakeRows } from '../../support/fake-picture.ts';
 
 it('leaves out only the entry of a leader that was never seen and wrote nothing else', () => {

@@ -6,24 +6,24 @@ import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { driverWith } from '../../ops/cluster/driver-with.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
-import { faultSetBy } from '../../ops/commands/command.ts';
+import { injectedFaultId } from '../../ops/commands/command.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
+import { describeEntry, type ScenarioContext } from './context.ts';
+import type { ScenarioEnvironment } from './environment.ts';
 import { isScenarioConditionMet } from './judge.ts';
 import { assertLeads, nominate, replicate } from './large-steps.ts';
 import { findCommandError, formatCommandOutcome } from './outcome.ts';
 import { describeRoles, describeStoredKeys, formatLogs } from './show.ts';
-import { describeEntry, type ScenarioContext } from './stage.ts';
 import type { ScenarioCommand, ScenarioStatement } from './statement.ts';
 import { flightsLike, type VirtualStatement } from './virtual-statement.ts';
-import type { ScenarioEnvironment } from './world.ts';
 
 export interface ScenarioStatementResult {
   readonly lines: readonly string[];
   /** What release 0.2.0 prints instead of `lines`. A file may expect either. */
   readonly legacyLines: readonly string[];
   readonly problem: string | null;
-  /** Of a statement that is a command. */
+  /** Present if the statement is a command. */
   readonly result?: CommandResult;
   /** What a large step has done, and why. It is not part of the scenario's output. */
   readonly summary?: string;
@@ -52,58 +52,58 @@ const TRANSFER_MS = 1_500;
 const UNUSED_KEY = 'nobody';
 
 export class ScenarioInterpreter {
-  readonly #world: ScenarioEnvironment;
+  readonly #env: ScenarioEnvironment;
   #stageOrNull: ScenarioContext | null = null;
   #session = 0;
   #sequence = 0;
   readonly #running = new Map<string, RunningCommand>();
   readonly #faults: { readonly line: string; readonly id: number }[] = [];
 
-  constructor(world: ScenarioEnvironment) {
-    this.#world = world;
+  constructor(env: ScenarioEnvironment) {
+    this.#env = env;
   }
 
   /** Waits until all nodes agree, the required node leads and sessions are open. None of it appears in the output. */
   async prepare(leader: NodeId | null, timeoutMs: number): Promise<void> {
-    const { driver } = this.#world;
+    const { driver } = this.#env;
     await this.#settle(timeoutMs);
     if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} did not become the leader`);
-    if (this.#world.virtual?.hasSessions === false) return;
-    await this.#world.run(driver.kv.delete(UNUSED_KEY));
+    if (this.#env.virtual?.hasSessions === false) return;
+    await this.#env.run(driver.kv.delete(UNUSED_KEY));
     await this.#settle(timeoutMs);
     const first = driver.status().leader;
     if (first === null) throw new Error('there is no leader');
-    this.#session = (await this.#world.run(this.#world.at(first)('session.open', {}, { deadlineMs: timeoutMs }))).session;
+    this.#session = (await this.#env.run(this.#env.at(first)('session.open', {}, { deadlineMs: timeoutMs }))).session;
     await this.#settle(timeoutMs);
   }
 
-  enter(stage: ScenarioContext): void {
-    this.#stageOrNull = stage;
+  enter(context: ScenarioContext): void {
+    this.#stageOrNull = context;
   }
 
   async play(statement: Exclude<ScenarioStatement, { readonly type: 'say' | 'cluster' }>): Promise<ScenarioStatementResult> {
-    await this.#world.poll();
-    const stage = this.#stage;
-    stage.noteLeaders();
+    await this.#env.poll();
+    const context = this.#context;
+    context.noteLeaders();
     switch (statement.type) {
       case 'let':
-        stage.names.give(statement.name, stage.nodes(statement.nodes));
+        context.names.give(statement.name, context.nodes(statement.nodes));
         return done();
       case 'lead':
-        return (await this.#lead(stage.node(statement.node))) ? done() : failed('it did not become the leader');
+        return (await this.#lead(context.node(statement.node))) ? done() : failed('it did not become the leader');
       case 'wait':
         return (await this.#until(statement.condition)) ? done() : failed(`still false after ${SCENARIO_TIMEOUT_MS / 1_000} s`);
       case 'pass':
-        await this.#world.pass(statement.ms);
+        await this.#env.pass(statement.ms);
         return done();
       case 'expect':
-        return (await isScenarioConditionMet(statement.condition, stage))
+        return (await isScenarioConditionMet(statement.condition, context))
           ? done()
           : failed(statement.otherwise ?? 'the condition is false');
       case 'show':
         return done(
           await (statement.what === 'log' ? formatLogs : statement.what === 'keys' ? describeStoredKeys : describeRoles)(
-            stage,
+            context,
             statement.nodes,
           ),
         );
@@ -112,14 +112,14 @@ export class ScenarioInterpreter {
       case 'begin':
         this.#running.set(statement.name, this.#start(statement.command));
         // The request leaves before the next statement.
-        await this.#world.run(Promise.resolve());
+        await this.#env.run(Promise.resolve());
         return done();
       case 'finish':
         return this.#finish(this.begun(statement.name), statement.name);
       case 'retry':
         return this.#retry(statement.name, statement.at);
       case 'end':
-        return this.#end(stage.names.fill(statement.words));
+        return this.#end(context.names.fill(statement.words));
       case 'repeat':
         return this.#repeat(statement.times, statement.command);
       default:
@@ -128,20 +128,20 @@ export class ScenarioInterpreter {
   }
 
   async #control(statement: VirtualStatement): Promise<ScenarioStatementResult> {
-    const { virtual } = this.#world;
+    const { virtual } = this.#env;
     if (virtual === undefined) throw new UsageError('this works in virtual time only', { next: 'leave out --live' });
     if (statement.type === 'hash') return done([virtual.hash()]);
     if (statement.type === 'nominate' || statement.type === 'replicate') {
       const step = statement.type === 'nominate' ? nominate : replicate;
-      return { ...done(), summary: await step(this.#stage, virtual, this.#stage.node(statement.node)) };
+      return { ...done(), summary: await step(this.#context, virtual, this.#context.node(statement.node)) };
     }
     if (statement.type === 'propose') {
       const { key, value } = statement;
-      const node = this.#stage.node(statement.node);
-      assertLeads(this.#stage, node);
+      const node = this.#context.node(statement.node);
+      assertLeads(this.#context, node);
       this.#running.set(`${key}=${value}`, this.#start({ type: 'command', line: `put ${key} ${value}`, at: node }));
       await virtual.runOnly(() => false);
-      const entry = (await this.#stage.entries(node))?.findLast((row) => describeEntry(row) === `${key}=${value}`);
+      const entry = (await this.#context.entries(node))?.findLast((row) => describeEntry(row) === `${key}=${value}`);
       const summary =
         entry === undefined
           ? `${node} has not appended ${key}=${value}.`
@@ -149,9 +149,9 @@ export class ScenarioInterpreter {
       return { ...done(), summary };
     }
     if (statement.type === 'step') await virtual.steps(statement.count);
-    else if (statement.type === 'timeout') await virtual.timeOut(this.#stage.node(statement.node));
+    else if (statement.type === 'timeout') await virtual.timeOut(this.#context.node(statement.node));
     else {
-      const [from, to] = [this.#stage.names.fill(statement.from), this.#stage.names.fill(statement.to)];
+      const [from, to] = [this.#context.names.fill(statement.from), this.#context.names.fill(statement.to)];
       const flight = flightsLike(virtual.flights.list(), { kind: statement.kind, from, to })[statement.place - 1];
       if (flight === undefined) return failed('no such message is in flight');
       await virtual.control(statement.verb, flight.id);
@@ -159,13 +159,13 @@ export class ScenarioInterpreter {
     return done();
   }
 
-  get #stage(): ScenarioContext {
+  get #context(): ScenarioContext {
     if (this.#stageOrNull === null) throw new Error('the scenario has not begun');
     return this.#stageOrNull;
   }
 
   #until(condition: ScenarioCondition): Promise<boolean> {
-    return this.#world.until(() => isScenarioConditionMet(condition, this.#stage), SCENARIO_TIMEOUT_MS);
+    return this.#env.until(() => isScenarioConditionMet(condition, this.#context), SCENARIO_TIMEOUT_MS);
   }
 
   /** Formats the result of a scenario's command. A failed command prints only whether it may still take effect. */
@@ -181,8 +181,8 @@ export class ScenarioInterpreter {
 
   async #command(command: ScenarioCommand): Promise<ScenarioStatementResult> {
     const { line, result } = this.#start(command);
-    const came = await this.#world.run(result);
-    const fault = faultSetBy(came);
+    const came = await this.#env.run(result);
+    const fault = injectedFaultId(came);
     if (fault !== null) this.#faults.push({ line, id: fault });
     return { ...this.#report(came, line), result: came };
   }
@@ -198,16 +198,16 @@ export class ScenarioInterpreter {
   }
 
   #start({ line, at }: ScenarioCommand, sequences: number[] = []): RunningCommand {
-    const stage = this.#stage;
-    const filled = stage.names.fill(line);
-    if (at === null) return this.#begin(filled, null, this.#world.driver);
+    const context = this.#context;
+    const filled = context.names.fill(line);
+    if (at === null) return this.#begin(filled, null, this.#env.driver);
     let writes = 0;
-    const kv = stage.kvAt(stage.node(at)).wrap((call) => (method, params, options) => {
+    const kv = context.kvAt(context.node(at)).wrap((call) => (method, params, options) => {
       if (routeOf(method) !== 'write' || this.#session === 0) return call(method, params, options);
       sequences[writes] ??= ++this.#sequence;
       return call(method, Object.assign({ session: this.#session, sequence: sequences[writes++] }, params), options);
     });
-    return this.#begin(filled, sequences, driverWith(this.#world.driver, { kv }));
+    return this.#begin(filled, sequences, driverWith(this.#env.driver, { kv }));
   }
 
   #begin(line: string, sequences: number[] | null, driver: ClusterDriver): RunningCommand {
@@ -221,14 +221,14 @@ export class ScenarioInterpreter {
   }
 
   async #runLine(line: string, driver: ClusterDriver, emitted: string[]): Promise<LineResult> {
-    const context: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
+    const base: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
     // Parts without JSON are notices, which depend on timing.
     const emit: CommandContext['emit'] = ({ json, lines }) => void emitted.push(...(json === null ? [] : lines));
     // A simulated cluster has no folder. On a real one, commands read the clock themselves.
-    const clock = driver.status().dir === null ? { wall: this.#world.wall() } : {};
-    const parsed = parseShellLineToCommand(line, { ...context, ...clock, emit });
+    const clock = driver.status().dir === null ? { wall: this.#env.wall() } : {};
+    const parsed = parseShellLineToCommand(line, { ...base, ...clock, emit });
     if (!parsed.ok) return { ...parsed.problem, emitted, isRead: false };
-    return { ...(await parsed.line.run()), emitted, isRead: parsed.line.effect === 'reads' };
+    return { ...(await parsed.command.run()), emitted, isRead: parsed.command.effect === 'reads' };
   }
 
   begun(name: string): RunningCommand {
@@ -238,7 +238,7 @@ export class ScenarioInterpreter {
   }
 
   async #finish({ line, result }: RunningCommand, name: string): Promise<ScenarioStatementResult> {
-    return this.#report(await this.#world.run(result), line, name);
+    return this.#report(await this.#env.run(result), line, name);
   }
 
   async #retry(name: string, at: string): Promise<ScenarioStatementResult> {
@@ -252,7 +252,7 @@ export class ScenarioInterpreter {
     const legacyLines: string[] = [];
     for (let i = 1; i <= times; i += 1) {
       const line = command.line.replaceAll('{i}', String(i));
-      const played = this.#report(await this.#world.run(this.#start({ ...command, line }).result), line);
+      const played = this.#report(await this.#env.run(this.#start({ ...command, line }).result), line);
       if (played.problem !== null) return played;
       lines.push(...played.lines.filter((each) => each !== 'OK'));
       legacyLines.push(...played.legacyLines.filter((each) => each !== 'OK'));
@@ -262,20 +262,20 @@ export class ScenarioInterpreter {
 
   /** Repeats the request until the node leads, since a transfer can fail. */
   async #lead(node: NodeId): Promise<boolean> {
-    const { driver } = this.#world;
+    const { driver } = this.#env;
     const leads = (): Promise<boolean> => Promise.resolve(driver.status().leader === node);
     const end = SCENARIO_TIMEOUT_MS / TRANSFER_MS;
     for (let i = 0; i < end && driver.status().leader !== node; i += 1) {
-      await this.#world.run(driver.act({ type: 'transfer', to: node }).catch(() => null));
-      if (await this.#world.until(leads, TRANSFER_MS)) break;
+      await this.#env.run(driver.act({ type: 'transfer', to: node }).catch(() => null));
+      if (await this.#env.until(leads, TRANSFER_MS)) break;
     }
     return (await leads()) && (await this.#settle(SCENARIO_TIMEOUT_MS, false));
   }
 
   /** Waits until one node leads and the running nodes have applied its whole log. With `allNodes`, all must run. */
   #settle(timeoutMs: number, allNodes = true): Promise<boolean> {
-    const { driver } = this.#world;
-    return this.#world.until(() => {
+    const { driver } = this.#env;
+    return this.#env.until(() => {
       const { leader, nodes } = driver.status();
       const status = nodes.find(({ id }) => id === leader)?.status ?? null;
       const settled = nodes.every(({ state, status: each }) => {

@@ -5,13 +5,13 @@ import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
 import { type Call, routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import type { Flight, FlightVerb } from '../../ops/cluster/trace/debugger.ts';
+import type { FlightVerb, InFlightMessage } from '../../ops/cluster/trace/debugger.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { FlightGate } from '../sim/machine/flights.ts';
 
 export interface VirtualControls {
   readonly hasSessions: boolean;
-  readonly flights: { list(): readonly Flight[] };
+  readonly flights: { list(): readonly InFlightMessage[] };
   steps(count: number): Promise<void>;
   control(verb: FlightVerb, id: number): Promise<void>;
   timeOut(node: NodeId): Promise<void>;

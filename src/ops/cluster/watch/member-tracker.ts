@@ -9,18 +9,18 @@ import type { ClusterStatusStore } from './status-store.ts';
 
 export interface MemberTrackerOptions {
   readonly clients: readonly ClusterClient[];
-  readonly keeper: ClusterStatusStore;
+  readonly statuses: ClusterStatusStore;
   /** Folder and configuration of a local cluster; null for a cluster that is known only by its URLs. */
   readonly local: { readonly dir: string; readonly file: ClusterConfig } | null;
 }
 
-const ASK_MS = 1_000;
+const REQUEST_MS = 1_000;
 
 export class MemberTracker {
   readonly #options: MemberTrackerOptions;
   /** The last content of `cluster.json`; null for a cluster that is known only by its URLs. */
   #file: ClusterConfig | null;
-  #asking = false;
+  #isFetching = false;
 
   constructor(options: MemberTrackerOptions) {
     this.#options = options;
@@ -38,32 +38,34 @@ export class MemberTracker {
     const file = await readClusterConfig(local.dir, this.#file);
     if (file === null || file === this.#file) return false;
     this.#file = file;
-    this.#options.keeper.updateReplaced(file.clusterId !== local.file.clusterId);
+    this.#options.statuses.updateReplaced(file.clusterId !== local.file.clusterId);
     return this.#replace(file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url })));
   }
 
   /** Returns whether the nodes have changed. Only the leader's status counts, since it has the newest configuration. */
-  async hear({ configuration, id, role }: MemberStatus): Promise<boolean> {
-    const { clients, keeper, local } = this.#options;
-    if (local !== null || role !== 'leader' || this.#asking) return false;
+  async onStatus({ configuration, id, role }: MemberStatus): Promise<boolean> {
+    const { clients, statuses, local } = this.#options;
+    if (local !== null || role !== 'leader' || this.#isFetching) return false;
     const members = listMemberIds(configuration);
-    const known = keeper.status.nodes;
+    const known = statuses.status.nodes;
     if (members.length === known.length && known.every((node) => members.includes(node.id))) return false;
-    this.#asking = true;
+    this.#isFetching = true;
     try {
-      const present = (await clients[0]?.members(id, { deadlineMs: ASK_MS, retry: false })) ?? [];
-      return this.#replace(present.map((member) => ({ id: member.id, url: member.url || (keeper.node(member.id)?.url ?? '') })));
+      const present = (await clients[0]?.members(id, { deadlineMs: REQUEST_MS, retry: false })) ?? [];
+      return this.#replace(
+        present.map((member) => ({ id: member.id, url: member.url || (statuses.node(member.id)?.url ?? '') })),
+      );
     } catch {
       // A failed request for the list of members is ignored: the next status of the leader triggers it again.
       return false;
     } finally {
-      this.#asking = false;
+      this.#isFetching = false;
     }
   }
 
   #replace(nodes: readonly { readonly id: NodeId; readonly url: string }[]): boolean {
-    const { clients, keeper } = this.#options;
-    if (!keeper.replaceNodes(nodes)) return false;
+    const { clients, statuses } = this.#options;
+    if (!statuses.replaceNodes(nodes)) return false;
     for (const client of clients) client.replaceMembers(nodes);
     return true;
   }
