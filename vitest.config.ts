@@ -1,10 +1,14 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { RUNS_FULL_SEARCHES } from './test/support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchCases } from './test/support/search-size.ts';
 
 /** Tests with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
-const TIMED_TESTS = 'test/process/{blind-diagnosis,outages,recovery,torture,year}.test.ts';
+const TIMED_TESTS = [
+  'test/process/{backup-under-load,outages,torture,year}.test.ts',
+  // The problems of its sample are diagnosed without regard to time.
+  ...searchCases(['test/process/blind-diagnosis.test.ts'], []),
+];
 /** They run a second time in full searches on Linux, with the branches for macOS. */
 const PORTABLE_TESTS = [
   'test/{store/storage/lock,store/storage/node-disk,ops/cluster/processes/processes}.test.ts',
@@ -18,8 +22,12 @@ const NATIVE_MODULES = {
   execArgv: ['--import', new URL('test/support/tsx-loader.ts', import.meta.url).href],
 };
 
-/** These take minutes in a full search. */
-const SLOW_FILES = /\/(model|crash-points|install|toolchain|expiring-leases)\.test\.ts$/;
+/** These take minutes in a full search, or else much longer than their size suggests. */
+const SLOW_FILES = RUNS_FULL_SEARCHES
+  ? /\/(model|crash-points|install|toolchain|expiring-leases)\.test\.ts$/
+  : /\/(long-turn|maintenance|open-etcd|install|expiring-leases|manual|readme|tour)\.test\.ts$/;
+
+const IS_SHUFFLED = process.argv.some((word) => word.startsWith('--sequence.shuffle'));
 
 /** A fresh clone has no record of durations, and a slow file that starts last leaves the other workers idle. */
 class SlowFirst extends BaseSequencer {
@@ -36,7 +44,7 @@ class SlowFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     reporters: ['default', './test/support/plain-line-reporter.ts'],
-    sequence: RUNS_FULL_SEARCHES ? { sequencer: SlowFirst } : {},
+    sequence: IS_SHUFFLED ? {} : { sequencer: SlowFirst },
     projects: [
       {
         test: {
@@ -62,7 +70,7 @@ export default defineConfig({
           name: 'process',
           setupFiles: [NO_LEAKS],
           include: ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
-          exclude: [TIMED_TESTS],
+          exclude: TIMED_TESTS,
           testTimeout: 90_000,
           hookTimeout: 60_000,
           isolate: false,
@@ -89,7 +97,7 @@ export default defineConfig({
           name: 'timed',
           isolate: false,
           setupFiles: [NO_LEAKS],
-          include: [TIMED_TESTS],
+          include: TIMED_TESTS,
           testTimeout: 90_000,
           hookTimeout: 60_000,
           maxWorkers: 1,

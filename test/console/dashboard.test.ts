@@ -8,6 +8,7 @@ import { renderFrame } from '../../src/console/frame/frame.ts';
 import { expectGolden } from '../support/golden.ts';
 import { playScene, type SCENES } from '../support/played-scenes.ts';
 import { FakeOutput } from '../support/screen.ts';
+import { searchSample } from '../support/search-size.ts';
 
 beforeAll(() => void vi.stubEnv('TZ', 'UTC'));
 afterAll(() => void vi.unstubAllEnvs());
@@ -24,15 +25,18 @@ const CASES = (Object.keys(FACTS) as (keyof typeof SCENES)[]).flatMap((name) =>
   [[80, 24] as const, [120, 40] as const, [200, 60] as const].map(([columns, rows]) => ({ name, columns, rows })),
 );
 
-it.each(CASES)('draws the cluster: $name at $columns x $rows', async ({ name, columns, rows }) => {
-  const { state, text } = await playScene(name, { columns, rows });
-  const ascii = renderFrame(state, ASCII_GLYPHS).rows.map(plainText).join('\n');
-  expect(ascii).toMatch(/^[ -~\n]+$/);
-  for (const fact of FACTS[name]) for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
-  const terminal = new FakeOutput(columns, rows);
-  const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) => toAnsi(row, selectTheme('dark', false)));
-  await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));
-  const file = `dashboard-${name}-${columns}x${rows}.golden.txt`;
-  expectGolden(text, join(import.meta.dirname, 'goldens', file));
-  expectGolden(terminal.styled, join(import.meta.dirname, 'goldens', 'colour', file));
-});
+it.each(process.env['UPDATE_GOLDENS'] === '1' ? CASES : searchSample(CASES, 2))(
+  'draws the cluster: $name at $columns x $rows',
+  async ({ name, columns, rows }) => {
+    const { state, text } = await playScene(name, { columns, rows });
+    const ascii = renderFrame(state, ASCII_GLYPHS).rows.map(plainText).join('\n');
+    expect(ascii).toMatch(/^[ -~\n]+$/);
+    for (const fact of FACTS[name]) for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
+    const terminal = new FakeOutput(columns, rows);
+    const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) => toAnsi(row, selectTheme('dark', false)));
+    await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));
+    const file = `dashboard-${name}-${columns}x${rows}.golden.txt`;
+    expectGolden(text, join(import.meta.dirname, 'goldens', file));
+    expectGolden(terminal.styled, join(import.meta.dirname, 'goldens', 'colour', file));
+  },
+);

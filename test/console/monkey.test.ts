@@ -25,7 +25,7 @@ import { searchSize } from '../support/search-size.ts';
 import { BYTES, strayBytes } from '../support/terminal-bytes.ts';
 
 const SEED = Number(process.env['MONKEY_SEED'] ?? 393_029_318);
-const SECONDS = Number(process.env['MONKEY_SECONDS'] ?? searchSize(15));
+const SECONDS = Number(process.env['MONKEY_SECONDS'] ?? searchSize(15, 1));
 
 const pick = <T>(random: RandomSource, items: readonly T[]): T => {
   const item = items[random.integer(0, items.length)];
@@ -154,7 +154,7 @@ describe(`a monkey with seed ${SEED}`, () => {
         if (reply !== null) send(reply);
       }
     };
-    for (let turn = 0; turn < searchSize(4_000, 1_000); turn += 1) {
+    for (let turn = 0; turn < searchSize(4_000); turn += 1) {
       const now = state.now + random.integer(0, 400);
       const wall = FAKE_NOW + now;
       const chance = random.next();

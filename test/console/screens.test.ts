@@ -17,6 +17,7 @@ import { FakeDriver } from '../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../support/fake-picture.ts';
 import { HOSTILE, sceneDriver, tellScene } from '../support/fake-scene.ts';
 import { expectGolden } from '../support/golden.ts';
+import { searchSample } from '../support/search-size.ts';
 import { strayBytes } from '../support/terminal-bytes.ts';
 
 const golden = (name: string): string => join(import.meta.dirname, 'goldens', `${name}.golden.txt`);
@@ -58,10 +59,11 @@ function tornTraffic(): Partial<LinearizabilityStatus> {
 }
 
 /** The words are the same in colour and without, so both are held against one picture; each has one of its styles besides. */
-const LOOKS = SIZES.flatMap(([columns, rows]) => [
+const ALL_LOOKS = SIZES.flatMap(([columns, rows]) => [
   { columns, rows, poll: 'colour', noColor: false },
   { columns, rows, poll: 'mono', noColor: true },
 ]);
+const LOOKS = process.env['UPDATE_GOLDENS'] === '1' ? ALL_LOOKS : searchSample(ALL_LOOKS, 3);
 
 describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, rows, poll: observe, noColor }) => {
   it('draws every view', async () => {

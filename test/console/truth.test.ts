@@ -10,8 +10,9 @@ import type { ClusterAction, ClusterStatus } from '../../src/ops/cluster/driver.
 import { logMatrixCellAt } from '../../src/ops/explain/log-cells.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
 import { consoleState, screenText } from '../support/console-state.ts';
+import { searchCases } from '../support/search-size.ts';
 
-const SEEDS = [1, 2, 3, 4];
+const SEEDS = searchCases([1, 2, 3, 4], [1, 2]);
 const STEPS = 120;
 
 async function readLogs(env: VirtualEnvironment): Promise<ReadonlyMap<NodeId, readonly LogRow[]>> {

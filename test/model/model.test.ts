@@ -30,7 +30,7 @@ async function verify(settings: Readonly<Record<string, number>>): Promise<strin
   const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
   try {
     await run('spin', '-a', ...Object.entries(settings).map(([name, value]) => `-D${name}=${value}`), MODEL);
-    await run('cc', '-O1', '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');
+    await run('cc', RUNS_FULL_SEARCHES ? '-O1' : '-O0', '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');
     return (await run(join(cwd, 'pan'), '-E', '-w22')).stdout;
   } finally {
     await rm(cwd, { recursive: true });

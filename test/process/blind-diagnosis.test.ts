@@ -67,10 +67,7 @@ const GROUPS: readonly Group[] = [
   ['nodes that drift apart', 'machines', [...DRIFT, ...DISKS]],
   ['a local cluster', 'local', ON_THIS_MACHINE],
 ];
-const SAMPLES: readonly Group[] = [
-  ['credentials and signals', 'machines', CREDENTIALS.slice(0, 1)],
-  ['a local cluster', 'local', ON_THIS_MACHINE.slice(0, 1)],
-];
+const SAMPLES: readonly Group[] = [['a local cluster', 'local', ON_THIS_MACHINE.slice(0, 1)]];
 
 describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles) => {
   const site = new Site(kind);

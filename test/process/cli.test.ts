@@ -109,6 +109,7 @@ describe('a cluster on the command line', () => {
     });
     expect((await run(['get', 'k', '--cluster', 'demo'])).out).toBe('v');
     await run(['stop', '--cluster', 'demo']);
+    expect((await json('ls')).json).toMatchObject({ clusters: [{ nodes: [{ state: 'down' }, {}, {}] }] });
     expect(await run(['rm', '--cluster', 'demo'])).toMatchObject({ exit: 2, err: expect.stringMatching(/add --yes/) });
     expect((await json('rm', '--cluster', 'demo', '--yes')).json).toMatchObject({ cluster: 'demo' });
     expect((await json('ls')).json).toEqual({ clusters: [] });
@@ -150,7 +151,7 @@ describe('a cluster on the command line', () => {
   });
 
   it('breaks and heals: every fault once', async () => {
-    await start(5);
+    await start(3);
     const leader = async (): Promise<unknown> => (await json('status')).json['leader'];
     const first = await leader();
     expect((await json('fault', 'kill', 'leader')).json).toMatchObject({
@@ -166,9 +167,9 @@ describe('a cluster on the command line', () => {
     expect((await json('fault', 'resume', 'n1')).exit).toBe(0);
     for (const words of [
       'isolate n2',
-      'partition n1,n2 / n3,n4,n5',
-      'link n1 n5 --drop 0.2 --delay 5ms..9ms --duplicate 0.1',
-      'cut n3 n4 --both',
+      'partition n2 / n1,n3',
+      'link n1 n3 --drop 0.2 --delay 5ms..9ms --duplicate 0.1',
+      'cut n2 n3 --both',
     ]) {
       expect((await json('fault', ...words.split(' '))).exit, words).toBe(0);
     }
@@ -227,7 +228,7 @@ describe('a cluster on the command line', () => {
   });
 
   it('runs without a terminal: events as JSON lines until it is interrupted, then no node is left', async () => {
-    const child = launch(['start', '3']);
+    const child = launch(['start', '2']);
     const documents: { type: string; status?: { leader: string | null } }[] = [];
     if (child.stdout === null) throw new Error('no output');
     createInterface({ input: child.stdout }).on('line', (line) => documents.push(JSON.parse(line)));
@@ -238,7 +239,7 @@ describe('a cluster on the command line', () => {
     const said: string[] = [];
     watcher.stdout?.on('data', (chunk: Buffer) => said.push(chunk.toString()));
     await until(() => said[0] ?? null);
-    expect(said[0]).toMatch(/^default {2}3\/3 up/);
+    expect(said[0]).toMatch(/^default {2}2\/2 up/);
     await run(['fault', 'isolate', 'n1']);
     await until(() => documents.find((document) => document.type === 'event') ?? null);
     await until(() => (said.join('').includes('isolate n1') ? true : null));
@@ -247,7 +248,7 @@ describe('a cluster on the command line', () => {
     child.kill('SIGINT');
     expect((await once(child, 'exit'))[0]).toBe(0);
     expect((await json('ls')).json).toMatchObject({
-      clusters: [{ nodes: [{ state: 'down' }, { state: 'down' }, { state: 'down' }] }],
+      clusters: [{ nodes: [{ state: 'down' }, { state: 'down' }] }],
     });
   });
 

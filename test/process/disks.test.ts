@@ -6,6 +6,7 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -45,7 +46,7 @@ it('saves every acknowledged write, with its lease, after all data folders were 
   expect((await rescued.listLeases()).leases).toMatchObject([{ ttlMs: 600_000 }]);
 });
 
-it('survives a simulated power loss after it has refilled an outdated disk', async () => {
+it.runIf(RUNS_FULL_SEARCHES)('survives a simulated power loss after it has refilled an outdated disk', async () => {
   const cluster = await testCluster({ nodes: 3, operationLog: true });
   const client = await cluster.client();
   const [data, saved] = [clusterFilePaths.data(cluster.dir, 'n3'), join(cluster.home, 'saved')];

@@ -9,6 +9,7 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/processes.ts';
 import { writeOtherData } from '../support/other-data.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -21,7 +22,7 @@ async function run(...words: readonly string[]): Promise<{ readonly code: number
 }
 
 describe('a node that comes back with other data than it had', () => {
-  it('is detected and stops serving, and refill repairs it and keeps its old data', async () => {
+  it('is detected and stops serving, and refill repairs it and keeps its old data, unless the others have no quorum', async () => {
     cluster = await testCluster();
     const { dir, file } = await findCluster({ home: cluster.home });
     const client = await cluster.client();
@@ -75,57 +76,52 @@ describe('a node that comes back with other data than it had', () => {
     expect(out).toContain(join(clusterFilePaths.node(dir, odd), kept[0] ?? ''));
     const [own, others] = [await client.status(odd), await client.status(leader)];
     expect([own.divergence, own.checkpoints.at(-1)]).toEqual([undefined, others.checkpoints.at(-1)]);
-  });
 
-  // The bug: where the damaged node led, the other one was filled from its log, still differed, and the command waited in vain.
-  it('is refilled in a cluster of two, but only after the sound node has become the leader', async () => {
-    cluster = await testCluster({ nodes: 2 });
-    const { dir, file } = await findCluster({ home: cluster.home });
-    const client = await cluster.client();
-    for (const key of ['a', 'b']) await client.put(key, `right ${key}`);
-    const sound = await leaderOf(client, ids(2));
-    const damaged = ids(2).find((id) => id !== sound) ?? asNodeId('');
-    await until(async () => ((await client.status(damaged)).keys === 2 ? true : null));
-    await stopNode(dir, damaged);
-    await writeOtherData(dir, file, damaged, 'a', 'wrong a');
-    await spawnNodeProcess(dir, damaged);
-    // Two nodes have no majority that could tell which is right: both serve, and both report the difference.
-    for (const id of ids(2)) {
-      const found = await until(async () => (await client.status(id).catch(() => null))?.divergence ?? null);
-      expect(found).toMatchObject({ stopped: false, from: ids(2).filter((each) => each !== id) });
-    }
-    const lead = (id: NodeId) =>
-      until(async () => {
-        if ((await leaderOf(client, ids(2))) === id) return true;
-        await run('transfer', id);
-        return null;
-      });
-    await lead(damaged);
-    const refused = await run('refill', sound, '--yes');
-    expect(refused.code, refused.out).toBe(1);
-    expect(refused.out).toContain(
-      `the data of ${damaged} is damaged. Make ${sound} the leader (transfer ${sound}), then refill ${damaged}.`,
-    );
-    await lead(sound);
-    const { code, out } = await run('refill', damaged, '--yes');
-    expect(code, out).toBe(0);
-    const values = await Promise.all(ids(2).map((node) => client.get('a', { consistency: 'stale', node })));
-    expect(values.map(({ kv }) => kv?.value)).toEqual(['right a', 'right a']);
-  });
-
-  it('is not refilled while the other nodes have no quorum', async () => {
-    cluster = await testCluster();
-    const { dir } = cluster;
-    const client = await cluster.client();
-    await client.put('a', '1');
-    const leader = await leaderOf(client, ids(3));
-    const [away, odd] = ids(3).filter((id) => id !== leader) as [NodeId, NodeId];
-    await stopNode(dir, away);
+    await stopNode(dir, ids(3).find((id) => id !== leader && id !== odd) ?? '');
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => driver.close());
     const words = `2 nodes other than ${odd} must be running and have all committed entries, and only ${leader} has`;
     await expect(driver.act({ type: 'refill', node: odd })).rejects.toThrow(words);
-    expect((await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data'))).toEqual(['data']);
-    await until(async () => ((await client.status(odd)).keys === 1 ? true : null));
+    expect((await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data-'))).toEqual(kept);
+    expect((await client.status(odd)).keys).toBe(own.keys);
   });
+
+  // The bug: where the damaged node led, the other one was filled from its log, still differed, and the command waited in vain.
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'is refilled in a cluster of two, but only after the sound node has become the leader',
+    async () => {
+      cluster = await testCluster({ nodes: 2 });
+      const { dir, file } = await findCluster({ home: cluster.home });
+      const client = await cluster.client();
+      for (const key of ['a', 'b']) await client.put(key, `right ${key}`);
+      const sound = await leaderOf(client, ids(2));
+      const damaged = ids(2).find((id) => id !== sound) ?? asNodeId('');
+      await until(async () => ((await client.status(damaged)).keys === 2 ? true : null));
+      await stopNode(dir, damaged);
+      await writeOtherData(dir, file, damaged, 'a', 'wrong a');
+      await spawnNodeProcess(dir, damaged);
+      // Two nodes have no majority that could tell which is right: both serve, and both report the difference.
+      for (const id of ids(2)) {
+        const found = await until(async () => (await client.status(id).catch(() => null))?.divergence ?? null);
+        expect(found).toMatchObject({ stopped: false, from: ids(2).filter((each) => each !== id) });
+      }
+      const lead = (id: NodeId) =>
+        until(async () => {
+          if ((await leaderOf(client, ids(2))) === id) return true;
+          await run('transfer', id);
+          return null;
+        });
+      await lead(damaged);
+      const refused = await run('refill', sound, '--yes');
+      expect(refused.code, refused.out).toBe(1);
+      expect(refused.out).toContain(
+        `the data of ${damaged} is damaged. Make ${sound} the leader (transfer ${sound}), then refill ${damaged}.`,
+      );
+      await lead(sound);
+      const { code, out } = await run('refill', damaged, '--yes');
+      expect(code, out).toBe(0);
+      const values = await Promise.all(ids(2).map((node) => client.get('a', { consistency: 'stale', node })));
+      expect(values.map(({ kv }) => kv?.value)).toEqual(['right a', 'right a']);
+    },
+  );
 });

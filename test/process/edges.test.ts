@@ -70,7 +70,7 @@ it.each(SEEDS)(
     });
     const calls = METHODS.flatMap((method) =>
       // Revocations come late, so that most writes find the lease.
-      searchSample(edges.of(RPC_METHODS[method].params), 10).map((params) => ({
+      searchSample(edges.of(RPC_METHODS[method].params), 25).map((params) => ({
         method,
         params: params as Params,
         order: method === 'lease.revoke' ? 0.9 : random.next(),

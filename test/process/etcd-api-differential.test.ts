@@ -170,7 +170,7 @@ it.skipIf(!isEtcdInstalled)(
   async () => {
     const real = await startEtcdUnderTest({ count: 1 });
     onTestFinished(() => real.close());
-    const cluster = await testCluster({ etcdApi: 'no-login', electionMs: 5_000 });
+    const cluster = await testCluster({ nodes: searchSize(3, 1), etcdApi: 'no-login', electionMs: 5_000 });
     const reference = new EtcdGrpc(new URL(real.urls[0] ?? '').host);
     const nodes = ((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS'] ?? '').split(',').map((endpoint) => new EtcdGrpc(endpoint));
     onTestFinished(() => [reference, ...nodes].forEach((client) => void client.close()));

@@ -13,11 +13,12 @@ import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/store/etcd-proto/services.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
-import { searchCases } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 import { testCluster, until } from './in-home.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const LEADER_FAULTS = searchCases(['kill', 'pause'], ['kill']);
+const OUTAGES = searchCases(['kill', 'stop'], ['kill']);
 const SNAPSHOT_ENTRIES = 5;
 const WRITES_PER_STEP = 3 * SNAPSHOT_ENTRIES;
 /** Longer than the test may take. */
@@ -94,12 +95,11 @@ class Script {
       await this.#write(endpoints.toSpliced(leader, 1));
       await run('fault heal');
     }
-    await run(`fault kill ${NODES.join()}`);
-    await run('fault heal');
-    await this.#write();
-    await stopAllNodes(dir);
-    await run(`fault restart ${NODES.join()}`);
-    await this.#write();
+    for (const outage of OUTAGES) {
+      await (outage === 'kill' ? run(`fault kill ${NODES.join()}`) : stopAllNodes(dir));
+      await run(outage === 'kill' ? 'fault heal' : `fault restart ${NODES.join()}`);
+      await this.#write();
+    }
 
     const programs = [renewer, holder, waiter].map(({ hasEnded }) => (hasEnded ? 'ended' : 'runs'));
     const lockHolders = [holder, waiter].map(({ lines }) => lines.length > 0);
@@ -223,17 +223,18 @@ async function startOurs(): Promise<Subject> {
 it.skipIf(!isEtcdInstalled)(
   `keeps watches, leases and locks through failures as etcd does${skippedWithoutEtcd}`,
   async () => {
-    const subjects = [await startReal(), await startOurs()];
-    const [real, ours] = await Promise.all(subjects.map((subject) => new Script(subject).run()));
-    expect(ours).toEqual(real);
-    expect(real).toMatchObject({
+    // `npm test` relies on the results below, which full searches confirm on real etcd.
+    const subjects = [await startOurs(), ...(RUNS_FULL_SEARCHES ? [await startReal()] : [])];
+    const [ours, real] = await Promise.all(subjects.map((subject) => new Script(subject).run()));
+    if (RUNS_FULL_SEARCHES) expect(ours).toEqual(real);
+    expect(ours).toMatchObject({
       programs: ['runs', 'runs', 'runs'],
       lockHolders: [true, false],
       oldReads: NODES.map(() => ['first']),
       handover: 'the waiter has the lock',
     });
-    expect(real?.watches.map((each) => each.map(({ length }) => length))).toEqual(
-      NODES.map(() => [(LEADER_FAULTS.length + 3) * WRITES_PER_STEP + 3, 1]),
+    expect(ours?.watches.map((each) => each.map(({ length }) => length))).toEqual(
+      NODES.map(() => [(LEADER_FAULTS.length + OUTAGES.length + 1) * WRITES_PER_STEP + 3, 1]),
     );
   },
   240_000,

@@ -10,7 +10,8 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { EtcdApiStatus } from '../../src/store/replica/status.ts';
-import { sharedCluster } from './in-home.ts';
+import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
+import { sharedCluster, testCluster } from './in-home.ts';
 
 const run = promisify(execFile);
 const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
@@ -109,18 +110,18 @@ describe("npm's etcd3", () => {
   });
 
   it('writes a value of over 1 MiB, which get, export and backup read', async () => {
-    const cluster = await shared();
+    const cluster = await testCluster({ nodes: searchSize(3, 1), etcdApi: true });
     await (await connect(cluster)).put('large').value(Buffer.alloc(LIMITS.etcdValueBytes, 1));
     const read = `
       raftkv-tui get large | tr -cd '\\001' | wc -c
-      raftkv-tui export - --prefix large 2>notes | grep -o u0001 | wc -l
+      raftkv-tui export - --prefix large 2>notes | tr -cd 1 | wc -c
       grep -q 'import will refuse 1 value' notes
       raftkv-tui backup all.backup >/dev/null; raftkv-tui backup --verify all.backup >/dev/null`;
     expect(await shell(cluster, read)).toBe(`${LIMITS.etcdValueBytes} ${LIMITS.etcdValueBytes}`);
   });
 });
 
-it('gives a new member a port, and keeps all ports over a restart', async () => {
+it.runIf(RUNS_FULL_SEARCHES)('gives a new member a port, and keeps all ports over a restart', async () => {
   const cluster = await shared();
   await cluster.run('member add');
   const before = await cluster.etcdEnv();

@@ -9,6 +9,7 @@ import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { type EtcdMembers, type EtcdMembersOptions, portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
 import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { freshHome, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -53,7 +54,7 @@ async function enableAuthentication(etcd: EtcdMembers): Promise<void> {
 }
 
 describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
-  it.each(['gRPC', 'HTTP'] as const)('serves the store commands on a port with %s only', async (protocol) => {
+  it.each(searchSample(['gRPC', 'HTTP'] as const, 2))('serves the store commands on a port with %s only', async (protocol) => {
     const etcd = await etcdWith();
     const port = await portServingOnly(protocol, etcd.urls[0] ?? '');
     onTestFinished(port.close);
@@ -175,7 +176,7 @@ describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
     expect((await run('snapshot', 'save', backup)).err).toContain('raftkv-tui backup');
   });
 
-  it('has members with different data found by doctor, and takes their names and ids', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('has members with different data found by doctor, and takes their names and ids', async () => {
     const source = await etcdWith();
     const snapshots: string[] = [];
     for (const key of ['a', 'b']) {

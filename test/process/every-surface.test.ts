@@ -13,6 +13,7 @@ import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/writ
 import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
 import { findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
+import { RUNS_FULL_SEARCHES, searchSample, searchSize } from '../support/search-size.ts';
 import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -115,7 +116,7 @@ it('gives the results of the table in virtual time', async () => {
 });
 
 it('gives the same at the prompt, through the recorder and an open write gate', async () => {
-  const cluster = await testCluster();
+  const cluster = await testCluster({ nodes: searchSize(3, 1) });
   const driver = await openLocalCluster('default', { home: cluster.home });
   onTestFinished(() => driver.close());
   const gated = withWriteGate(driver, createWriteProtection({ isOpen: true, pinned: null }));
@@ -123,10 +124,12 @@ it('gives the same at the prompt, through the recorder and an open write gate', 
 });
 
 // Only a signal to the process releases a lock here, and `retry` is a command of the shell. `lock --try` covers the rest.
-it.each([
+const COMMAND_LINES = [
   ['argv', /^(lock job|retry)$/, (line: string) => splitCommandLine(line).map(({ text }) => text)],
   ['sh', /^lock job$/, (line: string) => ['sh', '-c', line]],
-])('gives the same through %s', async (_name, leftOut, argsOf) => {
+] as const;
+
+it.each(searchSample(COMMAND_LINES, 2))('gives the same through %s', async (_name, leftOut, argsOf) => {
   const cluster = await testCluster({ nodes: 1 });
   const env = {
     RAFTKV_HOME: cluster.home,
@@ -155,7 +158,7 @@ it('prints the same in a scenario: virtual or live, through the client or at one
     expect(expected.outputs[lines.indexOf(line) + 1]?.join(), line).toContain('older');
   expect(await play(virtual, 'at n1 ')).toEqual(expected);
   expect(await play(live, '')).toEqual(expected);
-  expect(await play(live, 'at n1 ')).toEqual(expected);
+  if (RUNS_FULL_SEARCHES) expect(await play(live, 'at n1 ')).toEqual(expected);
 });
 
 it('shows the bytes that a failed cas found', async () => {

@@ -8,7 +8,7 @@ import { searchSize } from '../support/search-size.ts';
 import { testCluster } from './in-home.ts';
 
 const EXAMPLES = resolve(import.meta.dirname, '../../examples');
-const KILLS = searchSize(10, 2);
+const KILLS = searchSize(10, 1);
 
 it('loses no count, no turn and no configuration when one leader after the other is killed', async () => {
   const cluster = await testCluster();

@@ -44,21 +44,21 @@ async function faultCount(): Promise<number> {
 describe('the guard', () => {
   it('stops the nodes of a killed console that has started them', async () => {
     const child = await consoleProgram(`
-      const { hold } = await startCluster({ home, count: 3, detach: false });
+      const { hold } = await startCluster({ home, count: 2, detach: false });
       const driver = await openLocalCluster('default', { home, ...hold });`);
-    expect(await states()).toEqual(['paused', 'up', 'up']);
+    expect(await states()).toEqual(['paused', 'up']);
     child.kill('SIGKILL');
     await until(async () => ((await states()).every((state) => state === 'down') ? true : null));
     await until(async () => ((await faultCount()) === 0 ? true : null));
   });
 
   it('heals what a killed console has broken, and leaves the nodes of others running', async () => {
-    await startCluster({ home: home.path, count: 3 });
+    await startCluster({ home: home.path, count: 2 });
     const line = await openLocalCluster('default', { home: home.path, watch: false });
     home.atEnd(() => line.close());
     await line.act({
       type: 'link',
-      from: asNodeId('n3'),
+      from: asNodeId('n2'),
       to: asNodeId('n1'),
       bothWays: false,
       drop: 0,
@@ -67,20 +67,20 @@ describe('the guard', () => {
       forMs: null,
     });
     const child = await consoleProgram(`const driver = await openLocalCluster('default', { home });`);
-    expect([await faultCount(), await states()]).toEqual([3, ['paused', 'up', 'up']]);
+    expect([await faultCount(), await states()]).toEqual([3, ['paused', 'up']]);
     child.kill('SIGKILL');
     await until(async () => ((await faultCount()) === 1 ? true : null));
-    expect(await states()).toEqual(['up', 'up', 'up']);
+    expect(await states()).toEqual(['up', 'up']);
   });
 
   it('leaves the nodes running when the console was told to detach before it was killed', async () => {
     const child = await consoleProgram(`
-      const { hold } = await startCluster({ home, count: 3, detach: false });
+      const { hold } = await startCluster({ home, count: 2, detach: false });
       const driver = await openLocalCluster('default', { home, ...hold });
       driver.detach();`);
     child.kill('SIGKILL');
     await until(async () => ((await faultCount()) === 0 ? true : null));
-    expect(await states()).toEqual(['up', 'up', 'up']);
+    expect(await states()).toEqual(['up', 'up']);
   });
 
   it('has nothing to do after an orderly end', async () => {

@@ -40,7 +40,8 @@ it('installs from the tarball, with the manual and without a warning', async () 
   expect(manual).toContain(prefix());
   const internals = ['architecture.md', 'decisions', 'internals'];
   expect(await readdir(manual)).toEqual((await readdir(join(ROOT, 'docs'))).filter((name) => !internals.includes(name)));
-  await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
+  // readme.test.ts runs them on the program of the checkout.
+  if (RUNS_FULL_SEARCHES) await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
 });
 
 // npm installs the tools from its registry and builds the program, which takes minutes.

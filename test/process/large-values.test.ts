@@ -3,6 +3,7 @@ import { estimateJsonUnits } from '../../src/base/json-size.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { flushQueuedWebSocketFrames } from '../../src/store/net/rpc/frame-writer.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
+import { searchSample } from '../support/search-size.ts';
 import { ids, sharedCluster, testCluster, until } from './in-home.ts';
 
 describe('a value of almost 1 MiB', () => {
@@ -32,11 +33,13 @@ describe('a value of almost 1 MiB', () => {
 
 const pair = sharedCluster({ nodes: 2, electionMs: 3_000 });
 
-it.each([
+const READS = [
   ['kv.cas', () => ({ key: 'a', expect: '', value: '' })],
   ['kv.txn', () => ({ success: [{ type: 'range' }, { type: 'delete', key: 'b' }] })],
   ['view.read', (revision: number) => ({ revision, start: '' })],
-] as const)('large responses to %s wait for a client that is slow to read', async (method, paramsAt) => {
+] as const;
+
+it.each(searchSample(READS, 3))('large responses to %s wait for a client that is slow to read', async (method, paramsAt) => {
   const { dir, file } = await findCluster({ home: (await pair()).home });
   using cluster = await RawCluster.open(dir, file.nodes);
   await cluster.call('kv.put', { key: 'a', value: 'x'.repeat(1_000_000) });

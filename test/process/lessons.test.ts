@@ -12,10 +12,9 @@ import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { choosing, learn } from '../support/learner.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
-import { searchCases } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const BIN = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
-const NAMES = searchCases(['split-vote', 'minority-write'], ['minority-write']);
 const run = promisify(execFile);
 
 let home = '';
@@ -36,20 +35,23 @@ function env(): NodeJS.ProcessEnv {
 }
 
 describe('a lesson on real nodes', () => {
-  it.each(NAMES)('%s runs to its end, and judges every prediction', async (name) => {
-    const lesson = LESSONS.find((each) => each.name === name);
-    if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
-    const world = await startScenarioCluster({ nodes: lesson.nodes, snapshotEntries: null }, new AbortController().signal);
-    try {
-      const { pages } = await learn(lesson, world, { react: choosing(1), repeats: 2 });
-      const outcomes = pages.filter(({ kind }) => kind === 'outcome');
-      expect(outcomes.length).toBeGreaterThan(1);
-      expect(outcomes.map(({ verdict }) => verdict)).not.toContain('none');
-      expect(pages.at(-1)?.kind).toBe('end');
-    } finally {
-      await world.close();
-    }
-  });
+  it.runIf(RUNS_FULL_SEARCHES).each(['split-vote', 'minority-write'])(
+    '%s runs to its end, and judges every prediction',
+    async (name) => {
+      const lesson = LESSONS.find((each) => each.name === name);
+      if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
+      const world = await startScenarioCluster({ nodes: lesson.nodes, snapshotEntries: null }, new AbortController().signal);
+      try {
+        const { pages } = await learn(lesson, world, { react: choosing(1), repeats: 2 });
+        const outcomes = pages.filter(({ kind }) => kind === 'outcome');
+        expect(outcomes.length).toBeGreaterThan(1);
+        expect(outcomes.map(({ verdict }) => verdict)).not.toContain('none');
+        expect(pages.at(-1)?.kind).toBe('end');
+      } finally {
+        await world.close();
+      }
+    },
+  );
 
   it('prints one JSON document with --answers, and is then listed as done', async () => {
     const { stdout } = await run(
@@ -75,7 +77,7 @@ describe('a lesson on real nodes', () => {
     await expect(failed).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining('learn cap --plain') });
   });
 
-  it("appears below the console's view, and saves its progress on exit", async () => {
+  it.runIf(RUNS_FULL_SEARCHES)("appears below the console's view, and saves its progress on exit", async () => {
     screen = new PtyScreen(['learn', 'first-election'], home, 80, 24);
     await screen.until((text) => text.includes('LESSON First election') && text.includes('five real processes'));
     await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));

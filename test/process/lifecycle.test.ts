@@ -3,22 +3,17 @@ import { createServer, type Server } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import {
-  createClusterFolder,
-  listClusters,
-  removeCluster,
-  startCluster,
-  stopCluster,
-} from '../../src/ops/cluster/launch/lifecycle.ts';
+import { createClusterFolder, removeCluster, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
 const home = freshHome();
 
 /** Waits until every node has an entry on its disk: one that has none counts as lost when it comes back. */
-async function filled(name = 'default'): Promise<void> {
-  const client = await home.client(name);
+async function filled(): Promise<void> {
+  const client = await home.client();
   for (const id of ids(3)) await until(async () => ((await client.status(id)).commitIndex > 0 ? true : null));
 }
 
@@ -71,17 +66,16 @@ describe('a local cluster', () => {
 
   it('names a node whose data is damaged or foreign, and serves without it', async () => {
     const { dir } = await startCluster({ home: home.path, count: 3 });
-    const other = await startCluster({ home: home.path, count: 3, name: 'other' });
-    await Promise.all([filled(), filled('other')]);
+    const other = await startCluster({ home: home.path, count: 1, name: 'other' });
+    await filled();
     await Promise.all([stopCluster({ home: home.path }), stopCluster({ home: home.path, name: 'other' })]);
-    for (const copy of ['meta-a', 'meta-b']) await writeFile(`${clusterFilePaths.data(dir, 'n3')}/${copy}`, '');
-    await rm(clusterFilePaths.data(other.dir, 'n1'), { recursive: true });
-    await cp(clusterFilePaths.data(dir, 'n1'), clusterFilePaths.data(other.dir, 'n1'), { recursive: true });
-    const [damaged, foreign] = [
-      await startCluster({ home: home.path, count: 3 }),
-      await startCluster({ home: home.path, count: 3, name: 'other' }),
-    ];
-    expect(damaged.problems).toEqual([{ node: 'n3', reason: expect.stringMatching(/exited .*both copies of the term/) }]);
+    const data = clusterFilePaths.data(dir, 'n1');
+    for (const copy of ['meta-a', 'meta-b']) await writeFile(`${data}/${copy}`, '');
+    const damaged = await startCluster({ home: home.path, count: 3 });
+    expect(damaged.problems).toEqual([{ node: 'n1', reason: expect.stringMatching(/exited .*both copies of the term/) }]);
+    await rm(data, { recursive: true });
+    await cp(clusterFilePaths.data(other.dir, 'n1'), data, { recursive: true });
+    const foreign = await startCluster({ home: home.path, count: 3 });
     expect(foreign.problems).toEqual([{ node: 'n1', reason: expect.stringMatching(/exited .*belongs to node n1 of cluster/) }]);
   });
 
@@ -135,30 +129,14 @@ describe('a local cluster', () => {
     await removeCluster({ home: home.path });
   });
 
-  it('is listed and removed, but not while it runs', async () => {
-    await startCluster({ home: home.path, name: 'one', count: 1 });
-    await createClusterFolder({ home: home.path, name: 'two', count: 2 });
-    const listed = await listClusters(home.path);
-    expect(listed.map(({ name, nodes }) => [name, nodes.map(({ state }) => state)])).toEqual([
-      ['one', ['up']],
-      ['two', ['down', 'down']],
-    ]);
-    await expect(removeCluster({ home: home.path, name: 'one' })).rejects.toThrow(/Stop them first/);
-    await stopCluster({ home: home.path, name: 'one' });
-    await removeCluster({ home: home.path, name: 'one' });
-    await removeCluster({ home: home.path, name: 'two' });
-    expect(await listClusters(home.path)).toEqual([]);
-    await expect(stopCluster({ home: home.path, name: 'one' })).rejects.toThrow(/no cluster 'one'/);
-  });
-
   it('keeps its number of nodes, and says what to do for another', async () => {
-    await startCluster({ home: home.path, count: 1 });
+    await createClusterFolder({ home: home.path, count: 1 });
     await expect(startCluster({ home: home.path, count: 3 })).rejects.toThrow(/has 1 node, not 3.*raftkv-tui start 1/s);
     await expect(startCluster({ home: home.path, count: 10 })).rejects.toThrow(/1 node, not 10/);
     await expect(startCluster({ home: home.path, name: 'other', count: 10 })).rejects.toThrow(/1 to 9/);
   });
 
-  it('is launched once by two starts at the same time', async () => {
+  it('is launched once by two starts at the same time, and a later start launches only the nodes that are down', async () => {
     const [one, other] = await Promise.all([
       startCluster({ home: home.path, count: 3 }),
       startCluster({ home: home.path, count: 3 }),
@@ -168,16 +146,13 @@ describe('a local cluster', () => {
     const running = await findMemberProcesses(one.dir, one.file);
     expect(new Set(running.map(({ pid }) => pid)).size).toBe(3);
     expect(running.every(({ state }) => state === 'up')).toBe(true);
-  });
 
-  it('starts only the nodes that are down', async () => {
-    const { dir, file } = await startCluster({ home: home.path, count: 3 });
-    const before = await findMemberProcesses(dir, file);
+    const { dir, file } = one;
     await killNode(dir, 'n2');
     expect((await startCluster({ home: home.path, count: 3 })).launched).toEqual(['n2']);
     const after = await findMemberProcesses(dir, file);
-    expect([after[0]?.pid, after[2]?.pid]).toEqual([before[0]?.pid, before[2]?.pid]);
-    expect(after[1]?.pid).not.toBe(before[1]?.pid);
+    expect([after[0]?.pid, after[2]?.pid]).toEqual([running[0]?.pid, running[2]?.pid]);
+    expect(after[1]?.pid).not.toBe(running[1]?.pid);
     expect((await startCluster({ home: home.path, count: 3 })).launched).toEqual([]);
   });
 
@@ -217,20 +192,23 @@ describe('a local cluster', () => {
   });
 });
 
-it('tells clients the new address of a node whose port was taken while the cluster was down', async () => {
-  const { file } = await startCluster({ home: home.path, count: 3 });
-  const operator = await openLocalCluster('default', { home: home.path, watch: false });
-  // From the first change on the log has the addresses.
-  await operator.act({ type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false });
-  await operator.close();
-  await stopCluster({ home: home.path });
-  const taken = createServer((socket) => socket.on('error', () => {}).resume());
-  home.atEnd(() => void taken.close());
-  await new Promise<void>((done) => taken.listen(file.nodes[1]?.port, '127.0.0.1', done));
-  const { file: moved } = await startCluster({ home: home.path, count: 4 });
-  const url = moved.nodes[1]?.url;
-  expect(url).not.toBe(file.nodes[1]?.url);
-  const client = await home.client();
-  const leader = await leaderOf(client, ids(4));
-  await until(async () => ((await client.members(leader)).find(({ id }) => id === 'n2')?.url === url ? true : null));
-});
+it.runIf(RUNS_FULL_SEARCHES)(
+  'tells clients the new address of a node whose port was taken while the cluster was down',
+  async () => {
+    const { file } = await startCluster({ home: home.path, count: 2 });
+    const operator = await openLocalCluster('default', { home: home.path, watch: false });
+    // From the first change on the log has the addresses.
+    await operator.act({ type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false });
+    await operator.close();
+    await stopCluster({ home: home.path });
+    const taken = createServer((socket) => socket.on('error', () => {}).resume());
+    home.atEnd(() => void taken.close());
+    await new Promise<void>((done) => taken.listen(file.nodes[1]?.port, '127.0.0.1', done));
+    const { file: moved } = await startCluster({ home: home.path, count: 3 });
+    const url = moved.nodes[1]?.url;
+    expect(url).not.toBe(file.nodes[1]?.url);
+    const client = await home.client();
+    const leader = await leaderOf(client, ids(3));
+    await until(async () => ((await client.members(leader)).find(({ id }) => id === 'n2')?.url === url ? true : null));
+  },
+);

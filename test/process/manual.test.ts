@@ -2,15 +2,17 @@
 import { expect, it } from 'vitest';
 import { parseExamples } from '../docs/examples.ts';
 import { MANUAL_PAGES, readPage } from '../docs/pages.ts';
+import { searchCases, searchSize } from '../support/search-size.ts';
 import { freshHome, sharedCluster, testCluster } from './in-home.ts';
 import { expectExamples } from './run-examples.ts';
 
 const emptyHome = freshHome();
-const shared = sharedCluster({ nodes: 5 });
+const shared = sharedCluster({ nodes: searchSize(5, 1) });
 
 const commandsOf = (page: string): readonly string[] =>
   parseExamples(readPage(page)).flatMap((example) => ('line' in example ? example.line : []));
 const PAGES = MANUAL_PAGES.filter((page) => commandsOf(page).length > 0);
+const ONE_NODE_PAGES = ['docs/guides/keys-and-values.md', 'docs/guides/transactions.md', 'docs/guides/client.md'];
 
 async function homeFor(page: string): Promise<string> {
   if (commandsOf(page).some((line) => line.includes('raftkv-tui start'))) return emptyHome.path;
@@ -26,4 +28,4 @@ it('finds the pages with examples', () => {
   expect(PAGES).toEqual(expect.arrayContaining(['docs/start/tutorial.md', 'docs/guides/faults.md']));
 });
 
-it.each(PAGES)('runs the examples of %s', async (page) => expectExamples(page, await homeFor(page)));
+it.each(searchCases(PAGES, ONE_NODE_PAGES))('runs the examples of %s', async (page) => expectExamples(page, await homeFor(page)));

@@ -7,6 +7,7 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { NodeConfig } from '../../src/store/node/config.ts';
 import { closedDoor } from '../support/closed-door.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
@@ -27,32 +28,35 @@ const without =
   (_: NodeId, { members }: NodeConfig) => ({ members: members.filter(({ id }) => !left.includes(asNodeId(id))) });
 
 describe('nodes with different settings', () => {
-  it('read nothing old by lease, though the leader waits fifteen times as long as the others', async () => {
-    const cluster = await testCluster({ leaseReads: true });
-    const { dir } = cluster;
-    const client = await cluster.client();
-    await restart(dir, ids(3), (id) => ({ electionMs: id === n1 ? 3_000 : 200 }));
-    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
-    onTestFinished(() => driver.close());
-    await until(async () => {
-      await client.put('k', 'old', { deadlineMs: 20_000 });
-      if ((await leaderOf(client, ids(3))) === n1) return true;
-      await driver.act({ type: 'transfer', to: n1 });
-      return null;
-    });
-    const read = () => client.get('k', { consistency: 'lease', node: n1, deadlineMs: 500 });
-    expect((await read()).kv?.value).toBe('old');
-    await driver.act({ type: 'isolate', nodes: [n1], forMs: null });
-    const others = await leaderOf(client, [n2, n3]);
-    await client.put('k', 'new', { deadlineMs: 20_000 });
-    expect(others).not.toBe(n1);
-    // It answers nothing while it is cut off: its lease ended with the promises of the others.
-    await expect(read()).rejects.toThrow();
-  });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'read nothing old by lease, though the leader waits fifteen times as long as the others',
+    async () => {
+      const cluster = await testCluster({ leaseReads: true });
+      const { dir } = cluster;
+      const client = await cluster.client();
+      await restart(dir, ids(3), (id) => ({ electionMs: id === n1 ? 3_000 : 200 }));
+      const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+      onTestFinished(() => driver.close());
+      await until(async () => {
+        await client.put('k', 'old', { deadlineMs: 20_000 });
+        if ((await leaderOf(client, ids(3))) === n1) return true;
+        await driver.act({ type: 'transfer', to: n1 });
+        return null;
+      });
+      const read = () => client.get('k', { consistency: 'lease', node: n1, deadlineMs: 500 });
+      expect((await read()).kv?.value).toBe('old');
+      await driver.act({ type: 'isolate', nodes: [n1], forMs: null });
+      const others = await leaderOf(client, [n2, n3]);
+      await client.put('k', 'new', { deadlineMs: 20_000 });
+      expect(others).not.toBe(n1);
+      // It answers nothing while it is cut off: its lease ended with the promises of the others.
+      await expect(read()).rejects.toThrow();
+    },
+  );
 });
 
 describe('nodes with different member lists', () => {
-  it('elect nobody where two groups could have a leader each, and say what to correct', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('elect nobody where two groups could have a leader each, and say what to correct', async () => {
     const cluster = await testCluster({ nodes: 5 });
     const { dir } = cluster;
     const client = await cluster.client();

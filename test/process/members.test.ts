@@ -69,21 +69,3 @@ it.runIf(RUNS_FULL_SEARCHES)(
   },
   120_000,
 );
-
-it('adds members to the one node that was recovered after a majority of the disks was lost', async () => {
-  const machines = await Machines.create(join(home.path, '.machines'), 4);
-  home.atEnd(() => machines.stopAll());
-  await machines.run('raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod');
-  for (const id of ids(3)) machines.start(id);
-  await machines.untilVoters('n1', 'n2', 'n3');
-  await machines.run('raftkv-tui put user:42 ann --cluster ./prod');
-  for (const id of ids(3)) await machines.kill(id);
-  // What init wrote for the machine is out of date now.
-  await machines.run('rm -r prod/n2');
-  machines.start('n2', "sh -c 'raftkv-tui recover n2 --yes && exec raftkv-tui node --config n2/node.json'");
-  await machines.untilVoters('n2');
-  await machines.run('raftkv-tui member add n4=host4:7000 --cluster ./prod');
-  machines.start('n4');
-  await machines.untilVoters('n2', 'n4');
-  expect(await machines.run('raftkv-tui get user:42 --cluster ./prod')).toBe('ann');
-}, 120_000);

@@ -10,6 +10,7 @@ import { clusterFilePaths, writeNodeConfigs } from '../../src/ops/cluster/files/
 import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, leaderOf, testCluster, until } from './in-home.ts';
 
 const home = freshHome();
@@ -23,7 +24,7 @@ async function loseDisk(dir: string, id: NodeId): Promise<void> {
 }
 
 describe('a node that comes back with an empty data folder', () => {
-  it('disturbs nobody, is filled by the leader, and then has its vote again', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('disturbs nobody, is filled by the leader, and then has its vote again', async () => {
     const cluster = await testCluster();
     const { dir } = cluster;
     const client = await cluster.client();

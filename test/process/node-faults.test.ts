@@ -9,6 +9,7 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { DiskFaultEffect } from '../../src/store/fault/plan.ts';
+import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { ids, leaderOf, sharedCluster, testCluster, until } from './in-home.ts';
 
 const healedCluster = sharedCluster({ operationLog: true });
@@ -65,7 +66,7 @@ describe('a disk', () => {
     expect((await client.get('a')).kv?.value).toBe('2');
   });
 
-  it.each([{ fail: 'sync' }, { fail: 'write' }] as const)(
+  it.each(searchSample([{ fail: 'sync' }, { fail: 'write' }] as const, 2))(
     'with $fail errors ends its node, which healing starts again',
     async (effect) => {
       const { dir, driver, client, follower } = await open();
@@ -118,21 +119,24 @@ describe('a power loss', () => {
     expect(kvs).toHaveLength(50);
   });
 
-  it('after a real one, which has removed the operation log, keeps every acknowledged write too', async () => {
-    const { dir, client } = await open();
-    for (let i = 0; i < 20; i += 1) await client.put(`second ${i}`, String(i));
-    await cluster.stop();
-    for (const id of ids(3)) {
-      for (const path of [clusterFilePaths.process(dir, id), clusterFilePaths.operations(dir, id)])
-        await writeFile(path, '', { mode: 0o600 });
-    }
-    await cluster.start();
-    const again = await open();
-    await again.driver.act({ type: 'power-loss', nodes: ids(3), seed: 7, forMs: null });
-    await again.driver.act({ type: 'heal', fault: null });
-    await leaderOf(again.client, ids(3));
-    expect((await again.client.range({ prefix: 'second ' })).kvs).toHaveLength(20);
-  });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'after a real one, which has removed the operation log, keeps every acknowledged write too',
+    async () => {
+      const { dir, client } = await open();
+      for (let i = 0; i < 20; i += 1) await client.put(`second ${i}`, String(i));
+      await cluster.stop();
+      for (const id of ids(3)) {
+        for (const path of [clusterFilePaths.process(dir, id), clusterFilePaths.operations(dir, id)])
+          await writeFile(path, '', { mode: 0o600 });
+      }
+      await cluster.start();
+      const again = await open();
+      await again.driver.act({ type: 'power-loss', nodes: ids(3), seed: 7, forMs: null });
+      await again.driver.act({ type: 'heal', fault: null });
+      await leaderOf(again.client, ids(3));
+      expect((await again.client.range({ prefix: 'second ' })).kvs).toHaveLength(20);
+    },
+  );
 
   it('needs the operation log', async () => {
     const cluster = await testCluster({ nodes: 1 });

@@ -17,7 +17,7 @@ beforeEach(async () => {
   cluster = await healedCluster();
 });
 
-const CHANGES = searchSize(10, 3);
+const CHANGES = searchSize(10, 2);
 const environment = () => ({ RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') });
 
 async function status(

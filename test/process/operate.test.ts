@@ -1,13 +1,14 @@
 /** The commands of docs/operate for a cluster over several machines, run as they are printed there. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { commandsUnder } from './guide-commands.ts';
 import { freshHome } from './in-home.ts';
 import { Machines } from './machines.ts';
 
 const home = freshHome();
 
-it('sets up three machines, changes members, upgrades, and replaces a machine, tokens and certificates', async () => {
+it('sets up three machines and, in a full search, changes members, upgrades, and replaces a machine, tokens and certificates', async () => {
   const machines = await Machines.create(join(home.path, '.machines'), 5);
   home.atEnd(() => machines.stopAll());
   const [init = '', node = '', put = '', status = '', ...none] = await commandsUnder('deploy', 'Set up three machines');
@@ -17,6 +18,8 @@ it('sets up three machines, changes members, upgrades, and replaces a machine, t
   await machines.untilVoters('n1', 'n2', 'n3');
   expect(await machines.run(status)).toMatch(/^prod {2}3\/3 up .* leads {2}version \d\S+$/m);
   expect(await machines.run(put)).toBe('OK\n');
+  // In `npm test`, year.test.ts changes the members.
+  if (!RUNS_FULL_SEARCHES) return;
 
   const [add = '', remove = '', list = '', move = '', ...rest] = [
     ...(await commandsUnder('members', 'Add a node')),

@@ -3,6 +3,7 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, leaderOf, sharedCluster, testCluster } from './in-home.ts';
 
 const healedCluster = sharedCluster();
@@ -39,7 +40,7 @@ describe('a client of real nodes', () => {
     expect((await client.get('b')).kv).toMatchObject({ value: '2', version: 1 });
   });
 
-  it('applies no write twice while leaders are killed under it', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('applies no write twice while leaders are killed under it', async () => {
     const { dir } = cluster;
     const client = await cluster.client();
     const results: boolean[] = [];

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const run = promisify(execFile);
@@ -117,7 +118,7 @@ describe('the examples, copied out of the installed package', () => {
     for (const path of examples) expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
   });
 
-  it.each([
+  it.runIf(RUNS_FULL_SEARCHES).each([
     ['counter.mjs', '200 visits\n'],
     ['fenced-job.mjs', '20 pages\n'],
   ])('lose no update when %s runs twice at once', async (example, last) => {
@@ -140,7 +141,7 @@ describe('the examples, copied out of the installed package', () => {
     expect(await watcher.line()).toBe('blue');
   });
 
-  it('pass the failover test', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('pass the failover test', async () => {
     expect(await node('--test', '--test-reporter', 'tap', 'failover.test.mjs')).toContain('# pass 1');
   });
 });

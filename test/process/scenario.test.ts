@@ -11,7 +11,7 @@ const FOLDER = resolve(import.meta.dirname, '../../scenarios');
 const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'failing-sync', 'power-loss', 'snapshot-install'];
 
 describe('a shipped scenario on real nodes', () => {
-  it.each(searchCases(NAMES, ['exactly-once']))('%s prints the same as in virtual time', async (name) => {
+  it.each(searchCases(NAMES, ['snapshot-install']))('%s prints the same as in virtual time', async (name) => {
     const script = parseScenarioScript(`scenarios/${name}.txt`, readFileSync(join(FOLDER, `${name}.txt`), 'utf8'));
     const signal = new AbortController().signal;
     const { failure } = await runScenarioScript(script, (shape) => startScenarioCluster(shape, signal));

@@ -32,7 +32,7 @@ describe('simulate --jobs', () => {
     const seeds = ['--seed', '31', '--seeds', String(count), '--seconds', '1'];
     const alone = await totals(...seeds, '--jobs', '1');
     expect(alone).toMatchObject({ verdict: 'kept', seeds: count });
-    expect(await totals(...seeds, '--jobs', '3')).toEqual(alone);
+    expect(await totals(...seeds, '--jobs', String(searchSize(3, 2)))).toEqual(alone);
   });
 
   it('reports the finished seeds after Ctrl-C', async () => {

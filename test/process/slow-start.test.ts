@@ -5,6 +5,7 @@ import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycl
 import { inspectOsProcess } from '../../src/ops/cluster/processes/process-table.ts';
 import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../src/ops/etcd/local-etcd.ts';
 import { isEtcdInstalled } from '../support/etcd-under-test.ts';
+import { searchSize } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();
@@ -25,7 +26,7 @@ it('starts and stops nodes that load slowly', async () => {
     'NODE_OPTIONS',
     `${process.env['NODE_OPTIONS'] ?? ''} --import=data:text/javascript,${encodeURIComponent(SLOW_LOAD)}`,
   );
-  await expectStartAndStop({ home: home.path, count: 3 });
+  await expectStartAndStop({ home: home.path, count: searchSize(3, 1) });
 });
 
 it.runIf(isEtcdInstalled)('starts and stops etcd', () =>

@@ -15,7 +15,7 @@ import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/fi
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { parseOperationHistory } from '../support/parse-history.ts';
 import { startRotten } from '../support/rotten-node.ts';
-import { searchSize } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 
@@ -61,7 +61,7 @@ describe('torture', () => {
     expect(readdirSync(folder).toSorted()).toEqual(['events.ndjson', 'history.ndjson', 'report.json', 'report.txt']);
   });
 
-  it('holds watches and locks through compactions and the replacement of every member', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('holds watches and locks through compactions and the replacement of every member', async () => {
     const { out } = await torture([
       '--seconds',
       '1',
@@ -78,7 +78,7 @@ describe('torture', () => {
     expect(Math.min(longLived.events, longLived.handovers, longLived.compactions)).toBeGreaterThan(2);
   });
 
-  it('heals faults, stops the nodes and reports partial results when interrupted', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('heals faults, stops the nodes and reports partial results when interrupted', async () => {
     let told = false;
     const { exit, out } = await torture(['--nodes', '3', '--faults', 'pause', '--keep'], (line) => {
       if (!told && line.includes('epoch 1')) child?.kill('SIGINT');
@@ -96,7 +96,7 @@ describe('torture', () => {
     expect(await torture(['--faults', 'earthquake'])).toMatchObject({ exit: 2 });
   });
 
-  it('detects an acknowledged write that never happened', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('detects an acknowledged write that never happened', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     const records = await TortureResultWriter.open(folder);
     try {
@@ -118,7 +118,7 @@ describe('torture', () => {
     }
   });
 
-  it('stops at a violated invariant, with the message of the checker', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('stops at a violated invariant, with the message of the checker', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     try {
       const { dir } = await findCluster({ home: cluster.home, name: 'torture' });

@@ -47,7 +47,7 @@ describe('a watch on three real nodes', () => {
   });
 
   it('replays and reads the history after a restart of all nodes', async () => {
-    const cluster = await testCluster();
+    const cluster = await testCluster({ nodes: searchSize(3, 1) });
     const first = await cluster.client();
     for (let i = 0; i < 20; i += 1) await first.put('k', String(i));
     await first.delete('k');

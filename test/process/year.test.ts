@@ -15,7 +15,7 @@ import { findStateHashMismatches } from '../../src/lab/torture/convergence.ts';
 import { TortureLoad, tortureEpochKeys } from '../../src/lab/torture/load.ts';
 import { OperationRateMeter } from '../../src/lab/torture/meter.ts';
 import { historyLog, recordedClient } from '../../src/lab/torture/recorded-kv.ts';
-import { searchSize } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
 import { freshHome, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 import { buildReleasedProgram, canBuildRelease } from './released-program.ts';
@@ -31,14 +31,14 @@ const LONGEST_GAP_MS = 2_000;
 /** How long the cluster serves between two events. */
 const QUIET_MS = searchSize(3_000, 500);
 
-it('keeps every write while members are added, removed and moved', async () => {
+it('keeps every write while members are added, removed and, in a full search, moved', async () => {
   const machines = await createThreeMachines(6);
   for (const id of ['n1', 'n2', 'n3']) machines.start(id);
   await machines.untilVoters('n1', 'n2', 'n3');
   await underLoad(machines, async () => {
     await add(machines, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
     const left = await removeLeader(machines, ['n1', 'n2', 'n3', 'n4']);
-    await move(machines, left[0] ?? '', 'host5:7000', left);
+    if (RUNS_FULL_SEARCHES) await move(machines, left[0] ?? '', 'host5:7000', left);
   });
 }, 120_000);
 

@@ -6,6 +6,7 @@ import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { listClusters } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { freshHome, sharedCluster, until } from '../process/in-home.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const has =
   (...parts: readonly string[]) =>
@@ -29,7 +30,7 @@ describe('the console on a cluster of its own', () => {
   const home = freshHome();
   const open = (...options: OpenOptions) => openScreen(home.path, ...options);
 
-  it('puts a key, kills the leader, elects another, heals, and finds the key', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('puts a key, kills the leader, elects another, heals, and finds the key', async () => {
     const screen = open(['start', '3']);
     const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
     await screen.press('8', has('SHELL'));
@@ -82,23 +83,6 @@ describe('the console on a cluster of its own', () => {
     expect(await replay.exited).toBe(0);
   });
 
-  it('asks a write of unknown outcome again, and it is applied once', async () => {
-    const screen = open(['start', '3']);
-    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
-    const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
-    await screen.press('8', has('SHELL'));
-    await screen.press('put fruit fig\r', has('OK', 'rev 1'));
-    // Followers with hung disks answer heartbeats, so the leader still accepts the write however late it comes.
-    await screen.press(`disk ${others} --hang\r`, has('no quorum', 'y/N'));
-    await answer(screen, 'y', screen.until(has('fault 1')));
-    // Ctrl-U: the answer may have been given once more, to the prompt.
-    await screen.press('\x15put fruit pear --deadline 1500ms\r', has('(unknown)', 'retry sends it again'));
-    await screen.press('heal\r', has('healed disk'));
-    await screen.press('retry\r', has('put "fruit" was applied once'));
-    await screen.press('clear\r', (text) => !text.includes('healed'));
-    await screen.press('history fruit\r', (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'));
-  });
-
   it('leaves the nodes running on d, and attach finds them', async () => {
     const first = open(['start', '1']);
     await first.until(has('1/1 up', '● n1 leads'));
@@ -137,6 +121,27 @@ describe('the console on a running cluster', () => {
     await screen.press('k', has('kill n1,n2,n3', 'writes stop', 'y/N'));
     await answer(screen, '\r', screen.until(has('Cancelled: kill n1,n2,n3')));
     expect(await running(cluster.home)).toBe(3);
+  });
+
+  it('asks a write of unknown outcome again, and it is applied once', async () => {
+    const screen = open(['attach', '--write']);
+    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
+    const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
+    await screen.press('8', has('SHELL'));
+    await screen.press('put fruit fig\r', has('OK', 'rev '));
+    // Followers with hung disks answer heartbeats, so the leader still accepts the write however late it comes.
+    await screen.press(`disk ${others} --hang\r`, has('no quorum', 'y/N'));
+    await answer(
+      screen,
+      'y',
+      screen.until((text) => /fault \d/.test(text)),
+    );
+    // Ctrl-U: the answer may have been given once more, to the prompt.
+    await screen.press('\x15put fruit pear --deadline 1500ms\r', has('(unknown)', 'retry sends it again'));
+    await screen.press('heal\r', has('healed disk'));
+    await screen.press('retry\r', has('put "fruit" was applied once'));
+    await screen.press('clear\r', (text) => !text.includes('healed'));
+    await screen.press('history fruit\r', (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'));
   });
 
   it('follows the size of the terminal', async () => {

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { freshHome } from '../process/in-home.ts';
 import { has } from '../support/console-bench.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
-import { searchCases } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 
 const home = freshHome();
 const [UP, DOWN] = ['\x1b[A', '\x1b[B'];
@@ -31,7 +31,7 @@ const SMALL = [80, 24] as const;
 const LARGE = [120, 40] as const;
 
 describe.each(searchCases<readonly [number, number]>([SMALL, LARGE], [SMALL]))('at %ix%i', (columns, rows) => {
-  it('a split vote takes at most 15 keys, from the list of learn to the next leader', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('a split vote takes at most 15 keys, from the list of learn to the next leader', async () => {
     const screen = open(['learn'], columns, rows);
     await screen.until(has(' 1 first-election', '12 try-figure-8', 'Which one?'));
     await screen.press('10\r', has('GOAL 1 OF 3', 'PAUSED'));

@@ -10,7 +10,7 @@ import { searchSize } from '../support/search-size.ts';
 import { BYTES, strayBytes } from '../support/terminal-bytes.ts';
 
 const SEEDS = (process.env['MONKEY_SEED'] ?? '1').split(',').map(Number);
-const SECONDS = Number(process.env['MONKEY_SECONDS'] ?? searchSize(8, 3));
+const SECONDS = Number(process.env['MONKEY_SECONDS'] ?? searchSize(8, 2));
 
 const pick = <T>(random: RandomSource, items: readonly T[]): T => {
   const item = items[random.integer(0, items.length)];

@@ -4,6 +4,7 @@ import { parseTours } from '../docs/examples.ts';
 import { MANUAL_PAGES, readPage } from '../docs/pages.ts';
 import { freshHome } from '../process/in-home.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
+import { searchCases } from '../support/search-size.ts';
 
 const NAMED_KEYS: Readonly<Record<string, string>> = { Enter: '\r', Esc: '\x1b' };
 const TOURS = ['README.md', ...MANUAL_PAGES].flatMap((page) =>
@@ -22,7 +23,7 @@ it("finds the README's tours", () => {
   expect(TOURS.filter(({ page }) => page === 'README.md')).toHaveLength(2);
 });
 
-it.each(TOURS)('follows the tour of $page that begins with $start', async ({ steps }) => {
+it.each(searchCases(TOURS, TOURS.slice(0, 1)))('follows the tour of $page that begins with $start', async ({ steps }) => {
   let screen: PtyScreen | undefined;
   for (const { inputs, texts } of steps) {
     const hasTexts = (text: string): boolean => texts.every((part) => text.includes(part));

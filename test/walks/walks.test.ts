@@ -7,7 +7,7 @@ it('begins in the middle of each kind of member change', () => {
 });
 
 it('finds no violation in random walks on the core, and each ends with progress', () => {
-  for (let seed = 1; seed <= searchSize(10_000); seed += 1) expect(walk(seed)).toBeNull();
+  for (let seed = 1; seed <= searchSize(10_000, 300); seed += 1) expect(walk(seed)).toBeNull();
 }, 180_000);
 
 it.each([

@@ -15,6 +15,7 @@ import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { ConsoleBench, has, StandingClock } from '../../support/console-bench.ts';
 import { expectGolden } from '../../support/golden.ts';
+import { RUNS_FULL_SEARCHES } from '../../support/search-size.ts';
 
 const stepOf = (text: string): string => /step [\d,/]+/.exec(text)?.[0] ?? '';
 const golden = (text: string, name: string): void =>
@@ -115,7 +116,7 @@ describe('the debugger', () => {
     await replay();
   });
 
-  it('plays figure 8: an entry on a majority is not committed, and is lost', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('plays figure 8: an entry on a majority is not committed, and is lost', async () => {
     const { on, move, flight, until, filter, replay } = await open('5 led by n1');
     // (a) n1 brings its entry to n2 alone.
     await move(':at n1 put x a\r');

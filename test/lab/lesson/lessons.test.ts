@@ -95,8 +95,8 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
     }
   });
 
-  // In `npm test` every other lesson is in English, and the rest in Chinese.
-  it.each(searchCases([1, 2, 3, 4], [1 + (LESSONS.indexOf(lesson) % 2)]))(
+  // In `npm test` every other lesson is in English, and the rest in Chinese. The skip list takes longer than all others together.
+  it.each(searchCases([1, 2, 3, 4], lesson.name === 'skip-list' ? [] : [1 + (LESSONS.indexOf(lesson) % 2)]))(
     'completes with seed %i, and every page fits',
     async (seed) => {
       const env = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);

@@ -20,7 +20,7 @@ async function expectTheSame(script: ScenarioScript): Promise<void> {
 }
 
 describe('a bundled scenario', () => {
-  for (const name of FILES) {
+  for (const name of update ? FILES : searchSample(FILES, 3)) {
     it(name, async () => {
       const file = join(FOLDER, name);
       const text = readFileSync(file, 'utf8');

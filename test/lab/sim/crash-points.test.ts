@@ -144,8 +144,8 @@ const DEATHS: readonly Death[] = [
 
 describe('a cluster of three', () => {
   const cases = ['n1', 'n2', 'n3'].flatMap((victim) => DEATHS.map((death) => ({ victim, ...death })));
-  // In `npm test` each node dies in one way, at every fourth step.
-  const stride = RUNS_FULL_SEARCHES ? 1 : 4;
+  // In `npm test` each node dies in one way, at every ninth step.
+  const stride = RUNS_FULL_SEARCHES ? 1 : 9;
   it.each(RUNS_FULL_SEARCHES ? cases : cases.filter((_, i) => i % 7 === 0))(
     'loses nothing, whatever step the disk of $victim comes to when $what (seed $seed)',
     ({ victim, ...death }) => {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { type ScheduledSimFault, SIM_FAULT_KINDS } from '../../../src/lab/sim/faults/faults.ts';
 import { generateSimOptions, type SimOptionOverrides } from '../../../src/lab/sim/options.ts';
 import { simulateCluster } from '../../../src/lab/sim/run.ts';
-import { searchCases } from '../../support/search-size.ts';
+import { searchCases, searchSample } from '../../support/search-size.ts';
 
 interface KeptSeed {
   readonly seed: number;
@@ -40,7 +40,7 @@ describe('a kept seed', () => {
     for (const { kind } of kept.schedule ?? []) expect(SIM_FAULT_KINDS).toContain(kind);
   });
 
-  it.each(searchCases(FILES, SHRUNK_FILES))(
+  it.each(searchCases(FILES, searchSample(SHRUNK_FILES.slice(1), 3)))(
     '%s violates no invariant, with its few faults and, in a full search, with all that the seed draws',
     (file) => {
       const { seed, overrides, schedule } = read(file);

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { EXPORT_FORMATS } from '../../../src/ops/commands/program-commands.ts';
 import { cli } from '../../cli/fake-io.ts';
+import { searchSize } from '../../support/search-size.ts';
 import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
 
 /** What formats give a meaning to, what encodings trip over, and a little of everything else. */
@@ -66,7 +67,7 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
         expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
-      { seed: 21, numRuns: 60, examples },
+      { seed: 21, numRuns: searchSize(60, 15), examples },
     );
   });
 
@@ -85,7 +86,7 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
         } else expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
-      { seed: 22, numRuns: 60, examples },
+      { seed: 22, numRuns: searchSize(60, 15), examples },
     );
     expect(refused).toBeLessThan(10);
   });

@@ -7,6 +7,7 @@ import { HistoryRestorer } from '../../../src/store/kv/history-records.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
+import { searchSize } from '../../support/search-size.ts';
 
 const KEYS = ['a', 'b', 'ä', '😀'];
 const key = fc.constantFrom(...KEYS);
@@ -70,7 +71,7 @@ describe('a history that is restored', () => {
         expect(visible(copy)).toEqual(visible(machine));
         expect(copy.hash()).toBe(machine.hash());
       }),
-      { numRuns: 300 },
+      { numRuns: searchSize(300) },
     );
   });
 

@@ -75,7 +75,7 @@ function judge(
 }
 
 describe('random bytes in any file', () => {
-  const IMAGES = searchSize(100);
+  const IMAGES = searchSize(100, 4);
   const ROUNDS = 120;
 
   it(`${IMAGES * ROUNDS} times: the log is whole, or repaired, or without a vote it is refused; alone it is whole or refused`, () => {

@@ -24,9 +24,10 @@ describe('the OpenRPC document', () => {
     expect(schemas.length).toBeGreaterThan(100);
   });
 
+  // Strict: a word of a later draft, such as prefixItems, is not known and fails.
+  const ajv = new Ajv({ strictSchema: true, strictTypes: false, strictTuples: false, validateFormats: false });
+
   it.each(schemas)('describes %s in draft 7', (_, schema) => {
-    // Strict: a word of a later draft, such as prefixItems, is not known and fails.
-    const ajv = new Ajv({ strictSchema: true, strictTypes: false, strictTuples: false, validateFormats: false });
     expect(ajv.validateSchema(schema)).toBe(true);
     expect(() => ajv.compile(schema)).not.toThrow();
   });

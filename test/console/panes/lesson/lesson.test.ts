@@ -73,12 +73,16 @@ async function pagesOf(name: string, language: LessonLanguage): Promise<readonly
 }
 
 describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
+  let pages: readonly LessonPage[] = [];
+  beforeAll(async () => {
+    pages = await pagesOf('stale-read', language);
+  }, 60_000);
+
   it.each([
     [80, 24],
     [120, 40],
     [200, 60],
-  ])('is drawn under the view at %ix%i, with rows of full width', async (columns, rows) => {
-    const pages = await pagesOf('stale-read', language);
+  ])('is drawn under the view at %ix%i, with rows of full width', (columns, rows) => {
     // What this read answers is the same under any leader.
     const wanted = [pages.find(({ kind }) => kind === 'ask'), pages.filter(({ kind }) => kind === 'outcome')[1]];
     for (const shown of wanted) {

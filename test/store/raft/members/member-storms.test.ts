@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ELECTION_MS } from '../../../support/core-cluster.ts';
 import { CALM_LIMIT_MS, CoreStorm, type Wipes } from '../../../support/core-storm.ts';
-import { searchCases } from '../../../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchCases } from '../../../support/search-size.ts';
 
 /** CoreCluster checks Raft's invariants after every step; in the end all members must apply one more entry. */
 function storms(size: number, seeds: number, wipes: Wipes, leases: { readonly leaseMs?: number } = {}) {
@@ -43,7 +43,11 @@ describe('members that change in any weather', () => {
     30_000,
   );
 
-  it('read by lease what is newest', () => {
-    expect(storms(3, 60, 'none', { leaseMs: ELECTION_MS }).changes).toBeGreaterThan(50);
-  }, 30_000);
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'read by lease what is newest',
+    () => {
+      expect(storms(3, 60, 'none', { leaseMs: ELECTION_MS }).changes).toBeGreaterThan(50);
+    },
+    30_000,
+  );
 });
