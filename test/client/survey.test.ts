@@ -12,6 +12,6 @@ it('names nodes in the same problem together, and does not speak of what a quest
 });
 
 it('names each stopped node once', () => {
-  const stopped = (id: string) => ({ endpoint: { url: 'ws://127.0.0.1:1/', id }, problem: new Error(`${id} does not run`) });
+  const stopped = (id: string) => ({ endpoint: { url: 'ws://127.0.0.1:1/', id }, problem: new Error(`${id} is not running`) });
   expect(summarizeNodeFailures(['n3', 'n4', 'n5'].map(stopped))).toEqual(['n3, n4, n5: not running']);
 });
