@@ -50,6 +50,7 @@ it.runIf(canBuildRelease())(
     await client.put('plain', 'write');
     await machines.stop('n3');
     machines.start('n3');
+    await machines.untilVoters('n1', 'n2', 'n3');
     expect(await client.grantLease(TTL_MS, { deadlineMs: 20_000 })).toMatchObject({ ttlMs: TTL_MS });
     expect((await client.get('plain')).kv?.value).toBe('write');
   },
