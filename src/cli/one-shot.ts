@@ -66,9 +66,15 @@ export async function runOneShot(
       io.err.write('nothing was done\n');
       return 1;
     }
-    if (prepared.action !== null && isMembershipChangeAction(prepared.action) && !globals.quiet)
-      io.err.write(`${escapeForTerminal(prepared.consequence?.text ?? '')}\n`);
+    const announce = (): void => {
+      if (prepared.action !== null && isMembershipChangeAction(prepared.action) && !globals.quiet)
+        io.err.write(`${escapeForTerminal(prepared.consequence?.text ?? '')}\n`);
+    };
+    // Only the leader knows whether the name of a new member was used before.
+    const isAdd = prepared.action?.type === 'add-member';
+    if (!isAdd) announce();
     const answer = withNotice(await prepared.run(), differenceNotice(commandLineWordsFromArgv([word, ...invocation.args])));
+    if (isAdd && answer.exit === 0) announce();
     const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
     if (interrupt.signal.aborted && !globals.json) io.err.write('interrupted\n');
     return await printCommandResult(io, globals, result);
@@ -108,7 +114,10 @@ function refuseStopped(driver: ClusterDriver): void {
   const { name, nodes, dir } = driver.status();
   if (!driver.capabilities.has('process-faults') || nodes.some(({ state }) => state !== 'down')) return;
   const start = dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start');
-  throw new RpcError('NO_QUORUM', { detail: `No node of '${name}' runs; nothing was sent. Start it with: ${start}` });
+  throw new RpcError('NO_QUORUM', {
+    detail: `No node of '${name}' runs; nothing was sent. Start it with: ${start}`,
+    reason: 'cluster-stopped',
+  });
 }
 
 /** Reads the last value if it is `-`, and the statements of a `txn` that has none. */

@@ -95,7 +95,7 @@ export class ClusterClient extends KvClient {
       retryUnknown: (retrying) => this.#writer.retryUnknown(this.#deadline(retrying)),
       hasTransactions: true,
     });
-    if (options.endpoints.length === 0) throw new TypeError('a client needs the url of at least one node');
+    if (options.endpoints.length === 0) throw new TypeError('a client needs the URL of at least one node');
     this.#pool = new NodeConnectionPool({
       dial: options.dial ?? dialNode,
       clusterId: options.clusterId,

@@ -137,7 +137,7 @@ describe('a remote cluster', () => {
       const opened: (ClusterTarget & CliDriverOptions)[] = [];
       const run = await cli(argv, {}, opened);
       expect([run.exit, opened]).toEqual([2, []]);
-      expect(run.err).toMatch(/needs --url|one name, or urls/);
+      expect(run.err).toMatch(/needs --url|one cluster name, or URLs/);
     }
   });
 });
@@ -162,7 +162,7 @@ describe('invalid arguments', () => {
     [['bench', '--mix', 'x'], /--mix cannot be "x"/],
     [['completion', 'tcsh'], /bash, zsh or fish/],
     [['import', '/nonexistent/file'], /cannot read/],
-    [['attach', 'a', 'b'], /one name, or urls/],
+    [['attach', 'a', 'b'], /one cluster name, or URLs/],
     [['start', '12'], /1 to 9/],
     [['rm', '--home', '/nonexistent'], /There is no cluster/],
   ])('%j', async (argv, message) => {
@@ -342,6 +342,21 @@ describe('sh', () => {
     expect(run.out).toContain("The node's queue was full");
   });
 
+  it('advises to free or raise a limit of watches, not to send fewer requests', async () => {
+    const cluster = fakeCluster();
+    cluster.failWith = new RpcError('OVERLOADED', { detail: 'n1 has reached its limit', reason: 'client-limit' });
+    expect((await cli(['get', 'a'], { cluster })).err).toContain('close unused clients and watches, or raise the limit');
+  });
+
+  it('does not announce a new member that is refused', async () => {
+    const cluster = fakeCluster();
+    cluster.capabilities = new Set([...cluster.capabilities, 'member-changes']);
+    cluster.act = () => Promise.reject(new RpcError('MEMBERSHIP_REFUSED', { detail: 'n9 was a member before.' }));
+    const { err } = await cli(['member', 'add', 'n9'], { cluster });
+    expect(err).toContain('n9 was a member before');
+    expect(err).not.toContain('joins');
+  });
+
   it('lists the faults that outlive a script, and how to heal them', async () => {
     const cluster = fakeCluster();
     let [faults, last] = [[faultOf(1, 'kill', 'kill n5', ['n5'])], 1];
@@ -357,11 +372,9 @@ describe('sh', () => {
     expect(await told('cut n1 n2\nheal\n')).toBe('');
     expect(await told('pause n4 --for 10s\n')).toBe('');
     expect(await told('heal\ncut n1 n2\n', '--quiet')).toBe('');
-    expect(await told('heal\ncut n1 n2\n')).toBe(
-      'fault 8 (link n1 n2 --drop 1) stays active. To end it: raftkv-tui fault heal 8\n',
-    );
+    expect(await told('heal\ncut n1 n2\n')).toBe('fault 8 (cut n1 n2) stays active. To end it: raftkv-tui fault heal 8\n');
     expect(await told('cut n1 n2\ncut n1 n2\n', '--cluster', 'demo')).toBe(
-      'faults 9 (link n1 n2 --drop 1), 10 (link n1 n2 --drop 1) stay active. To end all: raftkv-tui fault heal --cluster demo\n',
+      'faults 9 (cut n1 n2), 10 (cut n1 n2) stay active. To end all: raftkv-tui fault heal --cluster demo\n',
     );
   });
 

@@ -168,7 +168,7 @@ export const CREDENTIALS: readonly Trouble[] = [
     await site.restart(one);
     return [one];
   }),
-  trouble('a token file that is missing at SIGHUP', 'reload', /could not read its tokens/, 0, (site, { one }) => {
+  trouble('a token file that is missing at SIGHUP', 'reload', /could not reload its tokens/, 0, (site, { one }) => {
     rmSync(site.path(one, 'admin.token'));
     site.signal(one, 'SIGHUP');
     return [one];
@@ -205,7 +205,7 @@ export const DRIFT: readonly Trouble[] = [
       return [one];
     }),
   ),
-  trouble("another cluster's authority at SIGHUP", 'reload', /could not read its tokens/, 0, async (site, { one }) => {
+  trouble("another cluster's authority at SIGHUP", 'reload', /could not reload its tokens/, 0, async (site, { one }) => {
     writeFileSync(site.path(one, 'ca.crt'), (await createCertificateAuthority('other')).certificate);
     site.signal(one, 'SIGHUP');
     return [one];

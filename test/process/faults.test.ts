@@ -214,7 +214,7 @@ describe('a cluster known by its urls', () => {
     await until(() => (driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null));
     await until(() => driver.status().leader);
     await expect(connectByUrls(['ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'))).rejects.toThrow(
-      /None of these nodes answers/,
+      /Cannot connect to any of these nodes/,
     );
   });
 });

@@ -32,7 +32,7 @@ it('sets up three machines and, in a full search, changes members, upgrades, and
   await machines.untilVoters('n1', 'n2', 'n3', 'n4');
   await machines.run(remove);
   expect(await machines.stop('n1')).toBe(0);
-  expect(await machines.run(list)).toMatch(/^3 voters, quorum 2: 1 may fail$/m);
+  expect(await machines.run(list)).toMatch(/^3 voters, quorum 2: tolerates 1 failure$/m);
   await machines.run(move);
   await machines.stop('n2');
   machines.start('n2');

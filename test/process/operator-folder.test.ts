@@ -136,7 +136,7 @@ it('keeps the quota of the folder while the members disagree', async () => {
 it('foretells no quorum for the removal of the only node, or of no member', async () => {
   const [last, stranger] = [await prod('member remove n1'), await prod('member remove n7')];
   expect([last.exit, stranger.exit]).not.toContain(0);
-  expect(last.out + last.err + stranger.out + stranger.err).not.toMatch(/may fail|has no vote/);
+  expect(last.out + last.err + stranger.out + stranger.err).not.toMatch(/tolerates|has no vote/);
 });
 
 it('moves no member without ca.key, and removes one', async () => {

@@ -57,7 +57,7 @@ export function copy(state: State, copied: Copied | undefined): State {
   if (Buffer.byteLength(text) > MAX_CLIPBOARD_BYTES)
     return notify(
       state,
-      `The ${name} is too long for the clipboard of a terminal (${size}). raftkv-tui get KEY writes it to a pipe.`,
+      `The ${name} is too long for the terminal clipboard (${size}). raftkv-tui get KEY writes it to a pipe.`,
       'warn',
     );
   return emit(notify(state, `Copied the ${name} (${size}), if your terminal allows it (OSC 52).`), { type: 'copy', text });

@@ -19,6 +19,8 @@ export interface Prompt {
   readonly candidates: readonly CompletionCandidate[];
   /** The predicted effect of the typed command, or a hint for its next words. */
   readonly preview: { readonly text: string; readonly severity: Severity } | null;
+  /** True while the line is still the one that a menu or a key wrote. */
+  readonly isPrefilled?: boolean;
 }
 
 export const EMPTY_PROMPT: Prompt = { line: EMPTY_LINE_EDITOR_STATE, candidates: [], preview: null };
@@ -36,6 +38,10 @@ export const HISTORY_HINTS: readonly Hint[] = [
   ['Ctrl-R', 'search'],
 ];
 
+/** A prefilled line gets no suggestion, which would look like a part of it. */
+export const suggestionFor = ({ line, isPrefilled }: Prompt, { history }: State): string =>
+  isPrefilled === true ? '' : suggestFromHistory(line.text, history);
+
 export const requestPreview = (state: State, line: string): State =>
   emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
 
@@ -51,11 +57,12 @@ export function typeKey(state: State, { prompt, set, submit, leave }: PromptFiel
 }
 
 /** At the end of the line, the right arrow accepts the suggestion from the history. */
-function applyKey(state: State, { line }: Prompt, key: LineEditorInputEvent): LineEditorResult {
+function applyKey(state: State, prompt: Prompt, key: LineEditorInputEvent): LineEditorResult {
+  const { line } = prompt;
   const name = keyName(key);
   const atEnd = line.search === null && line.cursor === line.text.length;
   if (atEnd && (name === 'right' || name === 'ctrl-e' || name === 'end')) {
-    const ghost = suggestFromHistory(line.text, state.history);
+    const ghost = suggestionFor(prompt, state);
     if (ghost !== '') return { state: replaceEditorText(line, line.text + ghost), effect: null };
   }
   return applyLineEditorInput(line, key, state.history);

@@ -46,10 +46,10 @@ const IN_VIRTUAL_TIME: Partial<Record<string, string>> = {
   'event-back': 'Step back.',
   'event-on': 'Step to the next message or timer.',
   'election-back': 'Step back, skipping heartbeats.',
-  'election-on': 'Step on, skipping heartbeats.',
+  'election-on': 'Step forward, skipping heartbeats.',
   'time-back': 'Go back by one second of virtual time.',
   'time-on': 'Go forward by one second of virtual time.',
-  'save-recording': 'Save what was done as a scenario file in this folder.',
+  'save-recording': 'Save this run as a scenario file in this folder.',
 };
 
 export function inVirtualTime(keymap: readonly KeyBinding[]): readonly KeyBinding[] {

@@ -18,7 +18,9 @@ export async function runAttachCommand(invocation: CliCommandInvocation<'attach'
 function targetOf({ globals }: CliCommandInvocation<'attach'>, words: readonly string[]): GlobalCliOptions {
   const [name, ...others] = words.filter((word) => !isClusterUrl(word));
   if (others.length > 0 || (name !== undefined && globals.urls.length > 0)) {
-    throw new UsageError('attach takes one name, or urls', { next: 'attach demo, or attach ws://HOST:PORT --token-file FILE' });
+    throw new UsageError('attach takes one cluster name, or URLs', {
+      next: 'attach demo, or attach ws://HOST:PORT --token-file FILE',
+    });
   }
   return { ...globals, cluster: name ?? globals.cluster };
 }

@@ -232,7 +232,7 @@ class Session {
   async #openLesson(name: string | null): Promise<string> {
     if (this.#lessons === null)
       throw new UsageError('lessons are not available in this console', {
-        next: 'raftkv-tui learn gives one on a cluster of its own',
+        next: 'raftkv-tui learn starts a lesson on its own cluster',
       });
     if (name !== null) return this.#lessons.open(name);
     await this.#lessons.leave();

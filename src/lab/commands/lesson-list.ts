@@ -1,6 +1,7 @@
 /** Lists the lessons and the user's progress, as text and as JSON. */
 
 import { measureTextWidth, padEndToWidth, wrapMultilingualText } from '../../base/text/cell-width.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
 import type { Lesson } from '../lesson/lesson.ts';
 import { LESSONS } from '../lesson/lessons.ts';
@@ -49,12 +50,14 @@ export function formatLessonList(progress: LessonProgressStore, language: Lesson
   const names = Math.max(...LESSONS.map(({ name }) => name.length));
   const states = LESSONS.map((lesson) => stateOf(lesson, progress, language));
   const widest = Math.max(...states.map(measureTextWidth));
-  return LESSONS.flatMap(({ name, title, summary }, i) => [
-    `${i + 1} ${name.padEnd(names)}  ${padEndToWidth(states[i] ?? '', widest)}  ${title[language]}`,
+  return LESSONS.flatMap(({ name, title, summary, nodes }, i) => [
+    `${i + 1} ${name.padEnd(names)}  ${padEndToWidth(states[i] ?? '', widest)}  ${title[language]} (${sizeOf(nodes)[language]})`,
     ...wrapMultilingualText(summary[language], MAX_CELLS, '').map((line) => `    ${line}`),
     ...LESSON_FAQ_ENTRIES.filter(({ lesson }) => lesson === name).map(({ question }) => `    ? ${question[language]}`),
   ]);
 }
+
+const sizeOf = (nodes: number): BilingualText => bilingual(formatCountWithNoun(nodes, 'node'), `${nodes} 个节点`);
 
 function stateOf(lesson: Lesson, progress: LessonProgressStore, language: LessonLanguage): string {
   const { done } = progress.of(lesson);

@@ -54,7 +54,7 @@ function headOf(page: LessonPage): readonly string[] {
   const { title, part, step, of, text, because, choices, remember, language } = page;
   const judged = describeVerdict(page);
   const lasting = remember === null ? [] : [`${LESSON_PANE_TEXTS.remember[language]}${remember}`];
-  const paragraphs = [...(judged === null ? [] : [judged]), ...lasting, text, ...(because === null ? [] : [because])].flatMap(
+  const paragraphs = [...(judged === null ? [] : [judged]), ...(because === null ? [] : [because]), ...lasting, text].flatMap(
     (each) => wrapMultilingualText(each, LINE_CELLS, '…'),
   );
   const answers = choices.flatMap((choice, i) =>

@@ -77,7 +77,7 @@ export class DebugSession implements ClusterDebugger {
     const { run, moves, rewinds, title, exercise } = this.timeline;
     const cluster = run.env.driver.status();
     const waiting = [...this.#pending].findLast(({ at }) => at === run.step - 1);
-    const sent = waiting && `Sent ${waiting.line}. Its answer comes when time passes.`;
+    const sent = waiting && `Sent ${waiting.line}. The response arrives once you let time pass.`;
     return {
       timeMs: run.env.now,
       step: run.step,
@@ -306,7 +306,7 @@ export class DebugSession implements ClusterDebugger {
     if (unit === 'second') await timeline.until(() => this.#closed, 1_000 * count);
     else if (unit === 'step') await timeline.until(() => run.step >= goal || this.#closed, Number.POSITIVE_INFINITY);
     else if (!(await timeline.until(() => run.step >= goal && run.isNotable, NOTABLE_MS)))
-      return `Nothing but heartbeats for ${NOTABLE_MS / 1_000} s.`;
+      return `Only heartbeats for ${NOTABLE_MS / 1_000} s.`;
     return '';
   }
 

@@ -49,10 +49,10 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     const target = await openExportTarget(path, io.out, interrupt.signal);
     const made = await writeBackup(invocation, { kv: driver.kv, target, revision, from, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;
-    const summary = `saved ${describeBackup(made)} in ${formatElapsedTime(seconds * 1_000)}`;
+    const summary = `saved ${describeBackup(made, `${toOutput ? '' : ` to ${path}`} in ${formatElapsedTime(seconds * 1_000)}`)}`;
     const json = { file: path, ...toJson(made), ...(from !== null && { from }), seconds };
     const notes = driver.kv.isEtcd ? [ETCD_NOTE] : staleNotes(made);
-    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}`, ...notes], json);
+    if (!toOutput) await printLinesOrJson(io, globals, [summary, ...notes], json);
     else if (!globals.quiet) io.err.write(`${[summary, ...staleNotes(made)].join('\n')}\n`);
     return 0;
   } finally {
@@ -81,8 +81,8 @@ interface BackupSummary {
   readonly mayBeStale: boolean;
 }
 
-function describeBackup({ keys, revision, time, keysHash }: BackupSummary): string {
-  return `${formatCountWithNoun(keys, 'key')} at revision ${revision} of ${new Date(time).toISOString()}, hash ${keysHash}`;
+function describeBackup({ keys, revision, time, keysHash }: BackupSummary, where = ''): string {
+  return `${formatCountWithNoun(keys, 'key')} at revision ${revision}${where} (taken at ${new Date(time).toISOString()}, hash ${keysHash})`;
 }
 
 const toJson = ({ keys, revision, time, keysHash, mayBeStale }: BackupSummary): object => ({

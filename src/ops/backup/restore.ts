@@ -92,7 +92,7 @@ async function load(
 
 function describe({ description, seed, settings }: LoadedBackup, cluster: string): readonly string[] {
   const { keys, keysHash, revision, time } = description;
-  const what = `${formatCountWithNoun(keys, 'key')} of ${new Date(time).toISOString()}`;
+  const what = `${formatCountWithNoun(keys, 'key')} (backup taken at ${new Date(time).toISOString()})`;
   return [
     `restored ${what} to ${cluster}, hash ${keysHash}`,
     `  revision:  ${seed.machine.revision} (was ${revision}), so that watches do not mix the two clusters`,

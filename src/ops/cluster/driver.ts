@@ -285,6 +285,8 @@ export interface ActionOptions {
 /** `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active afterwards. */
 export interface ClusterActionResult {
   readonly text: string;
+  /** What people see instead of `text`, if that differs: it names a cut link as `cut n1 n2`. */
+  readonly label?: string;
   /** The part of `text` that names the nodes which did not get the rules of a new fault. */
   readonly unreached?: string;
   readonly notes?: readonly string[];

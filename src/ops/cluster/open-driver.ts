@@ -113,11 +113,13 @@ export async function connectByUrls(
   const found = responses.filter((answer) => 'id' in answer);
   const [first] = found;
   const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
-  if (start === undefined) {
-    const reasons = responses.flatMap((answer) => ('id' in answer ? [] : [`${answer.url}: ${answer.reason}`]));
-    const needsCa = ca === null && reasons.some((reason) => classifyConnectFailure(reason) === 'untrusted');
-    throw new NoAnswerError(`None of these nodes answers: ${reasons.join('; ')}${needsCa ? ' with --ca FILE' : ''}`);
-  }
+  if (start === undefined)
+    throw new NoAnswerError(
+      describeFailures(
+        responses.filter((answer) => 'reason' in answer),
+        options.caFile,
+      ),
+    );
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
   const client = new ClusterClient({ endpoints: nodes, clusterId, token, dial, ...tls });
@@ -132,6 +134,15 @@ export async function connectByUrls(
   });
 }
 
+/** States each reason once, with all URLs to which it applies. */
+function describeFailures(failures: readonly { readonly url: string; readonly reason: string }[], caFile?: string): string {
+  const reasons = [...new Set(failures.map(({ reason }) => reason))];
+  const urlsOf = (reason: string): string => failures.flatMap((each) => (each.reason === reason ? each.url : [])).join(', ');
+  const text = `Cannot connect to any of these nodes: ${reasons.map((reason) => `${urlsOf(reason)}: ${reason}`).join('; ')}`;
+  if (!reasons.some((reason) => classifyConnectFailure(reason) === 'untrusted')) return text;
+  return caFile === undefined ? `${text} with --ca FILE` : `${text} instead of ${caFile}. A restored cluster has a new ca.crt.`;
+}
+
 /** The id in the operator's folder cannot decide between two clusters: `recover` runs on another machine, and leaves it behind. */
 function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | undefined): string | undefined {
   const mix = describeClusterMix(found.map(({ clusterId, id, url }) => ({ clusterId, url: `${id} (${url})` })));
@@ -140,7 +151,7 @@ function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | und
     operatorDir === undefined
       ? 'give only the URLs of the right one.'
       : `update the folder from a NODE of the right one: raftkv-tui sync NODE --cluster ${operatorDir}`;
-  throw new ClusterError(`Nothing was done. ${mix}\nStop the nodes of the cluster that was given up, and ${next}`);
+  throw new ClusterError(`Nothing was done. ${mix}\nStop the nodes of the abandoned cluster, and ${next}`);
 }
 
 async function readTokenFile(path: string): Promise<string> {

@@ -143,7 +143,7 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
   defineRequest(
     {
       name: 'save-run',
-      summary: 'Save what was done up to this step as a new scenario file.',
+      summary: 'Save the run up to this step as a new scenario file.',
       params: [
         { name: 'file', kind: 'file', summary: 'a new file (default: a name with the hash, in this folder)', required: false },
       ],

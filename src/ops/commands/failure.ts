@@ -36,6 +36,8 @@ const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'etcd-permission':
     'name a key or a prefix that the roles of this user cover, or use another --user; maintenance needs the role root',
   'etcd-corrupt': 'doctor says which member has different data',
+  'client-limit': 'close unused clients and watches, or raise the limit; doctor says how',
+  'cluster-stopped': 'to use another cluster, add --cluster NAME; raftkv-tui ls lists them',
   'read-only': null,
   'other-cluster': null,
 };

@@ -16,6 +16,7 @@ import {
   type ClusterDriver,
   isMembershipChangeAction,
 } from '../cluster/driver.ts';
+import { cutCommandOf } from '../cluster/faults/active-fault.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
@@ -128,8 +129,10 @@ export async function runAction(
 }
 
 /** The result of a link fault is its command, which `--json` keeps. People get the past tense. */
-function describeDone(action: ClusterAction, { text, unreached }: ClusterActionResult): string {
+function describeDone(action: ClusterAction, { label, text, unreached }: ClusterActionResult): string {
   const remark = unreached === undefined ? '' : ` (${unreached})`;
   if (action.type === 'isolate') return `isolated ${action.nodes.join(',')}${remark}`;
-  return action.type === 'partition' ? `partitioned ${formatGroups(action.groups)}${remark}` : text;
+  if (action.type === 'partition') return `partitioned ${formatGroups(action.groups)}${remark}`;
+  const cut = action.type === 'link' ? cutCommandOf(action) : null;
+  return cut === null ? (label ?? text) : `${cut}${remark}`;
 }

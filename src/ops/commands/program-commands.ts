@@ -103,7 +103,7 @@ export const PROGRAM_COMMANDS = [
     group: 'clusters',
     summary: 'Write a folder for each machine of a new cluster: configuration, certificate and tokens.',
     flags: {
-      node: flag.list('a node and where the others reach it; one for each machine', 'name=host:port'),
+      node: flag.list('the name and address of a node; repeat it for each machine', 'name=host:port'),
       out: flag.file('the folder to create; nothing is overwritten', 'dir'),
       name: flag.text('the name of the cluster (default: that of the folder)', 'name'),
       ...NODE_FLAGS,
@@ -113,7 +113,7 @@ export const PROGRAM_COMMANDS = [
   }),
   program('sync', {
     cluster: 'folder',
-    params: [param('[node]', 'a node of the right cluster, if two answer: n2, or n2=host2:7000')],
+    params: [param('[node]', 'the node to trust if two clusters answer: n2, or n2=host2:7000')],
     group: 'clusters',
     summary: "Update a folder created by init from the running cluster, and copy its tokens to each node's folder.",
     examples: ['sync --cluster ./prod', 'sync n2 --cluster ./prod'],
@@ -148,10 +148,7 @@ export const PROGRAM_COMMANDS = [
   program('attach', {
     cluster: 'any',
     params: [
-      param(
-        '[targets...]',
-        'the name of a cluster here, or urls of its nodes: ws:// of this store, https:// or host:port of etcd',
-      ),
+      param('[targets...]', 'the name of a local cluster, or node URLs: ws:// for this store, https:// or host:port for etcd'),
     ],
     group: 'clusters',
     summary: 'Open the console on a running cluster, read-only at first. The nodes keep running when it closes.',
@@ -301,8 +298,8 @@ export const PROGRAM_COMMANDS = [
     group: 'backup and recovery',
     summary: 'Save all keys with their versions at one revision, while writes continue.',
     flags: {
-      verify: flag.switch('check a backup to the last byte, without a cluster'),
-      rev: revisionFlag('the keys at an older revision that the nodes still keep; 0 is the newest'),
+      verify: flag.switch('check every byte of a backup; needs no cluster'),
+      rev: revisionFlag('back up an older revision that is still in the history; 0 is the newest'),
       from: flag.text("save this node's own data, without a quorum; the backup is marked as possibly stale", 'node'),
     },
     examples: [
@@ -330,7 +327,7 @@ export const PROGRAM_COMMANDS = [
     group: 'backup and recovery',
     summary: 'Create a cluster from a backup, on this machine or as one folder per machine.',
     flags: {
-      node: flag.list('a node on another machine, as init takes it; one for each machine', 'name=host:port'),
+      node: flag.list('the name and address of a node, as for init; repeat it for each machine', 'name=host:port'),
       out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),
       ...NODE_FLAGS,
       quota: flag.size('memory for the data, like 512MiB (default: the quota in the backup)'),

@@ -226,7 +226,7 @@ async function addMember(
 }
 
 function peerUrl({ caller }: MaintenanceContext, address: { readonly host: string; readonly port: number } | null): string {
-  if (address === null) throw new ClusterError('Where do the others reach it? Give its peer address: member add NAME=HOST:2380');
+  if (address === null) throw new ClusterError('The new member needs a peer address: member add NAME=HOST:2380');
   const isSecure = caller.members.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
   return `${isSecure ? 'https' : 'http'}://${formatHostAndPort(address)}`;
 }

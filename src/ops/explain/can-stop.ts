@@ -38,7 +38,7 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
     const why = isCut ? `${list(remaining)} do not all reach each other` : `${left} could take writes`;
     return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: ${why}, and ${needed}.` };
   }
-  const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and then ${formatTolerated(countTolerated(after))}`;
+  const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and the cluster then ${formatTolerated(countTolerated(after))}`;
   const election = ids.includes(leader) ? ` ${leader} leads, so writes pause for an election.` : '';
   return { ...verdict, canStop: true, text: `${list(ids)} can stop: ${stay}.${election}` };
 }

@@ -150,7 +150,7 @@ function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionCons
 
 function predictRot({ nodes, force }: ClusterAction & { type: 'rot' }): ActionConsequence {
   const damage = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} killed and bits of the log are flipped`;
-  if (force) return { level: 2, text: `${damage}, even on a majority: acknowledged writes may be lost forever` };
+  if (force) return { level: 2, text: `${damage}, even on a majority: acknowledged writes may be lost permanently` };
   return { level: 1, text: `${damage}; after the restart a leader restores the entries, if a majority is undamaged` };
 }
 

@@ -33,7 +33,7 @@ export function predictEtcdDatabaseAction(status: ClusterStatus, action: Databas
 function predictCompact({ nodes }: ClusterStatus, revision: number | null): DatabaseConsequence {
   const newest = Math.max(0, ...nodes.map(({ status }) => status?.revision ?? 0));
   const below = revision === null ? `${newest} (the newest)` : String(revision);
-  const harm = 'cannot be read any longer, and watches that still need them are cancelled';
+  const harm = 'can no longer be read, and watches that still need them are cancelled';
   return { level: 1, text: `revisions before ${below} ${harm}; all keys stay as they are`, harm };
 }
 

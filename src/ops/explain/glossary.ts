@@ -72,17 +72,17 @@ export const GLOSSARY: readonly Term[] = [
   ],
   [
     'pre-vote|pre-candidate|disruptive servers',
-    'Before a node raises its term, it asks whether a majority would vote for it. Nodes that hear a leader refuse, so a node that was cut off cannot depose the leader when it returns (dissertation §9.6).',
+    'Before a node raises its term, it asks whether a majority would vote for it. Nodes that hear a leader refuse, so a node that was cut off cannot depose the leader when it returns (Raft dissertation §9.6).',
     'scenario pre-vote',
   ],
   [
     'check quorum|step down',
-    'A leader that has not heard a majority for an election timeout steps down. Its clients then look for another leader instead of waiting (dissertation §6.2).',
+    'A leader that has not heard a majority for an election timeout steps down. Its clients then look for another leader instead of waiting (Raft dissertation §6.2).',
     'scenario isolated-leader',
   ],
   [
     'leadership transfer|leader transfer|timeout now|transfer',
-    'The leader stops accepting writes, brings a follower up to date and tells it to start an election at once (TimeoutNow). The cluster changes its leader without waiting for an election timeout (dissertation §3.10).',
+    'The leader stops accepting writes, brings a follower up to date and tells it to start an election at once (TimeoutNow). The cluster changes its leader without waiting for an election timeout (Raft dissertation §3.10).',
     'scenario transfer',
   ],
   [

@@ -21,6 +21,7 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
   const name = action.node ?? 'the new node';
   switch (action.type) {
     case 'add-member':
+      if (status.nodes.some(({ id }) => id === name)) return harmless(`${name} is already a member`);
       if (action.staysLearner) return harmless(`${name} joins as a permanent learner, without a vote`);
       if (!doesClusterReportLogEntries(status))
         return harmless(`${name} joins without a vote, until member promote gives it one`);
@@ -44,7 +45,8 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
     }
     case 'update-member': {
       const position = action.address === null ? 'another port' : `${action.address.host}:${action.address.port}`;
-      if (status.nodes.length === 1) return harmless(`${name} is the only node: clients must be told of ${position}`);
+      if (status.nodes.length === 1)
+        return harmless(`${name} is the only node, so clients must be reconfigured to use ${position}`);
       return harmless(`the other nodes will look for ${name} at ${position}`);
     }
   }
@@ -71,5 +73,5 @@ function countVoters(status: ClusterStatus, voters: readonly NodeId[]): string {
   const after = { ...now, all: [...now.all, NEW_NODE], running: new Set([...now.running, NEW_NODE]), voters, quorums: [voters] };
   const [had, has] = [Math.max(0, countTolerated(now)), Math.max(0, countTolerated(after))];
   const count = `${formatCountWithNoun(voters.length, 'voter')}, quorum ${majority(voters.length)}`;
-  return `${count}: ${formatTolerated(has)} (${had === has ? 'unchanged' : `now ${had}`})`;
+  return `${count}: ${formatTolerated(has)} (${had === has ? 'unchanged' : `currently ${had}`})`;
 }

@@ -16,8 +16,9 @@ import {
 /** Why a node refused its vote, as the rest of a sentence that begins with `it` or `each`. */
 export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, string>> = {
   'older-term': 'had seen a newer term, so the request was out of date (Raft §5.1)',
-  'leader-is-alive': 'was hearing a leader, and one bad link must not replace a working leader (dissertation §9.6)',
-  'lease-may-hold': 'knew of a leader whose lease might still depend on its vote (dissertation §6.4.1)',
+  'leader-is-alive':
+    'still got heartbeats from the leader, and one bad link must not replace a working leader (Raft dissertation §9.6)',
+  'lease-may-hold': 'knew of a leader whose lease might still depend on its vote (Raft dissertation §6.4.1)',
   'already-voted': 'had already voted in this term (Raft §5.2)',
   repairing: 'had lost log entries, and has no vote until they are restored (docs/decisions/0005-repair.md)',
   'log-behind': 'had a newer log than the candidate, which as leader could lose committed entries (Raft §5.4.1)',

@@ -3,7 +3,7 @@ import type { ClusterEvent } from '../cluster/driver.ts';
 import { type ExplanationContext, formatTimeBetween, isRaftEventOfType } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
 import { explainElectionWin, VOTE_REFUSAL_EXPLANATIONS } from './why-election.ts';
-import { explainBlockedLink } from './why-silent.ts';
+import { explainBlockedLink, explainUnheardLeader } from './why-silent.ts';
 
 /** Maximum time in milliseconds between a fault and a later event that is explained as its effect. */
 const NEAR_MS = 5_000;
@@ -18,7 +18,7 @@ export function explainClusterEventCause(fullContext: ExplanationContext, event:
   if (isRaftEventOfType(event, 'election')) {
     const leader = findLeaderNode(context.status);
     const blocked = leader === null || leader.id === event.node ? null : explainBlockedLink(context, leader.id, event.node);
-    return blocked === null ? faultBefore(context, event) : [`It gets no messages from ${leader?.id}: ${blocked.text}.`];
+    return blocked === null ? faultBefore(context, event) : [explainUnheardLeader(`${leader?.id}`, blocked).text];
   }
   if (isRaftEventOfType(event, 'truncated'))
     return [

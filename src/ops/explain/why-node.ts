@@ -16,7 +16,7 @@ import {
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from './log-cells.ts';
 import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
 import { explainLeadership } from './why-leader.ts';
-import { type Cause, explainBlockedLink, explainReplicationLag, explainStoppedNode } from './why-silent.ts';
+import { type Cause, explainBlockedLink, explainReplicationLag, explainStoppedNode, explainUnheardLeader } from './why-silent.ts';
 
 type Line = string | Cause;
 
@@ -45,7 +45,7 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
 
 function repairLines({ id }: ObservedNode, { repairing, waitsFor }: MemberStatus): readonly string[] {
   if (!repairing) return [];
-  if (waitsFor !== undefined) return [`${waitsFor}.`, 'Until then it neither votes nor takes entries.'];
+  if (waitsFor !== undefined) return [`${waitsFor}.`, 'Until then it neither votes nor accepts entries.'];
   return [
     `${id} is repairing its log, which lost entries: it has no vote and cannot become leader until a leader has restored them.`,
   ];
@@ -101,7 +101,7 @@ function whyCampaigning(context: ExplanationContext, node: ObservedNode, status:
     pre
       ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(election?.raft.reason, node.id)}.`
       : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(election?.raft.reason, node.id)}.`,
-    ...(blocked === null ? [] : [because(`It gets no messages from ${leader?.id}, the leader of term ${cluster.term}`, blocked)]),
+    ...(blocked === null ? [] : [explainUnheardLeader(`${leader?.id}, the leader of term ${cluster.term},`, blocked)]),
     `It has ${granted} of the ${quorum} ${pre ? 'pre-votes' : 'votes'} that it needs.`,
     ...(down.length === 0 ? [] : [`${joinWithConjunction(down)} ${down.length === 1 ? 'is' : 'are'} down.`]),
     ...explainVoteRefusals(findVoteRepliesToCandidate(context, node.id)),

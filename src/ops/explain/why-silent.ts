@@ -50,6 +50,15 @@ export function explainBlockedLink(context: ExplanationContext, from: NodeId, to
   return observeConnectivity(context.status).cuts.has(`${from}>${to}`) ? { text: `nothing from ${from} reaches ${to}` } : null;
 }
 
+/** Turns the cause from `explainBlockedLink` into a sentence about a node that does not hear its leader. */
+export function explainUnheardLeader(leader: string, cause: Cause): Cause {
+  const text =
+    cause.faults === undefined
+      ? `It gets no messages from ${leader} because ${cause.text}.`
+      : `All messages from ${leader} are dropped by ${formatFaultList(cause.faults)}.`;
+  return { ...cause, text };
+}
+
 /** Explains why `node` does not have the newest entries of `leader`. Returns a clause that may call the node `it`. */
 export function explainReplicationLag(context: ExplanationContext, leader: ObservedNode, node: ObservedNode): Cause {
   const stopped = explainStoppedNode(context, node);

@@ -17,7 +17,7 @@ export async function runConnectionDiagnosis({ globals, io }: CliCommandInvocati
   if (urls.some(isEtcdUrl)) return report({ globals, io }, urls, await etcdDiagnosis(io.env, target));
   if (urls.length === 0 || tokenFile === null) {
     const next = 'attach wss://HOST:PORT --token-file FILE --ca FILE --diagnose';
-    throw new UsageError('--diagnose needs the url of a node and a token', { next });
+    throw new UsageError('--diagnose needs the URL of a node and a token', { next });
   }
   const token = parseFirstAccessToken((await readPrivateFile(tokenFile, MAX_TOKEN_FILE_BYTES)) ?? '');
   const ca = caFile === null ? null : editedText(await readFile(caFile));

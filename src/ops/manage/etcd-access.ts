@@ -39,7 +39,8 @@ export async function runCertificate({
   const out = resolve(flags.out ?? name);
   const files = { caFile: join(out, 'ca.crt'), certFile: join(out, `${name}.crt`), keyFile: join(out, `${name}.key`) };
   const taken = Object.values(files).find((file) => existsSync(file));
-  if (taken !== undefined) throw new ClusterError(`${taken} exists, and nothing is overwritten. Name another folder with --out.`);
+  if (taken !== undefined)
+    throw new ClusterError(`${taken} already exists and will not be overwritten. Name another folder with --out.`);
   const { ca, certificate, key } = await issueEtcdCertificate(authorityDir, name, flags.admin);
   await mkdir(out, { recursive: true, mode: 0o700 });
   await createPrivateFile(files.caFile, ca);

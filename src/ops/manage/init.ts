@@ -29,7 +29,7 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
   });
   if (machines.length % 2 === 0 && !globals.quiet) {
     const fewer = machines.length - 1;
-    io.err.write(`${machines.length} nodes survive no more failures than ${fewer}: an odd number is better\n`);
+    io.err.write(`${machines.length} nodes tolerate only as many failures as ${fewer}: an odd number is better\n`);
   }
   await printLinesOrJson(io, globals, describeMachineFolders(created, machines), created);
   return 0;
@@ -43,6 +43,6 @@ export function describeMachineFolders(created: MachineFolders, machines: readon
     'Copy each to its machine, and start the node there:',
     ...machines.map(({ id, host }) => `  scp -r ${shown}/${id} ${host.includes(':') ? `[${host}]` : host}:`),
     ...machines.map(({ id, host }) => `  ${host}: raftkv-tui node --config ${id}/node.json`),
-    `Keep the rest of ${shown} here: ca.key signs the certificates of further nodes.`,
+    `Keep the rest of ${shown} here: ca.key signs the certificates of new nodes.`,
   ];
 }

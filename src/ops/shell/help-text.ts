@@ -15,7 +15,7 @@ export function formatCommandList(specs: readonly CommandSpec[]): readonly strin
   return [
     ...lines,
     'help COMMAND explains a command. Nodes: n2, n1,n3, leader, followers, random, minority, all, !leader.',
-    'A number before a command repeats it, until one fails: 5 put k v. -w table or -w json after a command changes its output.',
+    'A number before a command repeats it until it fails: 5 put k v. -w table or -w json after a command changes its output.',
     'Many commands of redis-cli and etcdctl work too: setnx, exists, keys user:*, get P --prefix, member list.',
   ];
 }

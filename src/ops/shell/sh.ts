@@ -37,7 +37,7 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
 
 function activeFaultsNotice(faults: readonly ActiveFault[], flags: string): string {
   const [only, ...others] = faults;
-  const listed = faults.map(({ id, command }) => `${id} (${command})`).join(', ');
+  const listed = faults.map(({ id, label }) => `${id} (${label})`).join(', ');
   return others.length === 0
     ? `fault ${listed} stays active. To end it: raftkv-tui fault heal ${only?.id}${flags}`
     : `faults ${listed} stay active. To end all: raftkv-tui fault heal${flags}`;

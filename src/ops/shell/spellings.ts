@@ -51,7 +51,7 @@ const NO_SUCH: readonly (readonly [RegExp, string])[] = [
     'a value is text or bytes; give each field or member a key under one prefix, and list them with range --prefix P',
   ],
   [/^select$/, 'there is one set of keys; separate yours by a prefix, or choose another cluster with --cluster NAME'],
-  [/^(auth|user|role)$/, 'access is by token, and every client token opens every key; raftkv-tui takes --token-file FILE'],
+  [/^(auth|user|role)$/, 'access is by token, and every client token can access every key; raftkv-tui takes --token-file FILE'],
   [/^alarm$/, 'doctor lists what is wrong, a full quota included'],
   [/^publish$/, 'put KEY VALUE reaches every watch KEY'],
   [/^shutdown$/, 'raftkv-tui stop stops the nodes and keeps their data'],

@@ -70,7 +70,7 @@ export async function readEtcdCredentials(
   ]);
   if ((cert === null) !== (key === null))
     throw new UsageError(`${cert === null ? '--key' : '--cert'} needs ${cert === null ? '--cert' : '--key'}`, {
-      next: 'a client certificate has both files: --cert FILE --key FILE',
+      next: 'a client certificate needs both files: --cert FILE --key FILE',
     });
   const secret = password ?? (await readPassword(options?.passwordFile ?? null)) ?? env['ETCDCTL_PASSWORD'] ?? null;
   if (user !== null && secret === null)

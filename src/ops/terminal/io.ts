@@ -92,7 +92,7 @@ async function openUnprotected(target: ClusterTarget, options: CliDriverOptions)
   if (target.urls.length > 0) {
     const { UsageError } = await import('../../base/usage-error.ts');
     if (target.tokenFile === null)
-      throw new UsageError('a cluster given by urls needs its token', { next: 'add --token-file FILE' });
+      throw new UsageError('a token is required to connect by URL', { next: 'add --token-file FILE' });
     const caFile = target.caFile === null ? {} : { caFile: target.caFile };
     return connectByUrls(target.urls, target.tokenFile, { watch: options.watch, ...caFile });
   }

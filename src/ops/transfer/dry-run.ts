@@ -87,7 +87,7 @@ export async function dryRun(
   if (start.records > 0)
     io.err.write(`the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`);
   if (complete) return 0;
-  const skip = tally.canSkip ? '; --skip-bad leaves bad records out' : '';
+  const skip = tally.canSkip ? '; --skip-bad skips bad records' : '';
   const why = stoppedBy === null ? 'interrupted' : `the import would stop at ${describeBad(stoppedBy)}${skip}`;
   io.err.write(`raftkv-tui: ${escapeForTerminal(why)}\n`);
   return 1;

@@ -93,7 +93,7 @@ async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
     } catch (error) {
       if (systemErrorCodeOf(error) !== 'ENXIO') throw error;
     }
-    if (signal.aborted) throw new Error('interrupted: nothing has read the pipe');
+    if (signal.aborted) throw new Error('interrupted: no program read from the pipe');
     await pause(READER_POLL_MS, signal);
   }
 }

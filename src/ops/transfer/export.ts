@@ -39,7 +39,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
     });
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
-    const moment = revision === null ? ', each page at a revision of its own' : ` at revision ${revision}`;
+    const moment = revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
     const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
     const notes = notesOf(leased, oversized);
     const json = {
@@ -62,7 +62,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
 }
 
 function notesOf(leased: number, oversized: number): readonly string[] {
-  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; the export has no leases, and after an import such keys stay`;
+  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; an export has no leases, so these keys will not expire after an import`;
   const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
   return [...(leased === 0 ? [] : [leases]), ...(oversized === 0 ? [] : [sizes])];
 }
@@ -71,7 +71,7 @@ function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
   const ending = /\.([a-z]+)$/i.exec(path)?.[1]?.toLowerCase();
   const stem = /^(.*)\.(?:xls[xmb]?|ods|numbers)$/is.exec(path)?.[1];
   if (stem !== undefined && (wanted === null || wanted === 'spreadsheet')) {
-    throw new UsageError(`export writes no .${ending} files`, {
+    throw new UsageError(`export cannot write .${ending} files`, {
       next: `for a spreadsheet: export ${quoteForPosixShell(`${stem}.csv`)} --format spreadsheet`,
     });
   }

@@ -35,7 +35,7 @@ export async function loadImportResumeState(
   if (found.reading === null ? !isPlain : found.reading !== settings) {
     return {
       ...FROM_START,
-      remark: `the import that stopped ${after} read this file in another way: starting from the beginning`,
+      remark: `the import that stopped ${after} read this file with different options: starting from the beginning`,
     };
   }
   if (!(await hasImportedWrites(kv, found))) {

@@ -60,7 +60,8 @@ function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: Import
         ? describeBad(stoppedBy)
         : `${stopped}: interrupted`;
   const resume = canResume ? 'the same command continues from there' : 'a pipe cannot be resumed';
-  const again = failure === null && position.records === 0 ? 'nothing was written' : resume;
-  const skip = failure === null && stoppedBy !== null && canSkip ? '; --skip-bad leaves bad records out' : '';
-  return `raftkv-tui: ${why}; ${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written; ${again}${skip}`;
+  const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written; ${resume}`;
+  const result = failure === null && position.records === 0 && imported === 0 ? 'nothing was written' : written;
+  const skip = failure === null && stoppedBy !== null && canSkip ? '; --skip-bad skips bad records' : '';
+  return `raftkv-tui: ${why}; ${result}${skip}`;
 }

@@ -28,14 +28,16 @@ export class ClientLimit {
   readonly #name: LimitName;
   readonly #size: LimitSize;
   readonly #log: NetworkLogger;
+  readonly #node: string;
   #refused = 0;
   #refusedAt = Number.NEGATIVE_INFINITY;
   used = 0;
 
-  constructor(name: LimitName, size: LimitSize, log: NetworkLogger = () => {}) {
+  constructor(name: LimitName, size: LimitSize, log: NetworkLogger = () => {}, node = 'the node') {
     this.#name = name;
     this.#size = size;
     this.#log = log;
+    this.#node = node;
   }
 
   get limit(): number {
@@ -48,10 +50,10 @@ export class ClientLimit {
 
   /** Records a refusal, and returns the error for the caller. */
   refuse(): RpcError {
-    const detail = `the node has reached ${describeLimit(this.#name, this.#size)}`;
+    const detail = `${this.#node} has reached ${describeLimit(this.#name, this.#size)}`;
     this.#refused += 1;
     this.#refusedAt = performance.now();
-    this.#log('warn', `${detail}: further ones are refused`);
+    this.#log('warn', `${detail}: new ${this.#name} are refused`);
     return new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
   }
 

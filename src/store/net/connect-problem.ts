@@ -6,7 +6,6 @@ import { RpcError } from '../../base/errors.ts';
 
 const MAX_FAILURE_LENGTH = 400;
 const PROBLEMS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nothing listens there',
   ENOTFOUND: 'the host name is unknown',
   EHOSTUNREACH: 'there is no route to that host',
   CERT_HAS_EXPIRED: 'its certificate has expired',
@@ -31,14 +30,15 @@ export function describeConnectError(url: string, error: unknown): string {
   const code = systemErrorCodeOf(error) ?? '';
   const isSecure = url.startsWith('wss:');
   if (UNKNOWN_AUTHORITY.has(code))
-    return `its certificate is from an authority that is not trusted here (${code}); name the authority of the cluster`;
+    return `its certificate is from an authority that is not trusted here (${code}); use the CA certificate of the cluster`;
   if (isSecure && NO_TLS.test(error.message)) return 'it does not speak TLS: write ws:// instead of wss://';
   if (ABRUPT_END.has(code)) {
     const hint = isSecure
       ? 'if it speaks no TLS, write ws:// instead of wss://'
       : 'if it speaks TLS, write wss:// instead of ws://';
-    return `it hung up (${code}): ${hint}`;
+    return `it closed the connection (${code}): ${hint}`;
   }
+  if (code === 'ECONNREFUSED') return `nothing listens at ${URL.parse(url)?.host ?? url} (${code})`;
   const words = Object.hasOwn(PROBLEMS, code) ? PROBLEMS[code] : undefined;
   return words === undefined ? code || error.message : `${words} (${code})`;
 }

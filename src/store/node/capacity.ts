@@ -76,8 +76,8 @@ export function createClientLimits(config: NodeConfig, log: NetworkLogger): Clie
       `maxConnections is ${config.maxConnections}, but ${files} open files (ulimit -n) allow only ${connections.limit}`,
     );
   return {
-    connections: new ConnectionTable(new ClientLimit('connections', connections, log), pendingPlaces, log),
-    watches: new ClientLimit('watches', watches, log),
+    connections: new ConnectionTable(new ClientLimit('connections', connections, log, config.id), pendingPlaces, log),
+    watches: new ClientLimit('watches', watches, log, config.id),
   };
 }
 

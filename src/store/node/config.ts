@@ -52,7 +52,7 @@ export const NodeConfig = z.strictObject({
       noLogin: z
         .boolean()
         .optional()
-        .describe('Whether every program on this machine may do everything. Only on loopback. Default: false.'),
+        .describe('Whether every program on this machine has full access without a login. Only on loopback. Default: false.'),
     })
     .optional()
     .describe("Serves [etcd's API](../etcd/serve.md) on a second port. Default: off."),
@@ -123,9 +123,13 @@ export const NodeConfig = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      'The most connections of clients, on both ports together. Default: [what open files and memory allow](limits.md#connections-and-watches).',
+      'The maximum number of client connections, on both ports together. Default: [what open files and memory allow](limits.md#connections-and-watches).',
     ),
-  maxWatches: z.int().min(1).optional().describe('The most watches, on both ports together. Default: what the memory allows.'),
+  maxWatches: z
+    .int()
+    .min(1)
+    .optional()
+    .describe('The maximum number of watches, on both ports together. Default: what the memory allows.'),
   heartbeatMs: z
     .int()
     .min(LIMITS.minHeartbeatMs)

@@ -40,7 +40,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   process.on('SIGHUP', () => {
     const keep = (error: Error): void => {
       node?.noteReloadFailure(error);
-      log('error', 'cannot read tokens and certificates again: the old ones stay in use', { error: error.message });
+      log('error', 'cannot reload tokens and certificates: the old ones stay in use', { error: error.message });
     };
     // A node that is still reading its store has read the old tokens.
     running.promise.then(async (started) => started.replaceCredentials(await loadNodeConfig(configFile))).catch(keep);

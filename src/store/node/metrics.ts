@@ -34,7 +34,7 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     help: 'Index of the last applied log entry.',
     read: ({ appliedIndex }) => appliedIndex,
   },
-  { name: 'etcd_server_proposals_pending', help: 'Writes that wait in the node.', read: ({ queues }) => queues.proposals },
+  { name: 'etcd_server_proposals_pending', help: 'Writes queued in the node.', read: ({ queues }) => queues.proposals },
   { name: 'etcd_debugging_mvcc_keys_total', help: 'Number of keys.', read: ({ keys }) => keys },
   { name: 'etcd_debugging_mvcc_current_revision', help: 'Revision of the store.', read: ({ revision }) => revision },
   {
@@ -73,14 +73,18 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     read: ({ certificateEndsAt }) => (certificateEndsAt === undefined ? undefined : certificateEndsAt / 1_000),
   },
   { name: 'raftkv_connections', help: 'Connections of clients and admins.', read: ({ connections }) => connections?.used },
-  { name: 'raftkv_connections_limit', help: 'The most connections of clients.', read: ({ connections }) => connections?.limit },
+  {
+    name: 'raftkv_connections_limit',
+    help: 'The maximum number of client connections.',
+    read: ({ connections }) => connections?.limit,
+  },
   {
     name: 'raftkv_connections_refused_total',
     help: 'Connections that were refused at the limit.',
     read: ({ connections }) => connections?.refused,
   },
   { name: 'raftkv_watches', help: 'Number of watches.', read: ({ watches }) => watches?.used },
-  { name: 'raftkv_watches_limit', help: 'The most watches.', read: ({ watches }) => watches?.limit },
+  { name: 'raftkv_watches_limit', help: 'The maximum number of watches.', read: ({ watches }) => watches?.limit },
   {
     name: 'raftkv_watches_refused_total',
     help: 'Watches that were refused at the limit.',
@@ -109,7 +113,7 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     help: '1 while the node is restoring lost log entries from the leader.',
     read: ({ repairing }) => Number(repairing),
   },
-  { name: 'raftkv_reads_pending', help: 'Linearizable reads that wait in the node.', read: ({ queues }) => queues.reads },
+  { name: 'raftkv_reads_pending', help: 'Linearizable reads queued in the node.', read: ({ queues }) => queues.reads },
   {
     name: 'raftkv_event_loop_delay_seconds',
     help: '99th percentile of the event loop delay, over the last 10 to 20 seconds.',

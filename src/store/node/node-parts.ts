@@ -179,6 +179,11 @@ export class NodeParts {
     return this.#server?.port ?? 0;
   }
 
+  /** The limits in force, by the names of their settings. */
+  get limits(): { readonly maxConnections: number; readonly maxWatches: number } {
+    return { maxConnections: this.#limits.connections.limit.limit, maxWatches: this.#limits.watches.limit };
+  }
+
   async open(): Promise<void> {
     const { accessTokens, config, tls } = this.#loaded;
     this.readFaultPlan();

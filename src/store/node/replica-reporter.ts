@@ -57,7 +57,7 @@ export class ReplicaReporter {
       count: (this.snapshotFailure?.count ?? 0) + 1,
     };
     this.#options.metrics.loaded?.countSnapshotFailure();
-    this.#options.log('warn', 'a snapshot failed and will be repeated', { error: message });
+    this.#options.log('warn', 'a snapshot failed and will be retried', { error: message });
   }
 
   onDivergence(divergence: StateDivergence | null): void {

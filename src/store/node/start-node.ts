@@ -92,7 +92,14 @@ async function startParts(loaded: LoadedNodeConfig, hooks: PartsOptions): Promis
     await node.open();
     const { entries, hardState, snapshot, tornBytes } = recovered;
     const from = snapshot?.snapshot.last.index ?? 0;
-    log('info', 'serving', { port: node.port, snapshot: from, entries: entries.length, term: hardState.term, tornBytes });
+    log('info', 'serving', {
+      port: node.port,
+      snapshot: from,
+      entries: entries.length,
+      term: hardState.term,
+      tornBytes,
+      ...node.limits,
+    });
     return node;
   } catch (error) {
     await (node === null ? closeNodeStorage(opened) : node.stop());

@@ -23,7 +23,7 @@ export function describeNodeUnreadiness(status: MemberStatus): string | null {
   if (leader === null) return 'the node knows no leader';
   if (repairing) return 'the node is restoring lost log entries from the leader';
   const backlog = commitIndex - appliedIndex;
-  return backlog > MAX_APPLY_BACKLOG ? `the node has yet to apply ${backlog} committed entries` : null;
+  return backlog > MAX_APPLY_BACKLOG ? `the node has not yet applied ${backlog} committed entries` : null;
 }
 
 export function createNodeHttpStatusPages({ version, status, metrics, openMetrics }: StatusPageOptions): HttpPageHandler {

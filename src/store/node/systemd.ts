@@ -8,6 +8,6 @@ export function notifySystemd(state: 'ready' | 'stopping', log: NodeLogger, env:
   // The flag --stopping exists only since systemd 253.
   const message = state === 'ready' ? '--ready' : 'STOPPING=1';
   execFile('systemd-notify', [message, `--pid=${process.pid}`], { env }, (error) => {
-    if (error !== null) log('warn', `systemd was not told that the node is ${state}`, { state, error: error.message });
+    if (error !== null) log('warn', `cannot notify systemd that the node is ${state}`, { state, error: error.message });
   });
 }

@@ -82,7 +82,7 @@ describe('backup', () => {
 
   it('saves an empty store', async () => {
     await cli(['backup', file], { cluster: changingStore(10, () => {}).cluster });
-    expect((await cli(['backup', '--verify', file])).out).toMatch(/is valid: 0 keys at revision 0 of 2\d\d\d-/);
+    expect((await cli(['backup', '--verify', file])).out).toMatch(/is valid: 0 keys at revision 0 \(taken at 2\d\d\d-/);
   });
 
   it('is refused by name and place when a bit is flipped, when it is cut, and when something follows', async () => {

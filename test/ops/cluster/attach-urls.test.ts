@@ -43,10 +43,11 @@ async function problem(scheme: string, token: string): Promise<string> {
   );
 }
 
-// The bug: each of these was told as "None of these nodes answers", without a reason.
 it('names the reason for each url', async () => {
   expect(await problem('ws', 'wrong')).toBe(
-    'None of these nodes answers: ws://127.0.0.1:PORT/: refused the connection (HTTP 401): it does not accept this token; use the token file of the same cluster',
+    'Cannot connect to any of these nodes: ws://127.0.0.1:PORT/: refused the connection (HTTP 401): it does not accept this token; use the token file of the same cluster',
   );
-  expect(await problem('wss', TOKENS.client)).toMatch(/^None of these nodes answers: wss:.* write ws:\/\/ instead of wss:\/\/$/);
+  expect(await problem('wss', TOKENS.client)).toMatch(
+    /^Cannot connect to any of these nodes: wss:.* write ws:\/\/ instead of wss:\/\/$/,
+  );
 });

@@ -62,7 +62,18 @@ describe('the doctor', () => {
       /gets PROTOCOL_ERROR/,
       /3\.5\.1 or newer/,
     ],
-    ['even-voters', fakeClusterStatus(4), /4 voters survive no more failures than 3/, /member/],
+    ['even-voters', fakeClusterStatus(4), /^4 voters tolerate 1 failure, the same as 3/, /member/],
+    [
+      'even-voters',
+      withNode(
+        fakeClusterStatus(3),
+        'n1',
+        {},
+        { configuration: { voters: fakeIds(2), outgoing: [], learners: [asNodeId('n3')] } },
+      ),
+      /^2 voters tolerate no failure.* n3 is still a learner/,
+      /^start n3 .* member promote n3$/,
+    ],
     ['versions', withNode(fakeClusterStatus(3), 'n2', {}, { version: '9.9.9' }), /n2 9\.9\.9/, /update/],
     [
       'refused',

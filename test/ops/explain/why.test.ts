@@ -141,9 +141,9 @@ describe('why a node', () => {
       'n5',
       [
         '(2nd recorded attempt)',
-        'nothing from n1 reaches n5: isolate n5 (fault 3)',
+        'All messages from n1, the leader of term 8, are dropped by isolate n5 (fault 3).',
         'It has 1 of the 3 pre-votes',
-        'n2 and n3 refused: each was hearing a leader',
+        'n2 and n3 refused: each still got heartbeats from the leader',
         'do not disturb the other nodes',
       ],
     ],
@@ -279,7 +279,7 @@ describe('why a request was refused', () => {
     expect(ask(null, fakeClusterStatus(3), [], { failure: { ...failure, time: FAKE_NOW - 120_000 } })).toContain(
       'n1 leads term 1.',
     );
-    expect(ask('refused', fakeClusterStatus(3))).toContain('No request was refused here');
+    expect(ask('refused', fakeClusterStatus(3))).toContain('No request has been refused');
   });
 });
 

@@ -68,6 +68,6 @@ describe('export of a store that changes', () => {
     const piped = await cli(['export', '-'], { cluster: changing(10, always) });
     expect(piped).toMatchObject({ exit: 1, err: expect.stringContaining('the output is incomplete') });
     const moving = await cli(['export', path, '--any-revision'], { cluster: changing(10, always) });
-    expect(moving).toMatchObject({ exit: 0, out: expect.stringContaining('each page at a revision of its own') });
+    expect(moving).toMatchObject({ exit: 0, out: expect.stringContaining('each page at its own revision') });
   });
 });

@@ -149,9 +149,9 @@ it.each<[string, string, string, object]>([
   ['line 2: a duplicate key: its last value is kept ("A")', '.env', 'A=1\nA=2\n', { A: '2' }],
   ['quotes are part', 'a.properties', 'a="1"', { a: '"1"' }],
   ['is a comment', '.env', 'A=1 #2\n', { A: '1' }],
-  ['left out ("ttl")', 'a.ndjson', '{"key":"a","value":"1","ttl":5}', { a: '1' }],
-  ['left out ("note")', 'a.csv', 'key,note,value\na,x,1\n', { a: '1' }],
-  ['left out ("flags")', 'a.json', '[{"key":"a","flags":4,"value":"MQ=="}]', { a: '1' }],
+  ['are ignored ("ttl")', 'a.ndjson', '{"key":"a","value":"1","ttl":5}', { a: '1' }],
+  ['are ignored ("note")', 'a.csv', 'key,note,value\na,x,1\n', { a: '1' }],
+  ['are ignored ("flags")', 'a.json', '[{"key":"a","flags":4,"value":"MQ=="}]', { a: '1' }],
   ['partial', 'a.json', `{"kvs":[${ETCD}],"more":true}`, { a: 'hello' }],
   ['partial', 'a.json', '{"count":3,"header":{"cluster_id":1}}', {}],
   ['holds no records', 'a.csv', 'key,value\n', {}],
@@ -261,4 +261,10 @@ it.each(['key', 'Name'])('imports its own TSV export whose first record is %s, v
   cluster = fakeCluster();
   expect(await run('own.tsv', null)).toMatchObject({ exit: 0 });
   expect(stored()).toEqual(records);
+});
+
+it('shows the key whole, and only the encodings that give readable text', async () => {
+  const { err } = await run('a.csv', Buffer.from('key,value\nkey2,Gr\xfc\xdfe\n', 'latin1'));
+  expect(err).toMatch(/\(windows-1252 reads "?key2,Grüße"?\)/);
+  expect(err).not.toContain('records were written');
 });

@@ -109,7 +109,7 @@ describe('CSV', () => {
     const run = await imported('c.csv', text, options);
     expect(run.exit).toBe(1);
     expect(lastLine(run)).toContain(cause);
-    expect(lastLine(run)).toMatch(/; \d+ records? (?:was|were) written;/);
+    expect(lastLine(run)).toMatch(/; (?:nothing was written|[1-9]\d* records? (?:was|were) written;)/);
   });
 
   it('takes a first row that names no columns for data', async () => {

@@ -51,7 +51,7 @@ describe('a connection that fails says why', () => {
   it('where nothing listens', async () => {
     const port = await serve(null);
     await servers.splice(0)[0]?.close();
-    expect(await problemOf({ url: `ws://127.0.0.1:${port}/` })).toMatch(/nothing listens there/);
+    expect(await problemOf({ url: `ws://127.0.0.1:${port}/` })).toMatch(/nothing listens at 127\.0\.0\.1:\d+/);
   });
 
   it('for a wrong token, and takes one with a newline behind it', async () => {

@@ -31,7 +31,7 @@ describe('the table of connections', () => {
     expect([admitted('client'), admitted('admin'), admitted('peer')]).toEqual([2, 32, 40]);
     expect(table.limit.status()).toEqual({ used: 34, limit: 2, source: 'setting', refused: 46, hasRefusedLately: true });
     expect(lines[0]).toBe(
-      'the node has reached its limit of 2 connections (maxConnections in node.json): further ones are refused',
+      'the node has reached its limit of 2 connections (maxConnections in node.json): new connections are refused',
     );
   });
 

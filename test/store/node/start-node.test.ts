@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import parsePrometheusText from 'parse-prometheus-text-format';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterClient } from '../../../src/client/client.ts';
 import { dialNode, withAdminFallback } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
@@ -92,12 +92,19 @@ describe('a node at a limit of node.json', () => {
     expect(metrics).toMatch(/^raftkv_connections_refused_total [1-9]/m);
   });
 
+  it('logs its limits when it starts to serve', async () => {
+    using write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    await start(await configFile(false, { maxConnections: 5, maxWatches: 7 }));
+    const line = write.mock.calls.map(([text]) => String(text)).find((text) => text.includes('"serving"'));
+    expect(line).toContain('"maxConnections":5,"maxWatches":7');
+  });
+
   it('refuses a further watch at once', async () => {
     const node = await start(await configFile(false, { maxWatches: 2 }));
     const socket = await dial(node);
     for (const key of ['a', 'b']) await socket.request('kv.watch', { key });
     const next = clientOf(node).watch({ key: 'c' })[Symbol.asyncIterator]().next();
-    await expect(next).rejects.toMatchObject(refusal('its limit of 2 watches (maxWatches in node.json)'));
+    await expect(next).rejects.toMatchObject(refusal('n1 has reached its limit of 2 watches (maxWatches in node.json)'));
     expect(await socket.request('node.status', {})).toMatchObject({ watches: { used: 2, refused: 1 } });
   });
 });

@@ -1,7 +1,6 @@
 /** The command line: every command of the shell, from every view. */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { suggestFromHistory } from '../../../ops/shell/completion.ts';
 import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import { openCommandLine, promptText } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
@@ -12,6 +11,7 @@ import {
   type PromptField,
   requestPreview,
   submitLine,
+  suggestionFor,
   typeKey,
   updatePrompt,
 } from '../../actions/prompt.ts';
@@ -50,17 +50,14 @@ export const commandLine: Overlay<CommandLine> = {
   ],
   opens: {
     command: (state, { text }) =>
-      requestPreview(withPrompt(state, { ...EMPTY_PROMPT, line: replaceEditorText(EMPTY_PROMPT.line, text) }), text),
+      requestPreview(
+        withPrompt(state, { ...EMPTY_PROMPT, line: replaceEditorText(EMPTY_PROMPT.line, text), isPrefilled: true }),
+        text,
+      ),
   },
   render: (_, { prompt }, { width, height }, glyphs) => renderCandidates(prompt, width, Math.min(8, height), glyphs),
-  statusLine: (state, { prompt: { line } }, width, glyphs) =>
-    renderPromptLine(
-      `:${escapeForTerminal(promptText(state))}`,
-      line,
-      width,
-      glyphs,
-      suggestFromHistory(line.text, state.history),
-    ),
+  statusLine: (state, { prompt }, width, glyphs) =>
+    renderPromptLine(`:${escapeForTerminal(promptText(state))}`, prompt.line, width, glyphs, suggestionFor(prompt, state)),
   footer: ({ prompt }) => prompt.preview,
   hints: () => [['Enter', 'run'], ['Tab', 'complete'], ...HISTORY_HINTS, ['Esc', 'close']],
   onKey: (state, own, key) => {

@@ -103,7 +103,7 @@ const OWN_KEYS: readonly Binding[] = [
     action: 'leases',
     keys: ['L'],
     hint: 'leases',
-    summary: 'Show the leases with the time left, and the locks with their owners and those that wait.',
+    summary: 'Show the leases with the time left, and the locks with their holders and waiters.',
     run: (state) => ({ ...state, view: 'leases' }),
   },
 ];

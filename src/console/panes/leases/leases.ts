@@ -75,7 +75,7 @@ export const leasesView: View = {
 function renderLeasesView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const { overview, problem } = leaseData.get(state);
   const title = panelTitle('LEASES', width, glyphs);
-  if (state.moment !== null) return [title, textRow(' Leases of the past are not recorded.', 'dim')];
+  if (state.moment !== null) return [title, textRow(' Past leases are not recorded.', 'dim')];
   if (problem !== null) return [title, textRow(` ${problem}`, 'bad'), textRow(' Trying again every second.', 'dim')];
   if (overview === null) return [title, textRow(' Loading the leases', 'dim')];
   const names = (overview.names ?? []).filter(({ name, claims }) =>

@@ -57,9 +57,9 @@ function pageRows(shown: LessonPage, typed: string, width: number, glyphs: Glyph
     paragraph(words.replace(/(?<=Press |按 )r(?= )/, labelOf('r')), width + 2, style, glyphs);
   return [
     ...verdictRows(shown, prose, glyphs),
+    ...(because === null ? [] : prose(because, 'dim')),
     ...(remember === null ? [] : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, 'bold')),
     ...prose(text, 'plain'),
-    ...(because === null ? [] : prose(because, 'dim')),
     ...choiceRows(shown, width, glyphs, labelOf),
     ...(shown.kind === 'guess' ? [guessRow(shown, typed)] : []),
     ...figureRows(shown, width),

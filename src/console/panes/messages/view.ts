@@ -64,7 +64,7 @@ function explain(state: State, line: TraceLine | undefined): string {
   if (debug === null || hasMessageFocus(state)) return explainLine(state, line);
   if (debug.step > 0 || debug.isRunning) return explainLine(state, line);
   if (debug.lastStep > 0 && debug.goal === null)
-    return `Paused. ${keyFor(keymap, 'freeze')} plays the run, and ${keyFor(keymap, 'next-change')} goes to its next change. An action of yours replaces the rest of it.`;
+    return `Paused. ${keyFor(keymap, 'freeze')} plays the run, and ${keyFor(keymap, 'next-change')} goes to its next change. If you act, the rest of the run is replaced.`;
   const blocks = 'Each block is a log entry: T1 is its term, and a leader begins its term with an empty one.';
   return `Paused. ${debug.goal === null ? 'For guided exercises: raftkv-tui learn.' : 'Choose a node and act on it.'} ${blocks}`;
 }

@@ -19,7 +19,10 @@ const LOCK_ALONE: LessonPart = {
     {
       type: 'do',
       scene: 'keys',
-      text: bilingual('ann takes the lock, with a lease of one second.', 'ann 取得锁，租约一秒。'),
+      text: bilingual(
+        'ann takes the lock, with a lease of one second. Then she is paused, say by a long garbage collection, so she cannot renew the lease.',
+        'ann 取得锁，租约一秒。随后她的程序暂停了，比如在做垃圾回收，没法续约。',
+      ),
       statements: ['put lesson:file draft', 'put lesson:lock ann --ttl 1s'],
     },
     {
@@ -27,8 +30,8 @@ const LOCK_ALONE: LessonPart = {
       id: 'paused',
       scene: 'keys',
       text: bilingual(
-        'Now ann is paused, say by a long garbage collection, and her lease expires. bob takes the lock and writes the file. Then ann wakes up and finishes her write. What does the file contain?',
-        '这时 ann 的程序暂停了，比如在做垃圾回收，没法续约。bob 取得锁并写了文件。然后 ann 从停下的地方继续，也写了文件。文件里是什么？',
+        'While ann is paused, her lease expires. bob takes the lock and writes the file. Then ann wakes up and finishes her write. What does the file contain?',
+        'ann 暂停期间，她的租约到期。bob 取得锁并写了文件。然后 ann 从停下的地方继续，也写了文件。文件里是什么？',
       ),
       choices: [
         {
@@ -43,7 +46,7 @@ const LOCK_ALONE: LessonPart = {
           id: 'bob',
           text: bilingual('What bob wrote, because ann has lost the lock', 'bob 写的内容：ann 已经失去锁'),
           because: bilingual(
-            'She has lost it, but she does not know that, and a plain write does not check the lock.',
+            'ann does not know that she has lost the lock, and a plain write does not check the lock.',
             '她确实失去了锁，但她自己不知道，文件也不知道。普通的写入并不说明它依靠哪一把锁。',
           ),
         },
@@ -53,8 +56,8 @@ const LOCK_ALONE: LessonPart = {
       type: 'do',
       scene: 'keys',
       text: bilingual(
-        'The lease expires, bob writes, and then the late write of ann arrives.',
-        'ann 的租约到期，bob 写入，ann 迟到的写入随后到达。',
+        "Once the lease has expired, bob writes, and then ann's late write arrives.",
+        'ann 的租约到期后，bob 写入，ann 迟到的写入随后到达。',
       ),
       statements: [
         'wait until lesson:lock is absent on all',
@@ -71,14 +74,12 @@ const LOCK_ALONE: LessonPart = {
       text: bilingual('The file', '文件里的内容'),
       outcome: (facts) => {
         const answer = facts.answer(READ_FILE);
-        const waitedMs = facts.tookMs('wait until lesson:lock');
-        if (answer === null || waitedMs === null) return null;
-        const seconds = (waitedMs / 1_000).toFixed(1);
+        if (answer === null) return null;
         return {
           choice: answer === '"ann"' ? 'ann' : answer === '"bob"' ? 'bob' : null,
           text: bilingual(
-            `The file contains ${answer}. The lock expired after ${seconds} s, and bob was its only holder, yet his write was overwritten. Checking the lock before writing would not help ann, because the pause can come right after the check.`,
-            `文件里是 ${answer}。锁的键在 ${seconds} 秒后消失，之后只有 bob 持有锁，他的写入却丢了：ann 不知道自己的时间已经用完。写入之前先检查也没有用，因为暂停可能恰好发生在检查之后。`,
+            `The file contains ${answer}. The lease had expired and bob was the only holder of the lock, yet his write was overwritten. Checking the lock before writing would not help ann, because the pause can come right after the check.`,
+            `文件里是 ${answer}。ann 的租约已经到期，之后只有 bob 持有锁，他的写入却丢了：ann 不知道自己的时间已经用完。写入之前先检查也没有用，因为暂停可能恰好发生在检查之后。`,
           ),
         };
       },

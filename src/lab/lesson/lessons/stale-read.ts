@@ -73,7 +73,7 @@ const CUT_OFF: LessonPart = {
     {
       type: 'observe',
       scene: 'overview',
-      text: bilingual('Waiting for the answer of n1.', '等待 n1 上的读取结束。'),
+      text: bilingual('Waiting for n1 to answer.', '等待 n1 上的读取结束。'),
       until: [],
       statements: ['finish read'],
     },

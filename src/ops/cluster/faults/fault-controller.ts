@@ -30,6 +30,7 @@ import {
   removeFaultsFromLedger,
   removeNodesFromLedger,
   restorePreviousLinkFault,
+  toActiveFault,
 } from './ledger.ts';
 
 type RuleAction = Exclude<LastingFaultAction, ProcessFaultAction | PowerLossFaultAction>;
@@ -141,8 +142,8 @@ export class FaultController {
     if (former === null) return null;
     await this.#host.write(former.ledger);
     const unreached = await this.#push(former.ledger);
-    const text = `undid ${newest.command}: back to ${former.ledger.faults.at(-1)?.command}`;
-    return { text: unreached === '' ? text : `${text} (${unreached})`, fault: former.id };
+    const faults = [newest, ...former.ledger.faults.slice(-1)];
+    return { ...describeFaults(faults, unreached, ([from, to]) => `undid ${from}: back to ${to}`), fault: former.id };
   }
 
   endOwner(owner: string): Promise<ClusterActionResult> {
@@ -260,8 +261,7 @@ export class FaultController {
     const down = [...states].flatMap(([node, state]) => (state === 'down' ? [node] : []));
     if (down.length > 0) await this.#host.assertCanStart?.();
     await Promise.all(down.map((node) => this.#host.control(node, 'start')));
-    const text = `healed ${over.map((fault) => fault.command).join(', ')}`;
-    return { text: unreached === '' ? text : `${text} (${unreached})`, fault: null };
+    return { ...describeFaults(over, unreached, (names) => `healed ${names.join(', ')}`), fault: null };
   }
 
   /** Sends the fault plan to all running nodes. Returns a description of the nodes that did not receive it; empty if all did. */
@@ -290,6 +290,18 @@ export class FaultController {
     const found = await Promise.all(nodes.map((node) => this.#host.state(node)));
     return new Map(nodes.map((node, index) => [node, found[index] ?? 'down']));
   }
+}
+
+/** `--json` and recordings name a fault by its stored command, and people see its label. */
+function describeFaults(
+  faults: readonly LedgerEntry[],
+  unreached: string,
+  sentence: (names: readonly string[]) => string,
+): Pick<ClusterActionResult, 'text' | 'label'> {
+  const remark = unreached === '' ? '' : ` (${unreached})`;
+  const text = sentence(faults.map(({ command }) => command)) + remark;
+  const label = sentence(faults.map((fault) => toActiveFault(fault).label)) + remark;
+  return label === text ? { text } : { text, label };
 }
 
 function refuseMajority(rotten: readonly NodeId[], count: number, force: boolean): void {

@@ -159,7 +159,7 @@ async function refuseUsedFolder(dir: string): Promise<void> {
   try {
     const [first] = await readdir(dir);
     if (first === undefined) return;
-    throw new ClusterError(`${dir} is not empty, and nothing is overwritten. Name a new folder with --out.`);
+    throw new ClusterError(`${dir} is not empty and will not be overwritten. Name a new folder with --out.`);
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOTDIR') throw new ClusterError(`${dir} is a file. Name a new folder with --out.`);
     if (systemErrorCodeOf(error) !== 'ENOENT') throw error;

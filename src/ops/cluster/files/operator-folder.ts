@@ -59,6 +59,6 @@ export const encodeSettingsRecord = (record: SettingsRecord): string => `${JSON.
 
 export async function readOperatorFile(path: string): Promise<string> {
   const text = await readPrivateFile(path, FILE_BYTES);
-  if (text === null) throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init has written.`);
+  if (text === null) throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init created.`);
   return text;
 }

@@ -43,9 +43,7 @@ export async function createPrivateDir(path: string): Promise<void> {
 export async function assertPrivateDir(path: string): Promise<void> {
   const found = await lstat(path);
   if (found.isSymbolicLink()) {
-    throw new ClusterError(
-      `${path} is a symbolic link, not a folder of its own. Move the folder back, or link its home: --home DIR`,
-    );
+    throw new ClusterError(`${path} is a symbolic link, not a folder. Move the folder back, or link its home: --home DIR`);
   }
   if (!found.isDirectory()) throw new ClusterError(`${path} is not a folder.`);
   refuseForeignOwner(path, found.uid);

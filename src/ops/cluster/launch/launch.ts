@@ -181,7 +181,7 @@ function assertProcessesVisible(processes: readonly MemberWithProcess[]): void {
   const unseen = processes.filter(({ state, pid }) => state !== 'down' && pid === null).map(({ id }) => id);
   if (unseen.length === 0) return;
   throw new ClusterError(
-    `The data of ${unseen.join(', ')} is in use by a process that cannot be seen from here: it is paused, or in another container. Stop it there first.`,
+    `The data of ${unseen.join(', ')} is in use by a process that cannot be seen from here: it is paused or in another container. Stop it there first.`,
   );
 }
 
@@ -197,7 +197,7 @@ function withEtcdApi(
   if (known !== undefined && known.port === port && known.noLogin === noLogin) return config;
   if (!isStopped)
     throw new ClusterError(
-      `'${config.name}' runs with other settings for etcd's API. First: ${cliCommandForCluster(dir, 'stop')}`,
+      `'${config.name}' is running with different settings for etcd's API. Stop it first: ${cliCommandForCluster(dir, 'stop')}`,
     );
   beforeChange?.();
   return { ...config, options: { ...config.options, etcdApi: { port, noLogin } } };

@@ -134,7 +134,7 @@ async function removeLocalMember(control: LocalChangeOptions, action: Change<'re
     admin.replaceMembers(next.nodes);
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
     await rename(clusterFilePaths.node(dir, node), movedTo);
-    return { text: `${node} is not a member and has stopped; its data is kept in ${movedTo} until you delete it`, fault: null };
+    return { text: `removed ${node} and stopped it; its data is kept in ${movedTo} until you delete it`, fault: null };
   });
 }
 

@@ -52,7 +52,8 @@ async function execute(control: RemoteChangeOptions, action: MembershipChangeAct
 
 async function add(control: RemoteChangeOptions, action: Change<'add-member'>): Promise<string | readonly string[]> {
   const { address, force, node: id, staysLearner } = action;
-  if (id === null || address === null) throw new ClusterError('Name the node and where it will run: member add n4=host4:7000');
+  if (id === null || address === null)
+    throw new ClusterError('Give the name and address of the new node: member add n4=host4:7000');
   const url = urlOf(control, address);
   const { members, notes } = await change(control, id, (present) => {
     assertFree(present, id, url);
@@ -82,7 +83,7 @@ async function remove(control: RemoteChangeOptions, { node: id, force }: Change<
     if (listed.some((member) => member.id === id)) return { members, send: null };
     throw new UsageError(`${id} is not a member`, { next: `the members are ${members.map((member) => member.id).join(', ')}` });
   });
-  return `${id} is not a member: stop it on its machine, and delete its data there when you like`;
+  return `removed ${id}. Stop it if it still runs; its data can then be deleted.`;
 }
 
 async function move(control: RemoteChangeOptions, action: Change<'update-member'>): Promise<string> {
@@ -100,7 +101,7 @@ async function move(control: RemoteChangeOptions, action: Change<'update-member'
       ? 'set listen and its entry under members in its node.json'
       : `copy the files of ${resolve(control.operatorDir, id)} into it, except for data`;
   if (former === url && moved.length === 1) return `${id} stays at ${url}`;
-  const steps = `${id} moves to ${url}. Unless it runs there already: stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
+  const steps = `${id} moves to ${url}. If it is not running there yet, stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
   if (moved.length > 1) return steps;
   if (control.operatorDir === null) return steps;
   const back = `raftkv-tui sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))} --cluster ${control.operatorDir}`;

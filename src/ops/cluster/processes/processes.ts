@@ -154,7 +154,7 @@ async function signalNode(dir: string, id: string, signal: NodeJS.Signals): Prom
   if (state === 'down') return null;
   if (pid === null) {
     throw new ClusterError(
-      `${id} runs, but its process cannot be seen from here: it is paused, or in another container. Stop it there first.`,
+      `${id} runs, but its process cannot be seen from here: it is paused or in another container. Stop it there first.`,
     );
   }
   try {

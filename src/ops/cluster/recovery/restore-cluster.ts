@@ -51,7 +51,9 @@ export async function createClusterFromBackup(
     await fsyncClusterDir(draft.dir, ids);
     if (replaces && (await listNodeFolders(dir)) !== null) await removeCluster(which);
     await rename(draft.dir, dir).catch(() => {
-      throw new ClusterError(`${dir} appeared meanwhile. Look at it with: ${cliCommandForCluster(dir, 'status')}`);
+      throw new ClusterError(
+        `${dir} was created by another program in the meantime. Check it with: ${cliCommandForCluster(dir, 'status')}`,
+      );
     });
     await fsyncDir(home);
     return { dir, file: draft.file };

@@ -24,7 +24,7 @@ const EFFECTS: Partial<Record<Change, Effect>> = { ls: 'reads', remove: 'irrever
 const FLAGS = {
   out: flag.file("the folder created by init; the new node's folder is written there"),
   learner: flag.switch('the new node never votes'),
-  force: flag.switch('even if writes stop'),
+  force: flag.switch('make the change even if it stops writes'),
 };
 type Args = CommandArgs<typeof FLAGS>;
 
@@ -110,7 +110,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
   const spare = Math.max(0, countTolerated(margin));
   const unready = voters.filter((id) => !margin.running.has(id));
   const because =
-    unready.length === 0 ? '' : `, since ${joinWithConjunction(unready)} ${unready.length === 1 ? 'does' : 'do'} not count now`;
+    unready.length === 0 ? '' : `, since ${joinWithConjunction(unready)} ${unready.length === 1 ? 'is' : 'are'} not available`;
   const states = new Map(status.nodes.map((node) => [node.id, stateOf(node)]));
   const hasNames = nodes.some(({ name }) => name !== undefined);
   const rows = nodes.map(({ id, role, version, url, name = '', memberId = '' }) => [

@@ -19,7 +19,7 @@ export const WHY_COMMAND = defineCommand({
         'leader, refused, a node, a log index, a Raft concept (topics lists them), or a question that a lesson answers (default: the most serious problem)',
       required: false,
       isPhrase: true,
-      extraChoices: new Map([['refused', 'the latest request that was refused here']]),
+      extraChoices: new Map([['refused', 'the latest request that was refused in this session']]),
     },
   ],
   examples: ['why', 'why leader', 'why n3', 'why 1286', 'why refused', 'why log matching', 'why old leader'],

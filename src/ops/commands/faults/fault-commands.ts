@@ -263,7 +263,7 @@ const faults = defineCommand({
     const now = wall ?? Date.now();
     const lines = active.map((each) => {
       const ends = each.until === null ? '' : `  ends in ${formatElapsedTime(Math.max(0, each.until - now))}`;
-      return `${each.id}  ${each.command}  for ${formatElapsedTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
+      return `${each.id}  ${each.label}  for ${formatElapsedTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
     });
     const rows = active.map((each) => [
       String(each.id),

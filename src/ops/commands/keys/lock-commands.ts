@@ -28,15 +28,15 @@ const SILENT_WAIT_MS = 500;
 const PROGRAM: CommandParamSpec = {
   name: 'command',
   kind: 'text',
-  summary: 'a program to run meanwhile, after --; its exit code is passed on',
+  summary: 'a program to run while it is held, after --; its exit code is passed on',
   required: false,
   rest: true,
 };
 const FLAGS = {
-  ttl: ttlFlag('release the name this long after its owner has died').default('10s'),
+  ttl: ttlFlag('the TTL: how long it stays held after its holder dies').default('10s'),
   deadline: flag.duration('give up waiting after this time (default: never)'),
-  try: flag.switch('do not wait: exit code 4 if the name is taken'),
-  leaveBackground: flag.switch('release the name when the program ends, and leave its background processes running'),
+  try: flag.switch('do not wait; exit with 4 if it is already held'),
+  leaveBackground: flag.switch('release it when the program ends, and leave its background processes running'),
 };
 
 export const LOCK_COMMAND = defineCommand({
@@ -62,13 +62,13 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
   summary: 'Lead a named election among programs until Ctrl-C, or while a program runs; the others can read VALUE.',
   params: [
     { name: 'name', kind: 'text', summary: 'the name of the election', required: true },
-    { name: 'value', kind: 'value', summary: 'what the others read, such as an address', required: false },
+    { name: 'value', kind: 'value', summary: 'the value that other programs read, such as an address', required: false },
     PROGRAM,
   ],
   flags: {
     ...FLAGS,
-    owner: flag.switch('claim nothing: show which value leads; exit code 3 when there is none'),
-    listen: flag.switch('claim nothing: show which value leads, and each later one, until Ctrl-C'),
+    owner: flag.switch('only show the value of the current leader; exit code 3 when there is none'),
+    listen: flag.switch('only show the value of each leader, until Ctrl-C'),
   },
   examples: [
     'claim scheduler http://10.0.0.7:8080',
@@ -82,10 +82,10 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
     const value = args.values.get('value');
     const isReading = args.flags.owner || args.flags.listen;
     if (isReading && value !== undefined)
-      throw new UsageError('--owner and --listen claim nothing', { next: `write claim ${name} --owner` });
+      throw new UsageError('--owner and --listen take no value or program', { next: `write claim ${name} --owner` });
     if (!isReading && value === undefined)
       throw new UsageError('claim needs VALUE', {
-        next: `write claim ${name} VALUE; claim ${name} --owner shows which value leads`,
+        next: `write claim ${name} VALUE; claim ${name} --owner shows the value of the current leader`,
       });
     if (value !== undefined) return ownName(context, args, name, value);
     return args.flags.listen ? observeOwners(context, name) : showOwner(context, name);
@@ -100,8 +100,8 @@ async function ownName(
 ): Promise<CommandResult> {
   const store = requireTransactionalStore(context);
   if (args.rest.length > 0 && context.runExternalProgram === undefined)
-    throw new UsageError('programs are run from the command line only', {
-      next: `leave with quit, then: raftkv-tui lock ${name} -- COMMAND`,
+    throw new UsageError('only the command line can run a program', {
+      next: `quit the shell, then run: raftkv-tui lock ${name} -- COMMAND`,
     });
   if (args.rest.length === 0 && args.flags.leaveBackground)
     throw new UsageError('--leave-background needs a program to run', { next: 'add -- COMMAND' });
@@ -115,6 +115,8 @@ async function ownName(
     return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args) : holdUntilStopped(context, name, owned));
   } catch (error) {
     if (context.signal.aborted) return { lines: [`(stopped) ${name} was not free`], json: { owned: false }, exit: 1 };
+    const owner = args.flags.try && error instanceof ClaimTimeoutError ? await findOwner(store, name) : null;
+    if (owner !== null) return { ...commandResultFromError(new Error(`'${name}' is held by ${owner}`), false), exit: 4 };
     if (error instanceof ClaimTimeoutError || error instanceof LeaseLostError)
       return { ...commandResultFromError(error, false), exit: 4 };
     throw error;
@@ -122,6 +124,13 @@ async function ownName(
     waiting.abort();
     locks.close();
   }
+}
+
+/** Null if the name is free again, or if the cluster does not answer at once. */
+async function findOwner(store: KvClient, name: string): Promise<string | null> {
+  const found = await listClaims(store, name, { deadlineMs: SILENT_WAIT_MS }).catch(() => null);
+  const owner = found?.claims[0];
+  return owner === undefined ? null : formatOwner(owner.value, 'another program');
 }
 
 /** Prints which client owns the name of `lock` or `claim`, if the caller has to wait for it longer than a moment. */
@@ -155,7 +164,7 @@ async function holdUntilStopped({ emit, signal }: CommandContext, name: string, 
   );
   const trailer = isReleased
     ? `${name} is free`
-    : `${name} will be free when its time to live has passed: the cluster did not answer`;
+    : `${name} will be released when its TTL expires, because the cluster did not answer`;
   return { lines: [], raw: '', json: null, exit: 0, trailer };
 }
 

@@ -1,17 +1,22 @@
+import { isClientLimit } from '../../../base/errors.ts';
 import type { WatchOptions } from '../../../client/kv-types.ts';
 import type { CommandContext } from '../command.ts';
 
 export function reportOutages({ emit }: CommandContext): WatchOptions {
   let isLost = false;
+  let hasStarted = false;
   const report = (notice: string): void => void emit?.({ lines: [`(${notice})`], raw: '', json: null, notice });
   return {
-    onTrouble: ({ message }, revision) => {
-      if (!isLost) report(`${message.replace(/\.$/, '')}; retrying from rev ${revision + 1}`);
+    onTrouble: (error, revision) => {
+      // A new watch does not wait for room: it tries the other nodes, and then fails with this error.
+      if (!hasStarted && isClientLimit(error)) return;
+      if (!isLost) report(`${error.message.replace(/\.$/, '')}; retrying from rev ${revision + 1}`);
       isLost = true;
     },
     onStart: (node) => {
       if (isLost) report(`watching on ${node}`);
       isLost = false;
+      hasStarted = true;
     },
   };
 }

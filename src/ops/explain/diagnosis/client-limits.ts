@@ -22,7 +22,8 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
   if (!hasRefusedLately && used < NEAR_SHARE * limit) return null;
   const isReached = used >= limit;
   const state = isReached ? 'has reached' : hasRefusedLately ? 'was recently at' : 'is near';
-  const file = isLocal(cluster) ? `${cluster.dir}/${id}/node.json` : `the node.json of ${id}`;
+  const copy = cluster.operatorDir === undefined ? '' : ` (and in your copy, ${cluster.operatorDir}/${id}/node.json)`;
+  const file = isLocal(cluster) ? `${cluster.dir}/${id}/node.json` : `the node.json of ${id}${copy}`;
   const raise = {
     setting: `raise ${LIMIT_SETTINGS[name]} in ${file}`,
     files: `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n)`,
@@ -34,7 +35,7 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
     nodes: [id],
     text: `${id} ${state} ${describeLimit(name, usage)}.`,
     evidence: [
-      `Open ${name}: ${formatWithCommas(used)}${name === 'connections' ? ', including those of admins and of this program' : ''}. Refused since its start: ${formatWithCommas(refused)}.`,
+      `Open ${name}: ${formatWithCommas(used)}${name === 'connections' ? ', including those of admins and of this program' : ''}. Refused since the node started: ${formatWithCommas(refused)}.`,
     ],
     remedy: [
       ...(isLocal(cluster)

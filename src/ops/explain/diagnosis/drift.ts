@@ -52,7 +52,7 @@ function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefine
   const finding = { kind: 'settings', severity: 'warn', nodes: ids, text, evidence } as const;
   // `start` writes each node.json of a local cluster from its cluster.json.
   if (isLocal(cluster)) return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];
-  const restart = ids.length === 1 ? `restart ${ids[0]}` : 'restart them one after the other';
+  const restart = ids.length === 1 ? `restart ${ids[0]}` : 'restart them one at a time';
   const remedy = [
     onMachines(cluster, ids, `${describeEdit(right, name)} the node.json of ${list(ids)}, then ${restart}`),
     ...(home === undefined ? [] : [{ ...byHand(`correct settings in ${file}`), when: 'if the folder is wrong' }]),
@@ -122,7 +122,7 @@ function describeDifference(cluster: ClusterStatus, { credential, having, isInFo
   const reload = (ids: readonly string[], from: string): RemedyStep =>
     onMachines(cluster, ids, `replace ${file} of ${list(ids)} with ${from}, then send SIGHUP to ${list(ids)}`);
   const sync =
-    credential.kind === 'authority' ? [] : [{ ...runCommand('sync'), when: 'unless you have run it since you edited that file' }];
+    credential.kind === 'authority' ? [] : [{ ...runCommand('sync'), when: 'if you have not run it since you edited that file' }];
   const finding = { kind: 'credentials', evidence: [] } as const;
   if (isInFolder === true) {
     const text = `${doNot} ${action} ${what}, which is in ${source}.`;

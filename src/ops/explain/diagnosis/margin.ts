@@ -1,6 +1,8 @@
 /** How many nodes may fail, and whether certain ones may stop. Only nodes that answer and could take writes count. */
+
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type ClusterConnectivity, mutuallyReachableNodes, withoutUnready } from '../connectivity.ts';
 import { isEtcd } from './remedies.ts';
@@ -64,5 +66,7 @@ export function listCriticalNodes(margin: Margin): readonly NodeId[] {
   return [...margin.running].filter((id) => !hasQuorum(withoutNodes(margin, [id])));
 }
 
-/** `none may fail`, `2 may fail`. */
-export const formatTolerated = (count: number): string => `${count <= 0 ? 'none' : count} may fail`;
+/** `tolerates no failure`, `tolerates 2 failures`. */
+export const formatTolerated = (count: number): string => `tolerates ${formatFailures(count)}`;
+
+export const formatFailures = (count: number): string => (count <= 0 ? 'no failure' : formatCountWithNoun(count, 'failure'));

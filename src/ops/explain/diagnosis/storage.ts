@@ -70,7 +70,7 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
   if (!isDiskStalled(node) || node.status.fullDisk !== undefined) return null;
   const { id, status } = node;
   const evidence = [`A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`];
-  const remedy = [onMachines(cluster, [id], `find out what blocks the disk of ${id}; the node continues when the disk does`)];
+  const remedy = [onMachines(cluster, [id], `find out what blocks the disk of ${id}; the node continues when the disk responds`)];
   return { kind: 'disk-stalled', severity: 'warn', nodes: [id], text: `The disk of ${id} does not answer.`, evidence, remedy };
 }
 
@@ -100,7 +100,7 @@ function findShortage(cluster: ClusterStatus, nodes: readonly ReportingNode[]): 
     first.id === cluster.leader
       ? `Writes are refused: the ${limit} is reached.`
       : `${list(ids)} reached the ${limit}, and as leader would refuse writes.`;
-  const raise = isQuota ? 'raise quotaBytes in node.json, and restart one node after the other' : `give ${list(ids)} more memory`;
+  const raise = isQuota ? 'raise quotaBytes in node.json, and restart the nodes one at a time' : `give ${list(ids)} more memory`;
   return [
     {
       kind: 'shortage',
@@ -184,7 +184,7 @@ function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
     evidence: [],
   } as const;
   if (lag < MAX_LAG_ENTRIES && !isFilling) return { ...finding, severity: 'info', remedy: [] };
-  return { ...finding, severity: 'warn', remedy: [byHand('let no other node stop until it has caught up')] };
+  return { ...finding, severity: 'warn', remedy: [byHand('do not stop another node until it has caught up')] };
 }
 
 function findUncommittedEntries(cluster: ClusterStatus, node: ReportingNode): Finding | null {

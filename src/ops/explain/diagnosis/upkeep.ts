@@ -3,6 +3,7 @@ import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/
 import type { ClusterAudit } from '../../cluster/driver.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
+import { formatFailures } from './margin.ts';
 import { isLocal, onMachines, renewCertificates } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
@@ -105,7 +106,14 @@ function findEvenVoters({ status: cluster }: DiagnosisContext, nodes: readonly R
   const newest = nodes.find(({ id }) => id === cluster.leader) ?? nodes[0];
   const voters = newest?.status.configuration.voters.length ?? 1;
   if (voters % 2 === 1) return [];
-  const text = `${voters} voters survive no more failures than ${voters - 1}, and each write needs one more acknowledgement.`;
+  const text = `${voters} voters tolerate ${formatFailures(voters / 2 - 1)}, the same as ${voters - 1}, but each write needs one more acknowledgement.`;
+  const [learner] = newest?.status.configuration.learners ?? [];
+  if (learner !== undefined) {
+    const remedy = [
+      byHand(`start ${learner} unless it runs, and let it catch up; if it then stays a learner, run member promote ${learner}`),
+    ];
+    return [{ ...WARNING, kind: 'even-voters', nodes: [], text: `${text} ${learner} is still a learner.`, remedy }];
+  }
   const remedy = [isLocal(cluster) ? runCommand('member', 'add') : byHand('add a member, or remove one')];
   return [{ ...WARNING, kind: 'even-voters', nodes: [], text, remedy }];
 }
@@ -114,13 +122,13 @@ function findUnevenVersions(_: DiagnosisContext, nodes: readonly ReportingNode[]
   const versions = new Map(nodes.map(({ id, status }) => [id, status.version ?? 'of an earlier release']));
   if (new Set(versions.values()).size < 2) return [];
   const text = `The nodes run different versions: ${[...versions].map(([id, version]) => `${id} ${version}`).join(', ')}.`;
-  return [{ ...WARNING, kind: 'versions', nodes: [], text, remedy: [byHand('update the older nodes, one after the other')] }];
+  return [{ ...WARNING, kind: 'versions', nodes: [], text, remedy: [byHand('update the older nodes one at a time')] }];
 }
 
 function findFailedReloads({ status: cluster }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
   return nodes.flatMap(({ id, status: { reloadFailure } }) => {
     if (reloadFailure === undefined) return [];
-    const text = `${id} could not read its tokens and certificates again, and still uses the old ones.`;
+    const text = `${id} could not reload its tokens and certificates, and still uses the old ones.`;
     const remedy = [onMachines(cluster, [id], `correct that file, then send SIGHUP to ${id}`)];
     return [{ ...WARNING, kind: 'reload', nodes: [id], text, evidence: [reloadFailure], remedy }];
   });

@@ -16,7 +16,8 @@ export class DecodeError extends Error {
 const LF = 0x0a;
 const CR = 0x0d;
 const COMMON_ENCODINGS = ['utf-8', 'gbk', 'big5', 'shift_jis', 'windows-1252'];
-const PREVIEW_BYTES = 16;
+/** A preview shows this many bytes before the first one that is not ASCII, and this many from there on. */
+const PREVIEW_BYTES = { before: 24, after: 12 };
 
 /** Yields text that never splits a character. Before it throws a DecodeError, it yields the lines that were valid. */
 export async function* decode(source: AsyncIterable<Uint8Array>, encoding: string): AsyncGenerator<string> {
@@ -77,11 +78,16 @@ export function findInvalidUtf8(head: Buffer, isComplete: boolean): ImportWarnin
 
 /** Bytes do not reveal their encoding, so the message shows how the common ones read them. */
 export function describeInvalid(line: Uint8Array, encoding: string): string {
-  const start = Math.max(0, line.findIndex((byte) => byte >= 0x80) - 4);
+  const first = Math.max(
+    0,
+    line.findIndex((byte) => byte >= 0x80),
+  );
+  const preview = line.subarray(Math.max(0, first - PREVIEW_BYTES.before), first + PREVIEW_BYTES.after);
   const readings = COMMON_ENCODINGS.filter((name) => name !== encoding).flatMap((name) => {
     try {
-      const text = new TextDecoder(name, { fatal: true }).decode(line.subarray(start, start + PREVIEW_BYTES), { stream: true });
-      return [`${name} reads ${excerpt(text.trim())}`];
+      const text = new TextDecoder(name, { fatal: true }).decode(preview, { stream: true });
+      // Private-use characters are a sign of the wrong encoding.
+      return /\p{Co}/u.test(text) ? [] : [`${name} reads ${excerpt(text.trim())}`];
     } catch {
       return [];
     }

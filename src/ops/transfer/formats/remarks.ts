@@ -14,7 +14,7 @@ export const REMARKS = {
   lease: 'the key had a lease, and is imported without one: it does not expire',
   'new-lease': 'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
   duplicate: 'a duplicate key: its last value is kept',
-  dropped: 'members or columns are left out',
+  dropped: 'extra fields or columns are ignored',
   partial: 'the dump says that it is partial; run etcdctl get without --limit and --count-only',
   base64: 'all values look like base64 and are stored as written; --format consul decodes them',
   nested: 'an object or array is stored as one value, in JSON',

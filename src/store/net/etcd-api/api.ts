@@ -319,7 +319,7 @@ export class EtcdApi {
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
     if (this.#openStreams >= this.#options.maxStreams) {
       const detail = `the node has reached its limit of ${this.#options.maxStreams} streams (the sum of maxWatches and maxConnections)`;
-      this.#options.log('warn', `${detail}: further ones are refused`);
+      this.#options.log('warn', `${detail}: new streams are refused`);
       throw ownError('exhausted', detail);
     }
     this.#openStreams += 1;

@@ -221,7 +221,7 @@ export class OutboundPeerLink {
 
   #onRefused(reason: string, headers: IncomingHttpHeaders): void {
     const { log, onPeerMembers, peer } = this.#options;
-    if (reason !== this.#refusal) log('warn', 'a peer refuses this node', { peer: peer.id, reason });
+    if (reason !== this.#refusal) log('warn', 'a peer refused the connection', { peer: peer.id, reason });
     this.#refusal = reason;
     const list = decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]);
     if (list !== null) onPeerMembers?.(peer.id, list);

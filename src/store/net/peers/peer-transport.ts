@@ -142,7 +142,7 @@ export class PeerTransport implements RaftTransport {
     // A node that catches up also greets the members of old configurations, which may have been removed since.
     if (peer === undefined && message.type !== 'hello' && !this.#unreachable.has(message.to)) {
       this.#unreachable.add(message.to);
-      log('warn', `${message.to} is a member, but node.json has no address of it: add it to \`members\``);
+      log('warn', `${message.to} is a member, but node.json has no address for it: add it to \`members\``);
     }
   }
 

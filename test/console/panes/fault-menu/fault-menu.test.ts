@@ -142,3 +142,14 @@ describe("the user's own keys", () => {
     expect([state.view, state.overlay, effects]).toEqual(['events', null, []]);
   });
 });
+
+it('suggests nothing from the history on a line that the menu wrote, until the user types', () => {
+  const screenOf = (state: State) => renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
+  const menu = opened(fakeClusterStatus(3));
+  const line = buildFaultMenu(menu, selectedNodes(menu)).find(({ key }) => key === 'o')?.line;
+  const { state } = press({ ...menu, history: [`${line} --both`] }, ['o']);
+  expect(screenOf(state)).toContain(line);
+  expect(screenOf(state)).not.toContain(`${line} --both`);
+  expect(screenOf(press(state, ['right']).state)).not.toContain(`${line} --both`);
+  expect(screenOf(press(state, [' ']).state)).toContain(`${line} --both`);
+});

@@ -21,7 +21,7 @@ describe('leases in the console', () => {
     await bench.ended;
   });
 
-  it('shows locks with their owners and those that wait, and all leases', async () => {
+  it('shows locks with their holders and waiters, and all leases', async () => {
     const { bench, kv } = await consoleWithLeases();
     for (const [key, value] of [
       ['jobs/64', 'host-a'],

@@ -21,7 +21,7 @@ describe('member', () => {
       'n1      voter    up     0.2.0    ws://127.0.0.1:7001/',
       'n2      voter    up     0.2.0    ws://127.0.0.1:7002/',
       'n3      learner  up     0.2.0    ws://127.0.0.1:7003/',
-      '2 voters, quorum 2: none may fail',
+      '2 voters, quorum 2: tolerates no failure',
     ]);
     expect(json).toMatchObject({ quorum: 2, mayFail: 0, nodes: [{ id: 'n1', role: 'voter' }, {}, { role: 'learner' }] });
   });
@@ -29,7 +29,7 @@ describe('member', () => {
   it('counts only the nodes that answer', async () => {
     const cluster = fakeCluster(withNode(fakeClusterStatus(3), 'n3', { state: 'down' }, null), ['member-changes']);
     const { lines, json } = await runShellLine('member', contextOf(cluster));
-    expect(lines.at(-1)).toBe('3 voters, quorum 2: none may fail, since n3 does not count now');
+    expect(lines.at(-1)).toBe('3 voters, quorum 2: tolerates no failure, since n3 is not available');
     expect(json).toMatchObject({ mayFail: 0 });
   });
 

@@ -77,6 +77,13 @@ describe('lock', () => {
     expect([...cluster.store.keys()]).toEqual(['jobs/64']);
   });
 
+  it('names the holder when --try finds the lock taken', async () => {
+    const cluster = quietCluster();
+    await cluster.kv.put('jobs/64', 'host-a pid 7', { lease: await cluster.kv.grantLease(9_000) });
+    const result = await runShellLine('lock jobs --try', contextOf(cluster));
+    expect(result).toMatchObject({ exit: 4, lines: [`(error) 'jobs' is held by "host-a pid 7"`] });
+  });
+
   it('prints no empty quotes for a claim without a value, such as that of etcdctl', async () => {
     const cluster = quietCluster();
     await cluster.kv.put('jobs/64', '', { lease: await cluster.kv.grantLease(9_000) });
@@ -110,7 +117,7 @@ describe('claim', () => {
 
   it.each([
     ['claim web', 'claim web VALUE'],
-    ['claim web v --owner', 'claim nothing'],
+    ['claim web v --owner', 'take no value or program'],
     ['claim', 'claim needs NAME'],
   ])('refuses %s', async (line, text) => {
     expect((await runShellLine(line, contextOf(quietCluster()))).lines.join('\n')).toContain(text);

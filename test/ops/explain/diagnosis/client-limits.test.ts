@@ -20,3 +20,8 @@ it.each([
     { kind, severity, nodes: ['n2'], text: expect.stringContaining(text), fix: expect.stringContaining(fix) },
   ]);
 });
+
+it("also names the copy of node.json in the operator's folder, which would undo the edit", () => {
+  const status = withNode(fakeClusterStatus(3), 'n2', {}, { connections: { ...usage, used: 900 } });
+  expect(examine({ ...status, dir: null, operatorDir: 'prod' })[0]?.fix).toContain('prod/n2/node.json');
+});

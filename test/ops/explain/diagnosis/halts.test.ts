@@ -63,7 +63,7 @@ describe('the cause of a failed connection', () => {
   });
 
   it('is a lack of file descriptors if the node has told its peers', () => {
-    expect(examine(withLinksToN3(unreachable('it hung up (ECONNRESET)'), { isOutOfFiles: true }))).toMatchObject([
+    expect(examine(withLinksToN3(unreachable('it closed the connection (ECONNRESET)'), { isOutOfFiles: true }))).toMatchObject([
       { kind: 'open-files' },
     ]);
   });
@@ -77,7 +77,7 @@ describe('the cause of a failed connection', () => {
   });
 
   it.each([
-    ['it hung up (ECONNRESET): if it speaks no TLS, write ws:// instead of wss://', /read the log of n3/],
+    ['it closed the connection (ECONNRESET): if it speaks no TLS, write ws:// instead of wss://', /read the log of n3/],
     ['nothing listens there (ECONNREFUSED)', /check that n3 listens at/],
     ['the host name is unknown (ENOTFOUND)', /DNS/],
     ['it does not answer', /network path/],

@@ -214,7 +214,7 @@ describe('two members', () => {
     a.transport.send(timeoutNow(n1, asNodeId('n3')));
     a.transport.send(timeoutNow(n1, asNodeId('n3')));
     expect(a.told.seen.filter((what) => what.includes('n3'))).toEqual([
-      'n3 is a member, but node.json has no address of it: add it to `members`',
+      'n3 is a member, but node.json has no address for it: add it to `members`',
     ]);
   });
 
