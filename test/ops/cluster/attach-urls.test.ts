@@ -51,3 +51,10 @@ it('names the reason for each url', async () => {
     /^Cannot connect to any of these nodes: wss:.* write ws:\/\/ instead of wss:\/\/$/,
   );
 });
+
+it('states a reason that several urls share once', async () => {
+  const file = join(dir, 'token');
+  await writeFile(file, 'wrong', { mode: 0o600 });
+  const urls = [`ws://127.0.0.1:${server.port}/`, `ws://127.0.0.1:${server.port}`];
+  await expect(connectByUrls(urls, file)).rejects.toThrow(`${urls.join(', ')}: refused the connection`);
+});
