@@ -25,7 +25,7 @@ const NATIVE_MODULES = {
 /** These take minutes in a full search, or else much longer than their size suggests. */
 const SLOW_FILES = RUNS_FULL_SEARCHES
   ? /\/(model|crash-points|install|toolchain|expiring-leases)\.test\.ts$/
-  : /\/(long-turn|maintenance|open-etcd|install|expiring-leases|manual|readme|tour)\.test\.ts$/;
+  : /\/(long-turn|install|expiring-leases|manual|readme|tour)\.test\.ts$/;
 
 const IS_SHUFFLED = process.argv.some((word) => word.startsWith('--sequence.shuffle'));
 

@@ -10,8 +10,8 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { EtcdApiStatus } from '../../src/store/replica/status.ts';
-import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
-import { sharedCluster, testCluster } from './in-home.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { sharedCluster } from './in-home.ts';
 
 const run = promisify(execFile);
 const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
@@ -109,8 +109,8 @@ describe("npm's etcd3", () => {
     await etcd.lock('npm').do(() => expect(etcd.lock('npm').acquire()).rejects.toThrow(EtcdLockFailedError));
   });
 
-  it('writes a value of over 1 MiB, which get, export and backup read', async () => {
-    const cluster = await testCluster({ nodes: searchSize(3, 1), etcdApi: true });
+  it.runIf(RUNS_FULL_SEARCHES)('writes a value of over 1 MiB, which get, export and backup read', async () => {
+    const cluster = await shared();
     await (await connect(cluster)).put('large').value(Buffer.alloc(LIMITS.etcdValueBytes, 1));
     const read = `
       raftkv-tui get large | tr -cd '\\001' | wc -c

@@ -174,10 +174,11 @@ describe('a driver that watches', () => {
     await until(
       () => events.find(({ node, text }) => node === next && /^won term \d+ with 2 of 3 votes in \d+ ms$/.test(text)) ?? null,
     );
+    // The election may be over before the driver has read the ledger and the processes again.
+    await expect
+      .poll(() => events, { timeout: 30_000 })
+      .toContainEqual(expect.objectContaining({ kind: 'process', node: leader, text: expect.stringMatching(/^killed/) }));
     expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `kill ${leader}`, fault: killed.fault }));
-    expect(events).toContainEqual(
-      expect.objectContaining({ kind: 'process', node: leader, text: expect.stringMatching(/^killed/) }),
-    );
     await driver.act({ type: 'undo' });
     await until(() =>
       driver.status().nodes.every(({ state, status }) => state === 'up' && status?.leader === next) ? true : null,

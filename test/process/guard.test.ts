@@ -9,6 +9,7 @@ import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();
@@ -73,7 +74,7 @@ describe('the guard', () => {
     expect(await states()).toEqual(['up', 'up']);
   });
 
-  it('leaves the nodes running when the console was told to detach before it was killed', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('leaves the nodes running when the console was told to detach before it was killed', async () => {
     const child = await consoleProgram(`
       const { hold } = await startCluster({ home, count: 2, detach: false });
       const driver = await openLocalCluster('default', { home, ...hold });

@@ -12,7 +12,7 @@ const shared = sharedCluster({ nodes: searchSize(5, 1) });
 const commandsOf = (page: string): readonly string[] =>
   parseExamples(readPage(page)).flatMap((example) => ('line' in example ? example.line : []));
 const PAGES = MANUAL_PAGES.filter((page) => commandsOf(page).length > 0);
-const ONE_NODE_PAGES = ['docs/guides/keys-and-values.md', 'docs/guides/transactions.md', 'docs/guides/client.md'];
+const ONE_NODE_PAGES = ['docs/guides/keys-and-values.md', 'docs/guides/client.md'];
 
 async function homeFor(page: string): Promise<string> {
   if (commandsOf(page).some((line) => line.includes('raftkv-tui start'))) return emptyHome.path;

@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterClient } from '../../src/client/client.ts';
+import { searchSample } from '../support/search-size.ts';
 import { sharedCluster, until } from './in-home.ts';
 
 const healedCluster = sharedCluster({ nodes: 1 });
@@ -93,7 +94,7 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     expect((await run('$RAFTKV range')).out).toBe('a\t1\nb\t2\n');
   });
 
-  it.runIf(process.platform === 'linux').each(['import pipe', 'import - <> pipe', 'export pipe', 'sh <> pipe'])(
+  it.runIf(process.platform === 'linux').each(searchSample(['import pipe', 'import - <> pipe', 'export pipe', 'sh <> pipe'], 2))(
     'let %s end on SIGTERM while nothing comes from the other end',
     async (command) => {
       execFileSync('mkfifo', [join(folder, 'pipe')]);

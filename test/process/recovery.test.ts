@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
+import { searchSize } from '../support/search-size.ts';
 import { clientOf, contentOf, jsonOf } from './backups.ts';
 import { commandsUnder } from './guide-commands.ts';
 import { testCluster, until } from './in-home.ts';
@@ -25,7 +26,7 @@ async function type(command: string, cwd = cluster.home): Promise<string> {
 
 describe('a cluster that has lost two of three disks', () => {
   it('goes on with all that the third had, by the commands of the manual', async () => {
-    cluster = await testCluster();
+    cluster = await testCluster({ nodes: searchSize(3, 1) });
     const original = await cluster.client();
     for (let i = 0; i < 50; i += 1) await original.put(`k${i}`, `${i}`);
     const [, backup = '', verify = ''] = await commandsUnder('backup', 'Take a backup');

@@ -8,6 +8,7 @@ import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -30,7 +31,7 @@ async function damageLog(dir: string, id: string): Promise<string> {
 
 // The bug: after one flipped bit a node refused to start until a person restored a backup.
 describe('a node whose log was damaged while it was down', () => {
-  it('says that it repairs, has everything again from the others, and can lead again', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('says that it repairs, has everything again from the others, and can lead again', async () => {
     const cluster = await testCluster();
     const { dir } = cluster;
     const client = await cluster.client();

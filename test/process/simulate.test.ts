@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { searchSize } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const PROGRAM = join(resolve(import.meta.dirname, '../..'), 'bin', 'raftkv-tui.js');
 
@@ -27,12 +27,12 @@ async function totals(...args: string[]): Promise<unknown> {
 }
 
 describe('simulate --jobs', () => {
-  it('reports the same figures with any number of threads', async () => {
-    const count = searchSize(5, 2);
+  it.runIf(RUNS_FULL_SEARCHES)('reports the same figures with any number of threads', async () => {
+    const count = 5;
     const seeds = ['--seed', '31', '--seeds', String(count), '--seconds', '1'];
     const alone = await totals(...seeds, '--jobs', '1');
     expect(alone).toMatchObject({ verdict: 'kept', seeds: count });
-    expect(await totals(...seeds, '--jobs', String(searchSize(3, 2)))).toEqual(alone);
+    expect(await totals(...seeds, '--jobs', '3')).toEqual(alone);
   });
 
   it('reports the finished seeds after Ctrl-C', async () => {

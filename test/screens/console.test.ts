@@ -54,7 +54,7 @@ describe('the console on a cluster of its own', () => {
     expect(await running(home.path)).toBe(0);
   });
 
-  it('explains an election, goes back before it, and replays what it saw', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('explains an election, goes back before it, and replays what it saw', async () => {
     const screen = open(['start', '3'], 120, 40);
     const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
     await screen.press(

@@ -6,7 +6,7 @@ import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import { searchSize } from '../../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchSize } from '../../support/search-size.ts';
 
 const ANSWER_MS = 3_000;
 
@@ -115,7 +115,7 @@ describe('a cluster whose disks are all full', () => {
     },
   );
 
-  it('keeps its leader once each has tried whether another has room', () => {
+  it.runIf(RUNS_FULL_SEARCHES)('keeps its leader once each has tried whether another has room', () => {
     const env = new World(7);
     env.fill(true);
     while (env.write('put', 'x', 20_000) !== 'STORAGE_FULL') {}
