@@ -190,8 +190,8 @@ describe('the console on a running cluster', () => {
     await screen.press('ge\t', (text) => /> get *\n.*KEY/.test(text));
     await screen.press('veg\t', has('> get vegetable:carrot'));
     await screen.press('\r', has('"orange"'));
-    const history = await until(() => readFile(join(cluster.home, 'raftkv-tui/history'), 'utf8').catch(() => null));
-    expect(history).toContain('get vegetable:carrot');
+    const readHistory = (): Promise<string> => readFile(join(cluster.home, 'raftkv-tui/history'), 'utf8');
+    await expect.poll(readHistory, { timeout: 30_000 }).toContain('get vegetable:carrot');
   });
 
   it('gives the terminal back on SIGTERM and on two Ctrl-C', async () => {
