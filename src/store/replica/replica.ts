@@ -89,7 +89,7 @@ export class KvReplica {
       policy: options.snapshotPolicy ?? {},
       log: this.#core,
       isBusy: () => this.#state.progress.isFarBehind || this.#core.hasStragglers,
-      sendsHistory: () => this.#allSupport(HISTORY_FEATURE),
+      sendsHistory: (to) => this.#allSupport(HISTORY_FEATURE, to),
       send: (message) => transport.send(message),
       accept,
       onSnapshotError: options.onSnapshotError ?? (() => {}),
@@ -159,10 +159,11 @@ export class KvReplica {
     if (input.type === 'message' && this.#core.verdict === 'contradicts-committed') this.#conflictsWith(input.message.from);
   }
 
-  #allSupport(feature: string): boolean {
+  /** The receiver counts too: a leader still replicates to a node that it has just removed. */
+  #allSupport(feature: string, receiver: NodeId): boolean {
     const { features = REPLICA_FEATURES, id } = this.#options;
     const { configuration, knownFeatures } = this.#core;
-    return listMemberIds(configuration).every((member) =>
+    return [...listMemberIds(configuration), receiver].every((member) =>
       (member === id ? features : knownFeatures.get(member))?.includes(feature),
     );
   }

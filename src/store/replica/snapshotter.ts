@@ -73,8 +73,8 @@ export interface SnapshotManagerOptions {
   };
   /** Whether this member lags far behind, or leads a follower that does. It then takes snapshots later than usual. */
   readonly isBusy: () => boolean;
-  /** Whether every member has reported that it takes the history with a snapshot. */
-  readonly sendsHistory: () => boolean;
+  /** Whether the receiver and every member have reported that they take the history with a snapshot. */
+  readonly sendsHistory: (to: NodeId) => boolean;
   readonly send: (message: RaftMessage) => void;
   readonly accept: (input: RaftCoreInput) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
@@ -145,7 +145,7 @@ export class SnapshotManager {
     // The queue of snapshot pieces to send gets longer than this only while the disk hangs. The piece is then dropped, and the
     // Raft core repeats its request.
     if (this.#toSend.length >= LIMITS.inflightPieces * LIMITS.maxNodes) return;
-    const snapshot = this.#options.store.offer(piece.snapshot, this.#options.sendsHistory());
+    const snapshot = this.#options.store.offer(piece.snapshot, this.#options.sendsHistory(piece.to));
     // The core counts the history even if it is left out. For a piece of it, the last byte is sent again: the follower's reply
     // then tells the core where to continue.
     const offset = Math.min(piece.offset, snapshot.sizeBytes - 1);
