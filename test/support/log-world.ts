@@ -24,7 +24,7 @@ export interface Opening {
   readonly recovered: RecoveredNodeState | null;
 }
 
-type Policy = Pick<RaftLogStoreOptions, 'alone' | 'acceptLoss' | 'pause'>;
+type Policy = Pick<RaftLogStoreOptions, 'alone' | 'acceptLoss' | 'pause' | 'limits'>;
 
 /** As a node that has others to ask. */
 export const openAmongOthers = (disk: CrashableMemoryDisk): Opening => openOn(disk, NODE, CLUSTER, { alone: false });

@@ -67,6 +67,8 @@ export class LogSegmentWriter {
   #allocated: number;
   #filling = false;
   #whenFilled: (() => void) | null = null;
+  #isResizing = false;
+  #deferredFill: (() => void) | null = null;
   #zeros: Buffer | null = null;
   /** Writing zeros ahead has failed for another reason than a full disk. The log can be written without them. */
   #fillOff = false;
@@ -134,11 +136,9 @@ export class LogSegmentWriter {
   makeRoom(bytes: number, end: DurableLogEnd, done: ErrorFirstCallback): void {
     const { segmentBytes } = this.#options.sizes;
     const isFull = this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes;
-    // Zeros that are being written ahead of the log's end must not overwrite records, so the append waits for them before it
-    // continues.
-    if (isFull) this.#onFilled(() => this.#rotate(end, false, this.#unlessSmall(bytes, done)));
+    if (isFull) this.#resize((next) => this.#rotate(end, false, next), this.#unlessSmall(bytes, done));
     else if (this.#fits(bytes)) done(null);
-    else this.#onFilled(() => this.#growFor(bytes, this.#unlessSmall(bytes, done)));
+    else this.#resize((next) => this.#growFor(bytes, next), this.#unlessSmall(bytes, done));
   }
 
   /** Lets a small group be written even if the disk is full: the zeros written ahead may have room for it. */
@@ -236,15 +236,13 @@ export class LogSegmentWriter {
 
   /** Restarts the log after `end`, the last entry of a received snapshot, and removes the old segments. */
   reset(end: DurableLogEnd, done: ErrorFirstCallback): void {
-    const begin = (next: ErrorFirstCallback): void => this.#rotate(end, true, next);
-    this.#onFilled(() =>
-      this.#options.room.attempt(begin, (error) => {
-        if (error !== null) return done(error);
-        // Old log segments that cannot be removed are not an error, since the next start ignores them.
-        this.remove(end.last.index, () => {});
-        done(null);
-      }),
-    );
+    const begin = (next: ErrorFirstCallback): void => this.#resize((rotated) => this.#rotate(end, true, rotated), next);
+    this.#options.room.attempt(begin, (error) => {
+      if (error !== null) return done(error);
+      // Old log segments that cannot be removed are not an error, since the next start ignores them.
+      this.remove(end.last.index, () => {});
+      done(null);
+    });
   }
 
   /** Removes the segments without entries after `upTo`. After a crash, some of them may still exist. */
@@ -284,7 +282,7 @@ export class LogSegmentWriter {
     );
     const attempt = (next: ErrorFirstCallback): void =>
       this.#isSmall(bytes.length) ? reserve.attempt(write, next) : write(next);
-    attempt((error) => {
+    const finish: ErrorFirstCallback = (error) => {
       if (room.isLacking(error)) return this.#takeBack(error, done);
       if (error !== null) return done(error);
       this.#end += bytes.length;
@@ -292,7 +290,9 @@ export class LogSegmentWriter {
       this.#chain = chain;
       this.#fillAhead();
       done(null);
-    });
+    };
+    if (this.#end + bytes.length > this.#allocated) this.#resize(attempt, finish);
+    else attempt(finish);
   }
 
   /** Removes a group of log records of which a full disk has stored only a part. The next start would take it for damage. */
@@ -300,11 +300,12 @@ export class LogSegmentWriter {
     const file = this.#file;
     this.#takesSmall = false;
     this.#noteRoom(error);
-    this.#onFilled(() =>
-      runInSequence([(next) => file.truncate(this.#end, next), (next) => file.sync(next)], (failed) => {
+    this.#resize(
+      (truncated) => runInSequence([(next) => file.truncate(this.#end, next), (next) => file.sync(next)], truncated),
+      (failed) => {
         this.#allocated = this.#end;
         done(failed ?? error);
-      }),
+      },
     );
   }
 
@@ -342,6 +343,23 @@ export class LogSegmentWriter {
     );
   }
 
+  /**
+   * Runs a step that changes the size of the log's file, or replaces the file. No zeros are written ahead meanwhile: they begin at
+   * the old end of the file, so they would overwrite a record there, and a failed attempt would truncate it.
+   */
+  #resize(step: (done: ErrorFirstCallback) => void, done: ErrorFirstCallback): void {
+    this.#onFilled(() => {
+      this.#isResizing = true;
+      step((error) => {
+        const fill = this.#deferredFill;
+        this.#isResizing = false;
+        this.#deferredFill = null;
+        done(error);
+        fill?.();
+      });
+    });
+  }
+
   #onFilled(next: () => void): void {
     if (this.#filling) this.#whenFilled = next;
     else next();
@@ -353,6 +371,10 @@ export class LogSegmentWriter {
     const isDue = this.#allocated - this.#end < sizes.aheadBytes / 2 && this.#allocated < sizes.segmentBytes;
     const isNeeded = isEarly || isDue || room.isFull;
     if (!isNeeded || sizes.aheadBytes === 0 || this.#filling || this.#fillOff || this.#isClosed) return;
+    if (this.#isResizing) {
+      this.#deferredFill = () => this.#fillAhead(isEarly);
+      return;
+    }
     this.#filling = true;
     this.#grow((error) => {
       this.#filling = false;

@@ -9,7 +9,7 @@ import {
   createSimFileSystemError,
   type SimDiskOperationKind,
 } from '../../../../src/store/storage/memory/memory-disk.ts';
-import { DIR, openOn } from '../../../support/log-world.ts';
+import { DIR, openOn, SMALL } from '../../../support/log-world.ts';
 
 const entry = (index: number, data = `e${index}`, t = 1): LogEntry => ({
   index: asLogIndex(index),
@@ -200,10 +200,10 @@ describe('an error of the disk', () => {
 // The bug: a node with a full disk ended, and stayed down when there was room again. No client was told STORAGE_FULL.
 describe('a full disk', () => {
   /** Full from the first batch on; `again` is what waits for the end of its pause. */
-  const begun = () => {
+  const begun = (limits = SMALL) => {
     const paused: (() => void)[] = [];
     const disk = new CrashableMemoryDisk();
-    const { store } = openOn(disk, undefined, undefined, { pause: (again) => paused.push(again) });
+    const { store } = openOn(disk, undefined, undefined, { limits, pause: (again) => paused.push(again) });
     if (store === null) throw new Error('not opened');
     store.append({ hardState: TERM_1, entries: [], commit: asLogIndex(0) }, () => {});
     disk.run();
@@ -290,6 +290,35 @@ describe('a full disk', () => {
     disk.run();
     expect(found).toEqual([true, false]);
     expect(recoveredFrom(disk).entries).toHaveLength(1);
+  });
+
+  it.each([
+    ['succeeds', Number.POSITIVE_INFINITY],
+    ['fails', 1],
+  ])('keeps a small entry that extends the file while an attempt to write zeros ahead %s', (_, writesWithRoom) => {
+    const { disk, store, again } = begun({ segmentBytes: 20_000, aheadBytes: 2_048 });
+    let room = 0;
+    disk.fault = (operation, _path, grows) =>
+      operation === 'write' && grows && room-- <= 0 ? createSimFileSystemError('ENOSPC') : null;
+    let [stored, isRefused] = [0, false];
+    const append = (): void =>
+      store.append({ hardState: null, entries: [entry(stored + 1, '')], commit: asLogIndex(0) }, (_, lacksRoom = false) => {
+        isRefused = lacksRoom;
+        if (!lacksRoom) stored += 1;
+      });
+    for (let tries = 0; tries < 1_000 && !isRefused; tries += 1) {
+      append();
+      disk.run();
+    }
+    expect(isRefused).toBe(true);
+    room = writesWithRoom;
+    append();
+    again();
+    expect(isRefused).toBe(false);
+    expect(recoveredFrom(disk)).toMatchObject({ damage: null, entries: { length: stored } });
+    room = Number.POSITIVE_INFINITY;
+    again();
+    expect(store.isFull).toBe(false);
   });
 
   it('refuses what would need a new segment too', () => {
