@@ -125,7 +125,7 @@ export class EmptyDiskVoteRecovery {
     const silent = this.#silent(configuration);
     if (silent.length > 0) return `${id} has an empty disk and waits for ${silent.join(', ')} to answer`;
     if (this.#withoutEntries !== null || meetsEveryMajority(configuration, this.#intact))
-      return `${id} has an empty disk and asks the others once more`;
+      return `${id} has an empty disk and is asking the other nodes again`;
     const members = listMemberIds(configuration);
     const empty = members.filter((member) => member === id || hellos.of(member)?.disk === 'empty');
     if (!containsVoterMajority(configuration, new Set(empty))) {

@@ -148,7 +148,7 @@ describe('a node with an empty disk', () => {
     lose(cluster, N3);
     cluster.accepts = ({ from, to }) => from !== N2 && to !== N2;
     cluster.start(N3);
-    runUntil(cluster, () => cluster.status(N1).waitsFor === 'n1 has an empty disk and asks the others once more');
+    runUntil(cluster, () => cluster.status(N1).waitsFor === 'n1 has an empty disk and is asking the other nodes again');
     cluster.accepts = () => true;
     run(cluster, 3_000);
     for (const id of [N1, N3]) expect(cluster.status(id).waitsFor).toMatch(/^2 of 3 disks are empty \(n1, n3\)/);
