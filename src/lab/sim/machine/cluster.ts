@@ -105,7 +105,7 @@ export class SimCluster {
   }
 
   removeNode(id: NodeId): void {
-    this.#nodes.get(id)?.crash('it is no member any more');
+    this.#nodes.get(id)?.crash('it is no longer a member');
     this.#nodes.delete(id);
   }
 

@@ -120,10 +120,11 @@ export const SIM_DISK_FAULTS = {
     inject: (node, { file, place, bit, downMs }, { cluster, later, note }) => {
       // No leader repairs the log of a removed node.
       if (!cluster.canSpareDisks([node.id]) || !cluster.committedMembers.includes(node.id)) return;
-      // A simulated node that started late has no vote until it is filled. Without a majority of votes the cluster must halt.
+      // A node without entries has no vote until it is filled, at the latest after its next restart. Without a majority of votes
+      // the cluster must halt.
       const { voters } = cluster;
       const repairing = voters.filter(
-        (other) => other !== node && (other.replica?.coreStatus().repairing ?? !other.hasEntries),
+        (other) => other !== node && (!other.hasEntries || other.replica?.coreStatus().repairing),
       ).length;
       if (repairing > 0 && 2 * (repairing + 1) >= voters.length) return;
       // A simulated node whose first start was interrupted has only one copy of the vote, which must not be damaged.
