@@ -134,7 +134,7 @@ export class SimCluster {
     const statuses = [...this.#nodes.values()].flatMap(({ replica }) => replica?.coreStatus() ?? []);
     // If all simulated nodes are down, the configuration is unknown, and these may be the disks of all voters.
     if (statuses.length === 0) return false;
-    const intact = new Set(statuses.filter(({ id, repairing }) => !repairing && !ids.includes(id)).map(({ id }) => id));
+    const intact = new Set(statuses.map(({ id }) => id).filter((id) => this.#nodes.get(id)?.keepsVote && !ids.includes(id)));
     const halves = statuses.flatMap(({ configuration: { outgoing, voters } }) => [voters, outgoing]);
     return halves.every((half) => half.length === 0 || 2 * half.filter((id) => intact.has(id)).length > half.length);
   }

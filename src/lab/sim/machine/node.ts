@@ -121,8 +121,10 @@ export class SimNode {
     return this.#ledger.hasEntries;
   }
 
-  get hasWholeDisk(): boolean {
-    return this.#ledger.isWhole;
+  /** Whether the node is certain to have its vote, also after a restart. A node that is down has yet to find any bit rot. */
+  get keepsVote(): boolean {
+    const mayRepair = this.replica?.coreStatus().repairing ?? this.disk.isCorrupted;
+    return this.#ledger.isWhole && !mayRepair;
   }
 
   get isRunning(): boolean {

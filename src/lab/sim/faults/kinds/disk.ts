@@ -120,13 +120,10 @@ export const SIM_DISK_FAULTS = {
     inject: (node, { file, place, bit, downMs }, { cluster, later, note }) => {
       // No leader repairs the log of a removed node.
       if (!cluster.canSpareDisks([node.id]) || !cluster.committedMembers.includes(node.id)) return;
-      // A node without entries has no vote until it is filled, at the latest after its next restart. Without a majority of votes
-      // the cluster must halt.
+      // Without a majority of votes the cluster must halt.
       const { voters } = cluster;
-      const repairing = voters.filter(
-        (other) => other !== node && (!other.hasEntries || other.replica?.coreStatus().repairing),
-      ).length;
-      if (repairing > 0 && 2 * (repairing + 1) >= voters.length) return;
+      const withoutVote = voters.filter((other) => other !== node && !other.keepsVote).length;
+      if (withoutVote > 0 && 2 * (withoutVote + 1) >= voters.length) return;
       // A simulated node whose first start was interrupted has only one copy of the vote, which must not be damaged.
       if (file === 'vote' && node.disk.paths(/\/meta-a$/).length === 0) return;
       node.crash('stopped for bit rot');
@@ -156,7 +153,7 @@ export const SIM_DISK_FAULTS = {
       const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
       if (withEntries === 0 || !staysInScope || !cluster.canSpareDisks(ids)) return;
       // A node that still repairs has no vote either, and a cluster must halt if these are a majority.
-      if (isMinority(ids.length) && 2 * others.filter(({ hasWholeDisk }) => hasWholeDisk).length < nodes.length) return;
+      if (isMinority(ids.length) && 2 * others.filter(({ keepsVote }) => keepsVote).length < nodes.length) return;
       if (isMajority) context.memberChanges.heal();
       for (const [i, id] of ids.entries()) {
         const node = find(id);
