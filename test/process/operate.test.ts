@@ -37,7 +37,7 @@ it('sets up three machines and, in a full search, changes members, upgrades, and
   await machines.stop('n2');
   machines.start('n2');
   await machines.untilVoters('n2', 'n3', 'n4');
-  expect(await machines.run(list)).toContain(machines.addressed('n2      voter  up     0.3.0    wss://host5:7000/'));
+  expect(await machines.run(list)).toContain(machines.addressed('n2      voter  up     0.4.0    wss://host5:7000/'));
 
   const [canStop = '', versions = '', ...more] = await commandsUnder('upgrades', 'Upgrade one node at a time');
   expect(more).toEqual([]);
