@@ -19,7 +19,7 @@ import { type ClientCall, RetryingCallExecutor } from './caller.ts';
 import type { NodeDialer } from './connection.ts';
 import { NodeConnectionPool, type NodeEndpoint } from './connection-pool.ts';
 import { ClientCallDeadline, checkDuration } from './deadline.ts';
-import { dialNode } from './dial.ts';
+import { dialNode, withName } from './dial.ts';
 import { type KeptLease, LeaseRenewer } from './kept-leases.ts';
 import type {
   CallOptions,
@@ -42,6 +42,8 @@ export interface ClientOptions {
   readonly endpoints: readonly (string | { readonly url: string; readonly id: string })[];
   /** The bearer token: the contents of `client.token`, or of `admin.token` for the administration methods. */
   readonly token: string;
+  /** The name under which nodes list this client, and faults select it. The name of the token wins, if it has one. */
+  readonly clientName?: string;
   /** The only cluster to use: `clusterId` of node.json. Default: the one on which the endpoints agree at the first call. */
   readonly clusterId?: string | undefined;
   /** Default deadline of calls, in milliseconds. Default 5,000. */
@@ -96,8 +98,9 @@ export class ClusterClient extends KvClient {
       hasTransactions: true,
     });
     if (options.endpoints.length === 0) throw new TypeError('a client needs the URL of at least one node');
+    const dial = options.dial ?? dialNode;
     this.#pool = new NodeConnectionPool({
-      dial: options.dial ?? dialNode,
+      dial: options.clientName === undefined ? dial : withName(dial, options.clientName),
       clusterId: options.clusterId,
       urls: options.endpoints.map((endpoint) => toEndpoint(endpoint).url),
       token: options.token,

@@ -19,6 +19,8 @@ export interface NodeDialOptions {
   /** PEM text of the certificate authorities to trust for `wss:`; null: those of the system. */
   readonly ca: string | null;
   readonly timeoutMs: number;
+  /** Further headers of the handshake. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** The least time between pings. */
   readonly pollMs?: () => number;
   readonly onNotification: (method: string, params: unknown) => void;

@@ -1,5 +1,7 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
+
 import { isClientLimit, RpcError } from '../base/errors.ts';
+import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../store/net/clients/client-name.ts';
 import { dialWebSocket } from '../store/net/connect.ts';
 import { connectionFeatures } from '../store/net/rpc/connection-features.ts';
 import type { NetworkLogger } from '../store/net/rpc/rpc-handler.ts';
@@ -11,15 +13,26 @@ const NOTIFICATIONS = ['node.event', 'kv.event', 'trace.records'] as const;
 
 /** Opens a WebSocket connection to a node. Rejects with an RpcError if that fails; nothing was sent then. */
 export async function dialNode(request: NodeDialOptions): Promise<NodeConnection> {
-  const { url, token, ca, timeoutMs, pollMs, onNotification, onClose } = request;
+  const { url, token, ca, timeoutMs, headers = {}, pollMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isAnnounced } = await dialWebSocket({ url, token, tls, timeoutMs }, (open) => ({
+  const { socket, clusterId, isAnnounced } = await dialWebSocket({ url, token, tls, timeoutMs, headers }, (open) => ({
     ...connectionFeatures(open),
     socket: new RpcSocket(open, { role: 'server', handlers, pollMs, log: SILENT, onClose: () => onClose() }),
   }));
   return new OpenConnection(socket, clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined));
 }
+
+function withHeader(dial: NodeDialer, name: string, value: string): NodeDialer {
+  return (request) => dial({ ...request, headers: { ...request.headers, [name]: value } });
+}
+
+export const withName = (dial: NodeDialer, name: string): NodeDialer =>
+  withHeader(dial, CLIENT_NAME_HEADER, encodeURIComponent(name));
+
+/** For the console and the commands. A node that accepts `adminToken` applies no faults to their connections. */
+export const asOperator = (dial: NodeDialer, adminToken: string): NodeDialer =>
+  withHeader(dial, OPERATOR_HEADER, adminToken.trim());
 
 /** For the operator's commands: a node that has no room for more clients still admits the admin token. */
 export function withAdminFallback(dial: NodeDialer, adminToken: string): NodeDialer {

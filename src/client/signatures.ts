@@ -1,5 +1,7 @@
 /** The forms of the client's public methods, for check-calls.ts. The schemas of the protocol check lengths and ranges. */
+
 import { LIMITS } from '../base/limits.ts';
+import { CLIENT_NAME } from '../store/net/clients/client-name.ts';
 import {
   type Advice,
   all,
@@ -271,12 +273,16 @@ const CLIENT_FIELDS = {
   defaultDeadlineMs: optional(milliseconds('defaultDeadlineMs')),
   readFrom: READ_FROM,
   clusterId: optional(text('clusterId')),
+  clientName: optional(
+    must('clientName', 'up to 64 letters, digits and " ._@-"', (value) => typeof value === 'string' && CLIENT_NAME.test(value)),
+  ),
   token: must('token', "a string, such as readFileSync('client.token', 'utf8')", (value) => typeof value === 'string'),
   endpoints: must('endpoints', 'an array of URLs', Array.isArray),
 };
 const CLIENT_ADVICE: readonly Advice[] = [
   [/^((request|command|connect|dial)?timeout(ms)?|deadline(ms)?)$/, 'use defaultDeadlineMs'],
   [/^((key)?prefix|namespace|db|database)$/, 'all clients share one set of keys, so put the prefix before each key'],
+  [/^(app(lication)?|connection)name$/, 'use clientName'],
   [/^ca$/, 'write tls: { ca }'],
 ];
 

@@ -13,7 +13,7 @@ import { anchorOf } from './markdown.ts';
 import { MANUAL_PAGES, ROOT, readPage as read } from './pages.ts';
 
 const PAGES = ['CONTRIBUTING.md', 'README.md', 'README.zh-CN.md', ...MANUAL_PAGES];
-const FAULT_CAPABILITIES = ['process-faults', 'link-faults', 'node-faults', 'power-loss'] as const;
+const FAULT_CAPABILITIES = ['process-faults', 'link-faults', 'client-faults', 'node-faults', 'power-loss'] as const;
 /** Paths on a page start at the root of the repository or at src/. */
 const BASES = ['', 'src'];
 

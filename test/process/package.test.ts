@@ -114,7 +114,7 @@ describe('the examples, copied out of the installed package', () => {
 
   it('are shorter than 40 lines', async () => {
     const examples = packed.filter((path) => /^examples\/.*\.mjs$/.test(path));
-    expect(examples).toHaveLength(5);
+    expect(examples).toHaveLength(6);
     for (const path of examples) expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
   });
 
@@ -143,6 +143,10 @@ describe('the examples, copied out of the installed package', () => {
 
   it.runIf(RUNS_FULL_SEARCHES)('pass the failover test', async () => {
     expect(await node('--test', '--test-reporter', 'tap', 'failover.test.mjs')).toContain('# pass 1');
+  });
+
+  it.runIf(RUNS_FULL_SEARCHES)('count twice after a lost reply, and once in the corrected form', async () => {
+    expect(await node('--test', '--test-reporter', 'tap', 'lost-reply.test.mjs')).toContain('# pass 2');
   });
 });
 

@@ -11,7 +11,7 @@ import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
 import type { CommandContext, CommandResult, ConsoleControls } from '../../ops/commands/command.ts';
 import { runTypedLine } from '../../ops/commands/debug-commands.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
-import { runAction } from '../../ops/commands/gate.ts';
+import { nameChange, runAction } from '../../ops/commands/gate.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
 import type { LastFailure } from '../../ops/explain/explanation-context.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
@@ -235,7 +235,7 @@ export class EffectRunner {
     batcher.flush();
     finish(
       markAsPast(result, spec, moment),
-      changes ? redactCommand(line, this.#deps.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
+      changes ? redactCommand(nameChange(line, action), this.#deps.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
     );
   }
 
@@ -258,7 +258,7 @@ export class EffectRunner {
     const result = await this.#serialize(action, () => runAction(this.#deps.driver, action)).catch((error: unknown) =>
       commandResultFromError(error, true),
     );
-    this.#deps.dispatch({ type: 'finished', id, line, result, where, change: line });
+    this.#deps.dispatch({ type: 'finished', id, line, result, where, change: nameChange(line, action) });
   }
 
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {

@@ -2,6 +2,7 @@
 
 import { register } from '../frame/registry.ts';
 import { checksView } from './checks/checks.ts';
+import { clientsView } from './clients/clients.ts';
 import { clusterView } from './cluster/cluster.ts';
 import { commandLine } from './command/command.ts';
 import { confirmation } from './confirm/confirm.ts';
@@ -40,6 +41,7 @@ export const PANES = register({
     shellView,
     checksView,
     messagesView,
+    clientsView,
   ],
   overlays: [
     commandLine,

@@ -79,7 +79,8 @@ export interface Requests {
   /** Long lines of `prose` are wrapped between words. */
   readonly output: { readonly title: string; readonly lines: readonly string[]; readonly prose: boolean };
   readonly filter: { readonly filter: Filter };
-  readonly faults: { readonly nodes: readonly NodeId[] };
+  /** With `client`, the menu has the faults of that client. */
+  readonly faults: { readonly nodes: readonly NodeId[]; readonly client?: string };
   readonly node: { readonly node: NodeId };
   readonly event: { readonly seq: number };
   /** `kv` is shown until the key's history is loaded. */

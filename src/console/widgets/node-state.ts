@@ -41,8 +41,9 @@ export function countVotes({ id, state, status }: ObservedNode): readonly [has: 
   return [new Set([...status.votes.granted, id]).size, majority(status.configuration.voters.length)];
 }
 
-/** The first word of a fault's command. It is more exact than the kind, which is `link` for a cut. */
-export const faultWord = ({ command, kind, label }: ActiveFault): string => (label === command ? kind : 'cut');
+/** One word for a fault. It is more exact than the kind, which is `link` for a cut. */
+export const faultWord = ({ command, kind, label }: ActiveFault): string =>
+  kind === 'client-link' ? 'client' : label === command ? kind : 'cut';
 
 const TERM_STYLES = ['term0', 'term1', 'term2', 'term3'] as const;
 

@@ -8,7 +8,7 @@ import type { ErrorKind } from '../../base/errors.ts';
 import type { LinearizabilityReport } from '../../check/check.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
 import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
-import type { CredentialFingerprint } from '../../store/net/api/service.ts';
+import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { ClusterSettings, LogRow, MemberStatus } from '../../store/replica/status.ts';
@@ -19,6 +19,7 @@ import type { MessageTrace } from './trace/message-log.ts';
 export type DriverCapability =
   | 'process-faults'
   | 'link-faults'
+  | 'client-faults'
   | 'node-faults'
   | 'power-loss'
   | 'transfer-leadership'
@@ -310,6 +311,18 @@ export interface KeyStorageUsageByPrefix {
   readonly since: number | null;
 }
 
+/** One client on one node. Its name is user data: escape it before drawing. */
+export interface ListedClient extends ClientSummary {
+  readonly node: NodeId;
+}
+
+export interface ClientList {
+  /** Sorted by name, then by node. */
+  readonly clients: readonly ListedClient[];
+  /** The nodes whose clients are missing. `reason` is a clause: `it is paused`. */
+  readonly unlisted: readonly { readonly node: NodeId; readonly reason: string }[];
+}
+
 /** Write protection of a cluster driver. While this gate is closed, the driver refuses all writes and actions. */
 export interface WriteProtection {
   readonly isOpen: boolean;
@@ -348,6 +361,8 @@ export interface ClusterDriver {
   logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]>;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. Absent if no node can be asked. */
   usage?(prefix: string, options?: UsageOptions): Promise<KeyStorageUsageByPrefix>;
+  /** Asks each node for its clients. Absent if the nodes keep no list of them. */
+  clients?(): Promise<ClientList>;
   /** Asks each node that answers for its credentials, with the admin token. */
   audit?(timeoutMs: number): Promise<ClusterAudit>;
   /** Compares the data of the running nodes, and puts the result into the status. Absent if the nodes do this themselves. */

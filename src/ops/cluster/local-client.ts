@@ -4,19 +4,23 @@ import { RpcError } from '../../base/errors.ts';
 import { type ClientOptions, ClusterClient } from '../../client/client.ts';
 import { CLUSTER_GONE } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
-import { dialNode } from '../../client/dial.ts';
+import { asOperator, dialNode } from '../../client/dial.ts';
 import { describeStoppedNode } from '../../client/survey.ts';
 import { readAccessToken, readUncheckedClusterConfig } from './files/directory.ts';
 import type { ClusterConfig } from './files/file-schemas.ts';
 import { findNodeProcess } from './processes/processes.ts';
 
-/** Connects only to nodes that serve the data in `dir`, at the first call. The role `admin` may administer. */
+/**
+ * Connects only to nodes that serve the data in `dir`, at the first call. The role `admin` may administer. Faults of clients do
+ * not affect it.
+ */
 export async function createLocalClusterClient(
   dir: string,
   config: ClusterConfig,
   role: 'client' | 'admin',
 ): Promise<ClusterClient> {
-  return new ClusterClient(await loadClientOptions(dir, config, role));
+  const options = await loadClientOptions(dir, config, role);
+  return new ClusterClient({ ...options, dial: asOperator(options.dial, await readAccessToken(dir, 'admin')) });
 }
 
 export async function loadClientOptions(

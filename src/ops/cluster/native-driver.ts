@@ -9,7 +9,9 @@ import type { ClusterClient } from '../../client/client.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
 import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { LogRow } from '../../store/replica/status.ts';
+import { listClients, readUsage } from './callers.ts';
 import {
+  type ClientList,
   type ClusterAction,
   type ClusterActionResult,
   type ClusterAudit,
@@ -70,6 +72,7 @@ export interface NativeDriverOptions {
 const LOCAL: readonly DriverCapability[] = [
   'process-faults',
   'link-faults',
+  'client-faults',
   'node-faults',
   'transfer-leadership',
   'elections',
@@ -192,9 +195,13 @@ export class NativeDriver implements ClusterDriver {
     return this.#client.logRows(node, from, limit, { retry: false });
   }
 
-  /** Asks the leader, since it knows the names of the clients that write. */
   async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
-    return this.#client.usage(await this.#findLeader(), prefix);
+    const leader = await this.#findLeader();
+    return readUsage(this.#client, this.status(), leader, prefix);
+  }
+
+  clients(): Promise<ClientList> {
+    return listClients(this.#client, this.status());
   }
 
   /** Rejects with a ClusterError, or with an RpcError from a node. */

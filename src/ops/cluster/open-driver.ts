@@ -7,7 +7,7 @@ import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
-import { dialNode, withAdminFallback } from '../../client/dial.ts';
+import { asOperator, dialNode, withAdminFallback } from '../../client/dial.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
@@ -46,8 +46,9 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
   const guard = options.guard !== undefined ? options.guard : owner === 'cli' ? null : await guardFor(dir, owner, ownsNodes);
   const nodes = file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url }));
   const [asClient, asAdmin] = await Promise.all([loadClientOptions(dir, file, 'client'), loadClientOptions(dir, file, 'admin')]);
-  const client = new ClusterClient({ ...asClient, dial: withAdminFallback(asClient.dial, asAdmin.token) });
-  const admin = new ClusterClient(asAdmin);
+  const dial = asOperator(asClient.dial, asAdmin.token);
+  const client = new ClusterClient({ ...asClient, dial: withAdminFallback(dial, asAdmin.token) });
+  const admin = new ClusterClient({ ...asAdmin, dial });
   const local = { dir, file, admin, faults: localFaults(dir, file, owner, admin), owner, guard };
   const driver = new NativeDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
   // Reads which node processes run. Without this call, the first cluster status would not show it.
@@ -108,7 +109,7 @@ export async function connectByUrls(
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
   const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
-  const dial = withAdminFallback(dialNode, adminToken);
+  const dial = withAdminFallback(asOperator(dialNode, adminToken), adminToken);
   const responses = await Promise.all(urls.map((url) => identify(dial, { url, token, ca, timeoutMs })));
   const found = responses.filter((answer) => 'id' in answer);
   const [first] = found;
@@ -123,7 +124,7 @@ export async function connectByUrls(
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
   const client = new ClusterClient({ endpoints: nodes, clusterId, token, dial, ...tls });
-  const admin = new ClusterClient({ endpoints: nodes, clusterId, token: adminToken, ...tls });
+  const admin = new ClusterClient({ endpoints: nodes, clusterId, token: adminToken, dial, ...tls });
   return new NativeDriver({
     start: { ...start, dir: null, operatorDir: options.operatorDir },
     client,

@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { formatDuration } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { formatGroups } from '../../store/fault/link-faults.ts';
@@ -135,4 +136,12 @@ function describeDone(action: ClusterAction, { label, text, unreached }: Cluster
   if (action.type === 'partition') return `partitioned ${formatGroups(action.groups)}${remark}`;
   const cut = action.type === 'link' ? cutCommandOf(action) : null;
   return cut === null ? (label ?? text) : `${cut}${remark}`;
+}
+
+/** The console's events name a `link` that drops everything as `cut`, like the list of faults. */
+export function nameChange(line: string, action: ClusterAction | null): string {
+  if (action?.type !== 'link' || /\bcut\s/.test(line)) return line;
+  const cut = cutCommandOf(action);
+  if (cut === null) return line;
+  return action.forMs === null ? cut : `${cut} --for ${formatDuration(action.forMs)}`;
 }

@@ -4,6 +4,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { DriverCapability } from '../cluster/driver.ts';
 import { CAN_STOP_COMMAND } from './cluster/can-stop-command.ts';
+import { CLIENTS_COMMAND } from './cluster/clients-command.ts';
 import { CLUSTER_COMMANDS } from './cluster/cluster-commands.ts';
 import { ETCD_MAINTENANCE_COMMANDS } from './cluster/database-commands.ts';
 import { DOCTOR_COMMAND } from './cluster/doctor-command.ts';
@@ -25,6 +26,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   ...PROGRAM_COMMANDS,
   ...FAULT_COMMANDS,
   ...CLUSTER_COMMANDS,
+  CLIENTS_COMMAND,
   ...ETCD_MAINTENANCE_COMMANDS,
   MEMBER_COMMAND,
   REFILL_NODE_COMMAND,

@@ -1,9 +1,11 @@
 /** Predicts the effect of an action before it is executed. Pure, so it can run on every key press. */
+
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
+import type { ClientFaultAction } from '../../store/fault/client-faults.ts';
 import { findFaultDescriptor, type NodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { describeNodeFault, operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import type { ClusterAction, ClusterStatus, MembershipChangeAction } from '../cluster/driver.ts';
@@ -55,6 +57,9 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
       return predictSplit(status, action);
     case 'link':
       return predictLink(action.instead === true ? withoutFormer(status, action) : status, action);
+    case 'client-link':
+    case 'lose-reply':
+      return { level: 0, text: `${describeClientFault(action)}${forDuration(action.forMs)}; the nodes still reach each other` };
     case 'restart':
       return predictRestart(status, action);
     case 'resume':
@@ -250,6 +255,21 @@ function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'lin
       ? `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`
       : '';
   return { level: stops ? 1 : 0, text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}` };
+}
+
+function describeClientFault(action: ClientFaultAction): string {
+  const [clients, nodes] = [action.client ?? 'clients', list(action.nodes)];
+  if (action.type === 'lose-reply') {
+    const { count, share } = action;
+    if (share === 1 && count === 1) return `the next write of ${clients} on ${nodes} commits, and its reply is lost`;
+    const writes = share < 1 ? `${percent(share)} of the writes` : count === null ? 'all writes' : `the next ${count} writes`;
+    const most = share < 1 && count !== null ? `, at most ${count}` : '';
+    return `${writes} of ${clients} on ${nodes} commit without a reply${most}`;
+  }
+  const [from, to] = action.direction === 'requests' ? [clients, nodes] : [nodes, clients];
+  const path = action.bothWays ? `messages between ${from} and ${to}` : `${action.direction} from ${from} to ${to}`;
+  if (action.delayMs !== null) return `${path} take ${spanText(action.delayMs)} ms longer`;
+  return `${path} are lost${action.direction === 'replies' && !action.bothWays ? ', but writes commit' : ''}`;
 }
 
 function predictReturn(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {

@@ -27,6 +27,7 @@ const FINDING_KINDS = [
   'unknown',
   'moving',
   'link',
+  'client-fault',
   'repairing',
   'reload',
   'quota-near',

@@ -2,9 +2,11 @@
  * The one ranked list of what is wrong with a cluster. Every surface reads it. Findings come from what the nodes report; the
  * injected faults only name the cause of a finding, and shorten its remedy to `heal`.
  */
+
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
 import { findOutage } from './diagnosis/availability.ts';
+import { findClientFaults } from './diagnosis/client-faults.ts';
 import { findClientLimits } from './diagnosis/client-limits.ts';
 import { findCredentialProblems } from './diagnosis/credentials.ts';
 import { findDrift } from './diagnosis/drift.ts';
@@ -43,6 +45,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
     ...findClientLimits(status),
+    ...findClientFaults(status),
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),
   ];

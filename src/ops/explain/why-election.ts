@@ -1,7 +1,9 @@
 /** Explains why an election started and how it ended. */
+
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
+import { isClientFaultCommand } from '../../store/fault/client-faults.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import {
@@ -96,7 +98,8 @@ function endOfLeadership(
 }
 
 function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
-  if (event.kind === 'fault') return event.severity === 'warn' && event.text.split(/[^\w.-]+/).includes(leader);
+  if (event.kind === 'fault')
+    return event.severity === 'warn' && !isClientFaultCommand(event.text) && event.text.split(/[^\w.-]+/).includes(leader);
   if (event.node !== leader) return false;
   if (event.kind === 'process') return event.severity !== 'info';
   if (isRaftEventOfType(event, 'transfer')) return event.raft.state === 'sent';

@@ -1,4 +1,5 @@
 /** Explains what caused an event, from the events recorded before it. */
+import { isClientFaultCommand } from '../../store/fault/client-faults.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { type ExplanationContext, formatTimeBetween, isRaftEventOfType } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
@@ -31,8 +32,8 @@ export function explainClusterEventCause(fullContext: ExplanationContext, event:
 
 function faultBefore({ events }: ExplanationContext, event: ClusterEvent): readonly string[] {
   const cause = events.findLast(
-    ({ kind, time, severity, seq }) =>
-      kind === 'fault' && severity === 'warn' && seq !== event.seq && event.time - time <= NEAR_MS,
+    ({ kind, time, severity, seq, text }) =>
+      kind === 'fault' && severity === 'warn' && !isClientFaultCommand(text) && seq !== event.seq && event.time - time <= NEAR_MS,
   );
   return cause === undefined ? [] : [`${formatTimeBetween(cause.time, event.time)} before: ${cause.text}.`];
 }

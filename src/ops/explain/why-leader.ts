@@ -2,6 +2,7 @@
 
 import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
+import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { countReachableVotes, listVoters, maxVotersReachableByLeader, mutuallyReachableNodes } from './connectivity.ts';
 import { findNamedLeader, observeConnectivity } from './diagnosis/reports.ts';
@@ -100,7 +101,9 @@ function explainAbsentVoters(context: ExplanationContext): readonly string[] {
     if (stopped !== null) return [`${node.id} cannot take part: ${stopped}.`];
     const partners = mutuallyReachableNodes(node.id, links).filter((id) => id !== node.id);
     if (!links.voters.includes(node.id) || countReachableVotes(node.id, links) >= majority(links.voters.length)) return [];
-    const cutting = activeFaultsOnNode(status, node.id).filter(({ kind }) => kind !== 'kill' && kind !== 'pause');
+    const cutting = activeFaultsOnNode(status, node.id).filter(
+      ({ action, kind }) => kind !== 'kill' && kind !== 'pause' && !isClientFaultAction(action),
+    );
     const why = cutting.length === 0 ? '' : `: ${formatFaultList(cutting)}`;
     return [`${node.id} reaches ${partners.length === 0 ? 'no other node' : `only ${joinWithConjunction(partners)}`}${why}.`];
   });

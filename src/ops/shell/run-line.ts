@@ -93,8 +93,8 @@ function withoutGroup(
     throw new UsageError('which fault?', { column: first.end, next: `one of ${faults.map((spec) => spec.name).join(', ')}` });
   }
   // The caller explains a fault that this cluster lacks.
-  if (findCommand(second.text, COMMAND_REGISTRY)?.group !== 'faults')
-    throw unknownCommandError(second.text, faults, second.start);
+  const allFaults = COMMAND_REGISTRY.filter((spec) => spec.group === 'faults');
+  if (findCommand(second.text, allFaults) === null) throw unknownCommandError(second.text, faults, second.start);
   return [second, ...words.slice(2)];
 }
 

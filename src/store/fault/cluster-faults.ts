@@ -1,5 +1,7 @@
 /** The table of all faults that can be injected into a cluster, with functions that read an action's descriptor. */
+
 import type { NodeId } from '../../base/brand.ts';
+import { CLIENT_FAULTS, type ClientFaultAction, isClientFaultAction } from './client-faults.ts';
 import type { FaultCommandDescriptor } from './descriptor.ts';
 import { LINK_FAULTS, type LinkFaultAction } from './link-faults.ts';
 import { formatNodeFaultFlags } from './node-fault-effect.ts';
@@ -22,12 +24,17 @@ export type NodeFaultAction = {
   };
 }[NodeFaultKind];
 
-export type LastingFaultAction = ProcessFaultAction | PowerLossFaultAction | LinkFaultAction | NodeFaultAction;
+export type LastingFaultAction =
+  | ProcessFaultAction
+  | PowerLossFaultAction
+  | LinkFaultAction
+  | ClientFaultAction
+  | NodeFaultAction;
 export type ClusterFaultKind = LastingFaultAction['type'];
 export type FaultAction = LastingFaultAction | EventLoopStallFaultAction | LogCorruptionFaultAction;
 
 /** Descriptors of the faults of processes and links. Faults inside of nodes have options and are described in node-faults.ts. */
-export const PROCESS_AND_LINK_FAULTS = { ...PROCESS_FAULTS, ...LINK_FAULTS };
+export const PROCESS_AND_LINK_FAULTS = { ...PROCESS_FAULTS, ...LINK_FAULTS, ...CLIENT_FAULTS };
 type DescribedFaultAction = Exclude<FaultAction, NodeFaultAction>;
 
 const MOMENTARY: readonly string[] = ['stall', 'rot'] satisfies readonly FaultAction['type'][];
@@ -71,8 +78,13 @@ export function listNodesAffectedByFault(action: FaultAction): readonly NodeId[]
   return isNodeFaultAction(action) ? action.nodes : descriptorOf(action).affectedNodes(action);
 }
 
-/** `all` are the cluster's nodes, and `until` is the time at which the rules expire. */
-export function buildFaultRules(action: FaultAction, all: readonly NodeId[], until: number | null): ActiveFaultRules {
+/** `all` are the cluster's nodes, and `until` is the time at which the rules expire. `id` identifies the fault. */
+export function buildFaultRules(action: FaultAction, all: readonly NodeId[], until: number | null, id = '0'): ActiveFaultRules {
+  if (isClientFaultAction(action)) {
+    const { client, nodes } = action;
+    const effects = descriptorOf(action).clientEffects?.(action) ?? [];
+    return { ...NO_ACTIVE_FAULT_RULES, clients: effects.map((effect) => ({ id, client, nodes, ...effect, until })) };
+  }
   if (!isNodeFaultAction(action))
     return { ...NO_ACTIVE_FAULT_RULES, links: descriptorOf(action).linkRules?.(action, all, until) ?? [] };
   const each = <T extends object>(effect: T): readonly (T & { readonly node: NodeId; readonly until: number | null })[] =>

@@ -1,7 +1,7 @@
 /** The descriptor type for faults of processes and links. */
 import type { NodeId } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
-import type { LinkFault } from './plan.ts';
+import type { ClientFaultEffect, LinkFault } from './plan.ts';
 
 /** The nodes of a cluster from which a torture run draws the target of a fault. Their order is random. */
 export interface TortureFaultTargets {
@@ -28,6 +28,8 @@ export interface FaultCommandDescriptor<Action> {
   readonly formatCommand: (action: Action) => string;
   /** Creates the rules for messages that implement the fault in a cluster with the nodes `all`. */
   readonly linkRules?: (action: Action, all: readonly NodeId[], until: number | null) => readonly LinkFault[];
+  /** What the fault does between its clients and its nodes. */
+  readonly clientEffects?: (action: Action) => readonly ClientFaultEffect[];
   /** Variants by name. Each returns null if the cluster is too small, or no further node may be damaged. */
   readonly torture: Readonly<Record<string, (targets: TortureFaultTargets) => Action | null>>;
 }

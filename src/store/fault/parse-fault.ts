@@ -1,8 +1,11 @@
 /** Ledgers and recordings store an active fault as its command. This is the inverse of `formatFaultCommand`. */
+
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
+import { splitCommandLine } from '../../base/text/command-line-words.ts';
 import { parseDurationRange } from '../../base/text/duration.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
+import { type ClientFaultAction, parseClientEnd } from './client-faults.ts';
 import type { ClusterFaultKind, LastingFaultAction, NodeFaultAction } from './cluster-faults.ts';
 import type { ImpairLinkFaultAction } from './link-faults.ts';
 import { parseNodeFaultFlags, withNodeFaultDefaults } from './node-fault-effect.ts';
@@ -10,7 +13,7 @@ import { parseNodeFaultFlags, withNodeFaultDefaults } from './node-fault-effect.
 /** Never throws. A kind or a flag that only another release knows has no effect. */
 export function parseFault(kind: ClusterFaultKind, command: string, nodes: readonly NodeId[]): LastingFaultAction {
   const words = command.split(/\s+/);
-  const flags = new Map(words.flatMap((word, at) => (word.startsWith('--') ? [[word.slice(2), words[at + 1] ?? '']] : [])));
+  const flags = flagsOf(words);
   switch (kind) {
     case 'kill':
     case 'pause':
@@ -24,6 +27,9 @@ export function parseFault(kind: ClusterFaultKind, command: string, nodes: reado
     }
     case 'link':
       return parseLink(words, flags);
+    case 'client-link':
+    case 'lose-reply':
+      return parseClientFault(kind, command, nodes);
     case 'disk':
     case 'clock': {
       const effect = orElse(() => parseNodeFaultFlags(kind, flags), withNodeFaultDefaults(kind, {}));
@@ -49,6 +55,28 @@ function parseLink([verb, from = '', to = '']: readonly string[], flags: Readonl
     ...(only && { only }),
     forMs: null,
   };
+}
+
+function parseClientFault(type: ClientFaultAction['type'], command: string, nodes: readonly NodeId[]): ClientFaultAction {
+  // A client's name may be in quotes.
+  const words = orElse(() => splitCommandLine(command).map(({ text }) => text), []);
+  const [verb, from = '', to = ''] = words;
+  const flags = flagsOf(words);
+  const sender = parseClientEnd(from);
+  const scope = { client: (sender ?? parseClientEnd(to))?.client ?? null, nodes, forMs: null };
+  if (type === 'lose-reply')
+    return {
+      type,
+      ...scope,
+      share: clamp(Number(flags.get('share') ?? 1) || 0, 0, 1),
+      count: Number(flags.get('count')) || null,
+    };
+  const delayMs = verb === 'cut' ? null : orElse(() => parseDurationRange(flags.get('delay') ?? '0'), [0, 0] as const);
+  return { type, ...scope, direction: sender === null ? 'replies' : 'requests', bothWays: flags.has('both'), delayMs };
+}
+
+function flagsOf(words: readonly string[]): ReadonlyMap<string, string> {
+  return new Map(words.flatMap((word, at) => (word.startsWith('--') ? [[word.slice(2), words[at + 1] ?? '']] : [])));
 }
 
 function orElse<T>(parse: () => T, fallback: T): T {

@@ -31,7 +31,7 @@ import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-
 import { type EndedLease, type Lease, LeaseTable, type ReadonlyLeaseTable } from './leases.ts';
 import { type StoredValue, unitsOf } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past-range.ts';
-import { measurePrefixUsage, type PrefixUsageReport } from './prefix-usage.ts';
+import { measurePrefixUsage, type PrefixUsageReport, type WriterLookup } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
 import { RevisionView } from './revision-view.ts';
 import { type ClientSessionLimits, ClientSessionTable } from './sessions.ts';
@@ -208,8 +208,8 @@ export class KvStateMachine {
   }
 
   /** Counts keys, bytes and recent writes below `prefix`, grouped by the part of the key up to the next separator. */
-  prefixUsage(prefix: string, separators: string): PrefixUsageReport {
-    return measurePrefixUsage(this.#versions.ranked, this.#history, prefix, separators);
+  prefixUsage(prefix: string, separators: string, writerOf?: WriterLookup): PrefixUsageReport {
+    return measurePrefixUsage(this.#versions.ranked, this.#history, prefix, separators, writerOf);
   }
 
   /**

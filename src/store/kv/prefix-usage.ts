@@ -17,9 +17,9 @@ export interface PrefixUsage {
   readonly writes: number;
   /**
    * The client sessions with the most recent writes to this prefix, in descending order; `session` is null for clients
-   * without one.
+   * without one, which are told apart by `name` where it is known.
    */
-  readonly writers: readonly { readonly session: number | null; readonly writes: number }[];
+  readonly writers: readonly { readonly session: number | null; readonly name?: string; readonly writes: number }[];
 }
 
 export interface PrefixUsageReport {
@@ -40,21 +40,29 @@ const MAX_PREFIXES = 256;
 const SAMPLED_KEYS = 32;
 const RECENT_WRITES = 1_000;
 
+/** Names the client that wrote a revision without a session; null if it is unknown. */
+export type WriterLookup = (revision: number) => string | null;
+
 export function measurePrefixUsage(
   keys: KeyRankIndex,
   history: ReadonlyRevisionHistory,
   parent: string,
   separators: string,
+  writerOf: WriterLookup = () => null,
 ): PrefixUsageReport {
   const end = prefixRangeEnd(parent);
   const first = keys.rank(parent);
   const last = end === null ? keys.size : keys.rank(end);
   const prefixOf = prefixFinder(parent, separators);
-  const writes = countRecentWrites(history, parent, prefixOf);
+  const writes = countRecentWrites(history, parent, prefixOf, writerOf);
   const rows: PrefixUsage[] = [];
   const add = (prefix: string, from: number, to: number): void => {
     const { total = 0, sessions = new Map() } = writes.byPrefix.get(prefix) ?? {};
-    const writers = [...sessions].map(([session, count]) => ({ session, writes: count })).sort((a, b) => b.writes - a.writes);
+    const writers = [...sessions]
+      .map(([writer, count]) =>
+        typeof writer === 'string' ? { session: null, name: writer, writes: count } : { session: writer, writes: count },
+      )
+      .sort((a, b) => b.writes - a.writes);
     rows.push({ prefix, keys: to - from, bytes: estimateBytes(keys, from, to), writes: total, writers: writers.slice(0, 8) });
   };
   let from = first;
@@ -97,10 +105,15 @@ function estimateBytes(keys: KeyRankIndex, from: number, to: number): number {
 
 interface PrefixWrites {
   total: number;
-  readonly sessions: Map<number | null, number>;
+  readonly sessions: Map<number | string | null, number>;
 }
 
-function countRecentWrites(history: ReadonlyRevisionHistory, parent: string, prefixOf: (key: string) => string) {
+function countRecentWrites(
+  history: ReadonlyRevisionHistory,
+  parent: string,
+  prefixOf: (key: string) => string,
+  writerOf: WriterLookup,
+) {
   const byPrefix = new Map<string, PrefixWrites>();
   let looked = 0;
   let since: number | null = null;
@@ -113,7 +126,8 @@ function countRecentWrites(history: ReadonlyRevisionHistory, parent: string, pre
     const prefix = prefixOf(key);
     const writes = byPrefix.get(prefix) ?? { total: 0, sessions: new Map() };
     writes.total += 1;
-    writes.sessions.set(change.origin.session, (writes.sessions.get(change.origin.session) ?? 0) + 1);
+    const writer = change.origin.session ?? writerOf(change.revision);
+    writes.sessions.set(writer, (writes.sessions.get(writer) ?? 0) + 1);
     byPrefix.set(prefix, writes);
   }
   return { byPrefix, looked, since };

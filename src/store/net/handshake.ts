@@ -1,4 +1,5 @@
 /** Authorizes connections on the HTTP upgrade, before a WebSocket exists. */
+
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
@@ -6,6 +7,7 @@ import type { TLSSocket } from 'node:tls';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import { judgePeer } from '../raft/members/admission.ts';
+import { CLIENT_NAME_HEADER, nameClient } from './clients/client-name.ts';
 import { DISK_HEADERS, type DiskClaim, decodeDiskClaim } from './peers/disk-messages.ts';
 import { decodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { CLUSTER_HEADER } from './rpc/connection-features.ts';
@@ -102,6 +104,11 @@ export class HandshakeAuthenticator {
     return this.#tokenOf(authorization)?.role ?? null;
   }
 
+  /** The name of the token in an Authorization header; null if this node does not accept it. */
+  nameOf(authorization: string | undefined): string | null {
+    return this.#tokenOf(authorization)?.name ?? null;
+  }
+
   /** Replaces the peers and host names that this node accepts in new handshakes. Open connections stay open. */
   replaceMembers(members: readonly NodeId[], hostNames: readonly string[]): void {
     this.#members = members;
@@ -113,8 +120,9 @@ export class HandshakeAuthenticator {
     if (refusal !== null) return refusal;
     const token = this.#tokenOf(request.headers.authorization);
     if (token === null) return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
-    const { role, name } = token;
-    return role === 'peer' ? this.#checkPeer(request) : { ok: true, identity: { role, name } };
+    const { role } = token;
+    if (role === 'peer') return this.#checkPeer(request);
+    return { ok: true, identity: { role, name: nameClient(token, request.headers[CLIENT_NAME_HEADER]) } };
   }
 
   /** Decides whether to answer a plain HTTP request. `role` is null without a valid token. */

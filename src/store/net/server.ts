@@ -2,6 +2,7 @@
  * The WebSocket server of a node: one port for clients, admins and peers. It limits the number and duration of
  * handshakes, and refuses web pages of other origins.
  */
+
 import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
@@ -10,6 +11,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { VoterList } from '../raft/member-list.ts';
+import { OPERATOR_HEADER } from './clients/client-name.ts';
 import { ConnectionTable } from './connection-table.ts';
 import {
   type AccessToken,
@@ -66,8 +68,11 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
   readonly pages?: HttpPageHandler;
-  /** Must add its listeners to the socket before it returns, because frames may arrive immediately. */
-  readonly onConnection: (socket: WebSocket, identity: AuthenticatedCaller) => void;
+  /**
+   * Must add its listeners to the socket before it returns, because frames may arrive immediately. `isInternal` is true if a
+   * follower forwards calls on the connection, or if the console or a command has opened it.
+   */
+  readonly onConnection: (socket: WebSocket, identity: AuthenticatedCaller, isInternal: boolean) => void;
 }
 
 /** Thrown if a node without TLS is to listen on an address that other machines can reach. */
@@ -140,7 +145,7 @@ export class NodeWebSocketServer {
     return this.#port;
   }
 
-  get authenticator(): Pick<HandshakeAuthenticator, 'roleOf' | 'judgePage'> {
+  get authenticator(): Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'judgePage'> {
     return this.#handshake;
   }
 
@@ -274,6 +279,7 @@ export class NodeWebSocketServer {
     }
     const { role } = verdict.identity;
     const isForwarder = this.#handshake.roleOf(`Bearer ${request.headers[FORWARDER_HEADER] ?? ''}`) === 'peer';
+    const isOperator = this.#handshake.roleOf(`Bearer ${request.headers[OPERATOR_HEADER] ?? ''}`) === 'admin';
     const full = this.#connections.admit(accepted, isForwarder ? 'peer' : role);
     if (full !== null) {
       refuseHttp(socket, 503, full.message, { 'Retry-After': '1', [LIMIT_HEADER]: full.message });
@@ -283,14 +289,14 @@ export class NodeWebSocketServer {
       this.#pending.delete(address);
       if (role !== 'peer') socket.on('data', noteClientWork).on('end', noteClientWork);
       rememberConnectionFeatures(webSocket, socket, request.headers);
-      this.#admit(webSocket, verdict.identity, request.headers.authorization);
+      this.#admit(webSocket, verdict.identity, request.headers.authorization, isForwarder || isOperator);
     });
   }
 
-  #admit(webSocket: WebSocket, identity: AuthenticatedCaller, authorization: string | undefined): void {
+  #admit(webSocket: WebSocket, identity: AuthenticatedCaller, authorization: string | undefined, isInternal: boolean): void {
     this.#open.set(webSocket, { identity, authorization });
     webSocket.once('close', () => this.#open.delete(webSocket));
-    this.#options.onConnection(webSocket, identity);
+    this.#options.onConnection(webSocket, identity, isInternal);
   }
 
   /** Creates the HTTP headers for a refused handshake. A refused peer gets this node's voter list. */

@@ -2,11 +2,11 @@
  * Parses files with access tokens. Each line has a token, followed by the name of its user. The first token is the one
  * that the node itself uses.
  */
+import { CLIENT_NAME } from '../net/clients/client-name.ts';
 import type { AccessToken } from '../net/handshake.ts';
 
 /** Syntax of an access token: at least 32 characters, so that it cannot be guessed, all of them valid in an HTTP header. */
 const TOKEN = /^[A-Za-z0-9._~+/=-]{32,256}$/;
-const NAME = /^[\p{L}\p{N}][\p{L}\p{N} ._@-]{0,63}$/u;
 /** Maximum number of access tokens in one file. Each of them is compared at every handshake. */
 const MAX_TOKENS = 64;
 export const MAX_TOKEN_FILE_BYTES = 32_768;
@@ -35,6 +35,7 @@ function parseLine(line: string, number: number, role: AccessToken['role']): Acc
   const [token = '', ...rest] = line.split(/\s+/);
   const name = rest.join(' ') || role;
   if (!TOKEN.test(token)) throw new Error(`line ${number} holds no token`);
-  if (!NAME.test(name)) throw new Error(`line ${number}: the name after the token may contain only letters, digits and " ._@-"`);
+  if (!CLIENT_NAME.test(name))
+    throw new Error(`line ${number}: the name after the token may contain only letters, digits and " ._@-"`);
   return { role, token, name };
 }

@@ -13,6 +13,7 @@ import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { LeaderForwarder } from '../net/api/forwarder.ts';
 import { ReadPacer } from '../net/api/read-pacer.ts';
 import { KeyWatchRegistry } from '../net/api/watches.ts';
+import { ClientTable } from '../net/clients/client-table.ts';
 import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
 import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
@@ -95,6 +96,7 @@ export class NodeParts {
   readonly #loop = new EventLoopDelayMonitor();
   readonly #openFiles: OpenFileMonitor;
   readonly #limits: ClientLimits;
+  readonly #clients: ClientTable;
   readonly #faults: PublishedFaults;
   readonly #forwarder: LeaderForwarder;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
@@ -165,12 +167,11 @@ export class NodeParts {
       publisher: this.#publisher,
       log,
     });
-    const service = new ReplicaService({ ...parts, status: this.#readStatus }, this.#publisher, this.#faults);
-    const shared = {
-      pace: new ReadPacer().run,
-      watches: new KeyWatchRegistry(service, this.#limits.watches),
-      forwarder: this.#forwarder,
-    };
+    this.#clients = new ClientTable(opened.faults.clients, (lease) => this.#replica.machine.leaseIds.find(lease) !== null);
+    const { writerOf } = this.#clients;
+    const service = new ReplicaService({ ...parts, status: this.#readStatus, writerOf }, this.#publisher, this.#faults);
+    const watches = new KeyWatchRegistry(service, this.#limits.watches);
+    const shared = { pace: new ReadPacer().run, watches, forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
     this.#handlers = this.#createHandlers();
   }
@@ -211,12 +212,18 @@ export class NodeParts {
       onAccept: () => admission.accepted(),
       log: this.#wireLog,
       pages,
-      onConnection: (socket, identity) => {
+      onConnection: (socket, identity, isInternal) => {
         if (identity.role === 'peer') this.#peers.accept(identity.node, socket, identity.route);
         else {
           const { name, role } = identity;
+          const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.once('close', run) };
+          // Faults are healed with the admin token, so they never affect it here.
+          const link = isInternal
+            ? undefined
+            : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
           new RpcSocket(socket, {
             role,
+            link,
             callerName: name,
             handlers: this.#handlers,
             admission,
@@ -251,6 +258,7 @@ export class NodeParts {
       tls,
       needsLogin: !noLogin,
       authenticator,
+      clients: this.#clients,
       ...shared,
       url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
       connections: this.#limits.connections,
@@ -290,6 +298,7 @@ export class NodeParts {
     this.#trace.stop();
     this.#loop.stop();
     this.#openFiles.stop();
+    this.#clients.stop();
     this.#forwarder.close();
     this.#peers.close();
     await Promise.all([this.#server?.close(), this.#etcd?.close()]);
@@ -322,7 +331,8 @@ export class NodeParts {
   #createHandlers(): ReadonlyMap<string, RpcHandler> {
     const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
     const { pollMs } = this.#limits.connections;
-    return this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, pollMs, trace: this.#trace }));
+    const listClients = (): ReturnType<ClientTable['list']> => this.#clients.list(this.#api.watches.countByClient());
+    return this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, listClients, pollMs, trace: this.#trace }));
   }
 
   #createStatusReader(parts: ReplicaServiceOptions): () => MemberStatus {

@@ -126,6 +126,8 @@ interface ServiceOptions extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 
   readonly logStore: Pick<RaftLogStore, 'isFull'>;
   readonly growth: Pick<StorageGrowthGuard, 'shortage'>;
   readonly status: () => MemberStatus;
+  /** Names the client that wrote a revision without a session. */
+  readonly writerOf?: (revision: number) => string | null;
 }
 
 /** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
@@ -205,13 +207,13 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   usage(prefix: string, separators: string): PrefixUsageAnswer {
-    const { recentWrites, rows, since, keys } = this.store().prefixUsage(prefix, separators);
+    const { recentWrites, rows, since, keys } = this.store().prefixUsage(prefix, separators, this.#options.writerOf);
     const named = rows.map((row) => ({
       ...row,
-      writers: row.writers.map(({ session, writes }) => ({
+      writers: row.writers.map(({ name, session, writes }) => ({
         session,
         writes,
-        name: this.#sessionNames.get(session ?? 0) ?? null,
+        name: name ?? this.#sessionNames.get(session ?? 0) ?? null,
       })),
     }));
     return { rows: named, keys, recentWrites, since };

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOption } from '../fault/node-faults.ts';
-import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../fault/plan.ts';
+import { MAX_CLIENT_NAME_LENGTH, MAX_LINK_FAULT_RULES, MAX_LOST_REPLIES, MAX_NODE_FAULT_RULES } from '../fault/plan.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
 import { nodeIdSchema, nonNegativeIntSchema } from './fields.ts';
 
@@ -26,6 +26,23 @@ export const linkFaultSchema = lazyValue(() =>
     until,
   }),
 );
+
+export const clientFaultSchema = lazyValue(() => {
+  const scope = {
+    // It becomes part of a file name.
+    id: z.string().regex(/^[\w-]{1,40}$/),
+    client: z.string().max(MAX_CLIENT_NAME_LENGTH).nullable(),
+    nodes: z.array(nodeIdSchema).max(64),
+    until,
+  };
+  const direction = z.enum(['requests', 'replies']);
+  const count = z.int().min(1).max(MAX_LOST_REPLIES).nullable();
+  return z.discriminatedUnion('effect', [
+    z.strictObject({ ...scope, effect: z.literal('cut'), direction }),
+    z.strictObject({ ...scope, effect: z.literal('delay'), direction, delayMs: span() }),
+    z.strictObject({ ...scope, effect: z.literal('lose-reply'), share: probability, count }),
+  ]);
+});
 
 function valueSchema(option: NodeFaultOption): z.ZodType {
   switch (option.type) {
@@ -70,9 +87,11 @@ export const activeFaultRulesSchema = lazyValue(() =>
       links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES).default([]),
       disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
       clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
+      clients: z.array(clientFaultSchema()).max(MAX_LINK_FAULT_RULES).optional(),
     })
     .describe(
       '`links` holds {from, to, drop, delayMs, duplicate, only?, until}: node ids or "*"; probabilities; [least, most] ms; a kind of message; ms since 1970 or null. ' +
-        `\`disks\` holds ${describeRules('disk')}. \`clocks\` holds ${describeRules('clock')}.`,
+        `\`disks\` holds ${describeRules('disk')}. \`clocks\` holds ${describeRules('clock')}. ` +
+        '`clients` holds {id, client, nodes, effect, until}, where a `client` of null means all: the effect "cut" has a `direction`, "requests" or "replies"; "delay" also has `delayMs`; "lose-reply" has a `share`, and a `count` or null.',
     ),
 );

@@ -118,7 +118,7 @@ export const prefixUsageSchema = lazyValue(() =>
     writers: z.array(
       z.object({
         session: nonNegativeIntSchema.nullable(),
-        name: shortTextSchema.nullable().describe('The name of the token that opened the session, if this node knows it.'),
+        name: shortTextSchema.nullable().describe('The name of the client, if this node knows it.'),
         writes: nonNegativeIntSchema,
       }),
     ),

@@ -233,6 +233,27 @@ export const RPC_METHODS = {
     summary: 'Returns what this node knows about itself and its peers.',
     errors: [],
   }),
+  'node.clients': method({
+    params: noParams,
+    result: () =>
+      z.object({
+        clients: z.array(
+          z.object({
+            name: z.string().nullable().describe('null: all clients for which the table has no room.'),
+            ports: z.array(z.string()).describe('`json-rpc`, `etcd` or both.'),
+            connections: nonNegativeIntSchema,
+            calls: nonNegativeIntSchema,
+            callsPerSecond: finiteNumberSchema.describe('The mean of the last five seconds.'),
+            errors: nonNegativeIntSchema,
+            watches: nonNegativeIntSchema,
+            leases: nonNegativeIntSchema.describe('The live leases that it was granted or has renewed through this node.'),
+          }),
+        ),
+      }),
+    role: 'client',
+    summary: 'Lists the clients of this node by name, on both ports.',
+    errors: [],
+  }),
   'node.credentials': method({
     params: noParams,
     result: () =>
@@ -276,7 +297,8 @@ export const RPC_METHODS = {
     params: () => z.strictObject({ plan: activeFaultRulesSchema() }),
     result: () => z.object({ rules: nonNegativeIntSchema }),
     role: 'admin',
-    summary: 'Replaces the faults that this node injects into its links, disk and clocks; only where faults are enabled.',
+    summary:
+      'Replaces the faults that this node injects into its links, clients, disk and clocks; only where faults are enabled.',
     errors: ['FORBIDDEN'],
   }),
   'fault.clear': method({
@@ -380,6 +402,12 @@ export const RPC_METHODS = {
   ...TRACE_METHOD_SPECS,
   ...RAFT_METHOD_SPECS,
 } satisfies Record<string, RpcMethodSpec>;
+
+/** Whether a method changes keys or leases. Exactly these can be sent within a session. */
+export function isWriteMethod(name: string): boolean {
+  const params = Object.hasOwn(RPC_METHODS, name) ? RPC_METHODS[name as RpcMethodName].params : null;
+  return params instanceof z.ZodObject && 'session' in params.shape;
+}
 
 export type RpcMethodName = keyof typeof RPC_METHODS;
 /** The parameters that the handler of an RPC method receives: validated, with defaults filled in. */

@@ -24,7 +24,7 @@ describe('moving', () => {
   it('goes between the views by number, by Tab and back', () => {
     expect(press(healthy(), ['4']).state.view).toBe('keys');
     expect(press(healthy(), ['tab']).state.view).toBe('log');
-    expect(press(healthy(), ['shift-tab']).state.view).toBe('messages');
+    expect(press(healthy(), ['shift-tab']).state.view).toBe('clients');
     expect(press(healthy(), ['5', '2', '-']).state.view).toBe('events');
   });
 

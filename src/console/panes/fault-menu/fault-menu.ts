@@ -3,7 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { measureTextWidth, padEndToWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import type { LineEditorInputEvent } from '../../../ops/shell/line-editor.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { ownActionOf, perform } from '../../actions/keys.ts';
@@ -21,6 +21,7 @@ import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from './items.ts'
 interface Menu {
   readonly type: 'menu';
   readonly nodes: readonly NodeId[];
+  readonly client?: string | undefined;
   /** The letter of the item under the cursor. */
   readonly selected: string;
 }
@@ -39,16 +40,16 @@ export const faultMenu: Overlay<Menu> = {
   type: 'menu',
   kind: 'menu',
   opens: {
-    faults: (state, { nodes }) => {
-      const [first] = buildFaultMenu(state, nodes);
+    faults: (state, { client, nodes }) => {
+      const [first] = buildFaultMenu(state, nodes, client);
       if (first === undefined) return notify(state, 'No faults can be injected: this cluster does not run on this machine.');
-      return withOverlay<Menu>(state, { type: 'menu', nodes, selected: first.key });
+      return withOverlay<Menu>(state, { type: 'menu', nodes, ...(client !== undefined && { client }), selected: first.key });
     },
   },
   render: renderFaultMenu,
   statusLine: (state, own) => {
-    const item = buildFaultMenu(state, own.nodes).find(({ key }) => key === own.selected);
-    return { row: item === undefined ? [] : [dim(' Command: '), span(item.line, 'bold')], x: null };
+    const item = buildFaultMenu(state, own.nodes, own.client).find(({ key }) => key === own.selected);
+    return { row: item === undefined ? [] : [dim(' Command: '), span(escapeForTerminal(item.line), 'bold')], x: null };
   },
   list,
   onKey,
@@ -60,13 +61,13 @@ export const faultMenu: Overlay<Menu> = {
   ],
 };
 
-function list(state: State, own: Menu, items = buildFaultMenu(state, own.nodes)): List {
+function list(state: State, own: Menu, items = buildFaultMenu(state, own.nodes, own.client)): List {
   const select = (to: number): State => withOverlay(state, { ...own, selected: items[to]?.key ?? own.selected });
   return { cursor: faultMenuCursor(items, own.selected), count: items.length, select };
 }
 
 function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
-  const [pressed, items] = [keyName(key) ?? '', buildFaultMenu(state, own.nodes)];
+  const [pressed, items] = [keyName(key) ?? '', buildFaultMenu(state, own.nodes, own.client)];
   // A key of the user keeps its action. The item that has it as its letter is chosen with the cursor.
   const action = FIXED_KEYS.includes(pressed) ? undefined : ownActionOf(state, pressed);
   const name = action === undefined ? pressed : MOVE_KEYS[action];
@@ -98,9 +99,15 @@ const PREVIEW_ROWS = 2;
 
 const GROUP_WIDTH = 16;
 
-function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const items = buildFaultMenu(state, nodes);
-  const title = (remark: string): Row => panelTitle(`FAULT ON ${nodes.join(' ')}`, width, glyphs, [dim(remark)]);
+function renderFaultMenu(
+  state: State,
+  { client, nodes, selected }: Menu,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
+  const items = buildFaultMenu(state, nodes, client);
+  const subject = client === undefined ? '' : `${sanitizeUntrustedText(client, 24)} AT `;
+  const title = (remark: string): Row => panelTitle(`FAULT ON ${subject}${nodes.join(' ')}`, width, glyphs, [dim(remark)]);
   if (items.length === 0) return [title(''), textRow(' The members have changed. Esc closes this menu.', 'warn')];
   const labels = Math.max(8, ...items.map(({ label }) => label.length));
   const draw = (item: FaultMenuItem, cells: number, rest: Row = []): Row => {
@@ -119,7 +126,7 @@ function renderFaultMenu(state: State, { nodes, selected }: Menu, { width, heigh
   const preview = escapeForTerminal(items[faultMenuCursor(items, selected)]?.preview ?? '');
   const words = wrapTextByWord(preview, width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, 'dim'));
   // The nodes stay visible above the list.
-  if (items.length + state.status.nodes.length + 3 > height && groups.length * COLUMN_WIDTH <= width) {
+  if (client === undefined && items.length + state.status.nodes.length + 3 > height && groups.length * COLUMN_WIDTH <= width) {
     const rows = Array.from({ length: Math.max(...groups.map(([, own]) => own.length)) }, (_, y) =>
       groups.flatMap(([, own]) => (own[y] === undefined ? [span(' '.repeat(COLUMN_WIDTH))] : draw(own[y], COLUMN_WIDTH))),
     );

@@ -5,6 +5,7 @@ import type { ClusterAction, DriverCapability } from '../../../ops/cluster/drive
 import { parsePartitionGroups } from '../../../ops/commands/node-set.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
+import type { ClientFaultAction, ClientLinkFaultAction } from '../../../store/fault/client-faults.ts';
 import { formatFaultCommand, type NodeFaultAction } from '../../../store/fault/cluster-faults.ts';
 import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
 import type { State } from '../../state/state.ts';
@@ -35,21 +36,27 @@ const NODE_FAULTS = [
   ['J', 'clock jump', 'clock', 'jump', '1h'],
 ] as const;
 
-/** Lists the items for `nodes`. The menu is empty if one of them has left the cluster. */
-export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[]): readonly FaultMenuItem[] {
+/** Lists the items for `nodes`, or for one `client` of theirs. The menu is empty if one of them has left the cluster. */
+export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], client?: string): readonly FaultMenuItem[] {
   const [first] = nodes;
   if (first === undefined || !nodes.every((node) => state.status.nodes.some(({ id }) => id === node))) return [];
   const can = (capability: DriverCapability): boolean => state.capabilities.has(capability);
-  const groups: Readonly<Record<string, readonly Choice[]>> = {
-    process: can('process-faults') ? processChoices(state, nodes) : [],
-    network: can('link-faults') ? linkChoices(state, nodes, first) : [],
-    'disk and clock': can('node-faults') ? nodeFaultChoices(nodes) : [],
-    cluster: [
-      ...(nodes.length === 1 ? raftChoices(state, first) : []),
-      ...(can('defragmentation') ? databaseChoices(state, nodes) : []),
-      ...(nodes.length === 1 && can('member-changes') ? memberChoices(state, first) : []),
-    ],
-  };
+  const groups: Readonly<Record<string, readonly Choice[]>> =
+    client !== undefined
+      ? { client: can('client-faults') ? oneClientChoices(state, nodes, client) : [] }
+      : {
+          process: can('process-faults') ? processChoices(state, nodes) : [],
+          network: [
+            ...(can('link-faults') ? linkChoices(state, nodes, first) : []),
+            ...(can('client-faults') ? allClientsChoices(nodes) : []),
+          ],
+          'disk and clock': can('node-faults') ? nodeFaultChoices(nodes) : [],
+          cluster: [
+            ...(nodes.length === 1 ? raftChoices(state, first) : []),
+            ...(can('defragmentation') ? databaseChoices(state, nodes) : []),
+            ...(nodes.length === 1 && can('member-changes') ? memberChoices(state, first) : []),
+          ],
+        };
   const isNew = ({ action, line }: Choice): boolean =>
     action === null ||
     action.type === 'kill' ||
@@ -113,6 +120,36 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
     promptChoice('l', 'latency', `link ${first} ${far} --delay 80ms..120ms --both`),
     promptChoice('d', 'drop', `link ${first} ${far} --drop 30% --both`),
     promptChoice('x', 'duplicate', `link ${first} ${far} --duplicate 30% --both`),
+  ];
+}
+
+const clientChoice = (key: string, label: string, action: ClientFaultAction): Choice =>
+  actionChoice(key, label, formatFaultCommand(action), action);
+
+function cutClient(client: string | null, nodes: readonly NodeId[]): ClientLinkFaultAction {
+  return { type: 'client-link', client, nodes, direction: 'requests', bothWays: true, delayMs: null, forMs: null };
+}
+
+function loseNextReply(client: string | null, nodes: readonly NodeId[]): Choice {
+  return clientChoice('L', 'lose reply', { type: 'lose-reply', client, nodes, share: 1, count: 1, forMs: null });
+}
+
+function allClientsChoices(nodes: readonly NodeId[]): readonly Choice[] {
+  return [clientChoice('c', 'cut clients', cutClient(null, nodes)), loseNextReply(null, nodes)];
+}
+
+/** A client may send its next call to any node, so only the cuts are limited to `nodes`. */
+function oneClientChoices({ status }: MenuState, nodes: readonly NodeId[], client: string): readonly Choice[] {
+  const all = status.nodes.map(({ id }) => id);
+  const cut = cutClient(client, nodes);
+  return [
+    loseNextReply(client, all),
+    clientChoice('c', 'cut', cut),
+    clientChoice('o', 'cut requests', { ...cut, bothWays: false }),
+    clientChoice('r', 'cut replies', { ...cut, bothWays: false, direction: 'replies' }),
+    ...(all.length > nodes.length ? [clientChoice('i', 'isolate', { ...cut, nodes: all })] : []),
+    promptChoice('l', 'latency', formatFaultCommand({ ...cut, nodes: all, bothWays: false, delayMs: [200, 200] })),
+    ...(status.faults.length > 0 ? [actionChoice('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
   ];
 }
 

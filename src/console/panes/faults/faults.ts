@@ -24,7 +24,7 @@ import { renderEndedFaults, renderPrediction, renderVerdict } from './prediction
 const selection = slot({ index: 0 });
 
 const visibleFaults = (state: State): readonly ActiveFault[] =>
-  filtered(state, 'faults', state.status.faults, ({ id, command, owner }) => `${id} ${command} ${owner}`);
+  filtered(state, 'faults', state.status.faults, ({ id, label, owner }) => `${id} ${label} ${owner}`);
 
 const cursorOf = (state: State): number => clampIndex(selection.get(state).index, visibleFaults(state).length);
 
@@ -62,7 +62,7 @@ export const faultsView: View = {
     count: visibleFaults(state).length,
     select: (index) => selection.set(state, { index }),
   }),
-  copy: (state) => ({ name: 'command', text: visibleFaults(state)[cursorOf(state)]?.command }),
+  copy: (state) => ({ name: 'command', text: visibleFaults(state)[cursorOf(state)]?.label }),
   render: renderFaultsView,
 };
 

@@ -5,6 +5,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
+import { isClientFaultAction, NO_CLIENT_FAULTS } from '../../../store/fault/client-faults.ts';
 import {
   buildFaultRules,
   type ClusterFaultKind,
@@ -57,6 +58,8 @@ export interface FaultHost {
   corrupt(node: NodeId, random: RandomSource): Promise<string>;
   /** Sends the rules to a running node. Absent if `write` is enough. */
   push?(node: NodeId, rules: ActiveFaultRules): Promise<unknown>;
+  /** Whether a running node is of a release that applies faults to clients. Absent if none is. */
+  knowsClientFaults?(node: NodeId): Promise<boolean>;
   assertCanStart?(): Promise<void>;
   assertCanLosePower?(node: NodeId): Promise<unknown>;
 }
@@ -221,9 +224,10 @@ export class FaultController {
   }
 
   async #setRules(ledger: FaultLedger, action: RuleAction): Promise<ClusterActionResult> {
+    if (isClientFaultAction(action)) await this.#assertKnowClientFaults();
     const command = formatFaultCommand(action);
     const record = this.#record(action.type, command, listNodesAffectedByFault(action), action.forMs);
-    const whole = { ...record, ...buildFaultRules(action, this.#nodes, record.until) };
+    const whole = { ...record, ...buildFaultRules(action, this.#nodes, record.until, `${ledger.nextId}-${record.since}`) };
     const changes = action.type === 'link' && action.instead === true;
     const next = changes ? addOrReplaceLinkFault(ledger, whole) : addFaultToLedger(ledger, whole);
     if (!this.#host.isLenient) refuseTooMany(combineActiveFaultRules(next.ledger));
@@ -231,6 +235,20 @@ export class FaultController {
     const unreached = await this.#push(next.ledger);
     if (unreached === '') return { text: command, fault: next.id };
     return { text: `${command} (${unreached})`, unreached, fault: next.id };
+  }
+
+  /** Every node must, since the leader cannot tell the calls that an older follower forwards from those of a client. */
+  async #assertKnowClientFaults(): Promise<void> {
+    if (this.#host.knowsClientFaults === undefined) throw new ClusterError(NO_CLIENT_FAULTS);
+    const states = await this.#states(this.#nodes);
+    const running = this.#nodes.filter((node) => states.get(node) === 'up');
+    // A node that does not answer is asked again before it is sent the rules.
+    const answers = await Promise.all(running.map((node) => this.#host.knowsClientFaults?.(node).catch(() => true)));
+    const older = running.filter((_, at) => answers[at] === false);
+    if (older.length > 0)
+      throw new ClusterError(
+        `Faults of clients need this release on every node, and an older one runs on ${older.join(', ')}. Update with: fault restart ${older.join(',')}`,
+      );
   }
 
   #record(kind: LedgerEntry['kind'], command: string, nodes: readonly NodeId[], forMs: number | null): Omit<LedgerEntry, 'id'> {
@@ -253,7 +271,7 @@ export class FaultController {
     const resumed = affected(['pause'], ['pause']);
     await Promise.all(resumed.map((node) => this.#host.control(node, 'resume')));
     await this.#host.write(left);
-    const ruled = over.some(({ links, disks, clocks }) => links.length + disks.length + clocks.length > 0);
+    const ruled = over.some(({ links, disks, clocks, clients = [] }) => [links, disks, clocks, clients].flat().length > 0);
     const unreached = ruled ? await this.#push(left) : await this.#pushTo(resumed, left);
     // Healing a fault also restarts the nodes that are down because of it. Disk faults are included, since a node stops by itself
     // when its disk fails.

@@ -1,8 +1,10 @@
 /** `faults.json`: the active faults of a cluster, from all owners. */
+
 import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
-import type { ActiveFaultRules } from '../../../store/fault/plan.ts';
+import { type ActiveFaultRules, CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER } from '../../../store/fault/plan.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
@@ -50,8 +52,13 @@ export async function readLedger(dir: string): Promise<FaultLedger> {
  */
 export async function writeLedger(dir: string, ledger: FaultLedger): Promise<void> {
   const durable = ledger.rotten.length > 0;
+  const { clients, ...plan } = combineActiveFaultRules(ledger);
+  const clientPlan = join(dir, CLIENT_PLAN_FILE);
   await Promise.all([
-    replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(combineActiveFaultRules(ledger))}\n`, { durable: false }),
+    replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(plan)}\n`, { durable: false }),
+    clients === undefined
+      ? rm(clientPlan, { force: true })
+      : replacePrivateFile(clientPlan, `${JSON.stringify(clients)}\n`, { durable: false }),
     replacePrivateFile(clusterFilePaths.faults(dir), `${JSON.stringify(ledger, null, 2)}\n`, { durable }),
   ]);
 }
@@ -63,19 +70,29 @@ export async function clearLedger(dir: string): Promise<void> {
   // No fault is active, so a fault plan that is left over is deleted: nodes would apply its rules at their next start, and no
   // command could heal them.
   else await rm(clusterFilePaths.plan(dir), { force: true });
+  for (const name of [CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER]) await rm(join(dir, name), { force: true, recursive: true });
 }
 
 /** Converts an active fault from the fault ledger for the cluster status, which does not show the rules that the nodes apply. */
-export function toActiveFault({ links: _, disks: _disks, clocks: _clocks, replaced = [], ...fault }: LedgerEntry): ActiveFault {
+export function toActiveFault({
+  links: _,
+  disks: _disks,
+  clocks: _clocks,
+  clients: _clients,
+  replaced = [],
+  ...fault
+}: LedgerEntry): ActiveFault {
   const former = replaced.at(-1);
   return parseStoredFault({ ...fault, ...(former && { former: { command: former.command, until: former.until } }) });
 }
 
 export function combineActiveFaultRules({ faults }: FaultLedger): ActiveFaultRules {
+  const clients = faults.flatMap((fault) => fault.clients ?? []);
   return {
     links: faults.flatMap(({ links }) => links),
     disks: faults.flatMap(({ disks }) => disks),
     clocks: faults.flatMap(({ clocks }) => clocks),
+    ...(clients.length > 0 && { clients }),
   };
 }
 

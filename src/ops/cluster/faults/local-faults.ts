@@ -1,6 +1,8 @@
 /** Applies faults to the processes and files of a cluster on this machine. */
-import { asNodeId } from '../../../base/brand.ts';
+
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { readClusterConfig } from '../files/directory.ts';
@@ -33,7 +35,12 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, adm
     },
     losePower: async (node, random) => `${await simulatePowerLoss(dir, node, random)} changes not synced`,
     corrupt: (node, random) => corruptNodeLog(dir, node, random),
-    push: async (node, plan) => admin?.admin(node, 'fault.set', { plan }, { deadlineMs: PUSH_MS }),
+    push: async (node, { clients, ...others }) => {
+      if (admin === null) return;
+      const plan = clients !== undefined && (await knowsClientFaults(admin, node)) ? { ...others, clients } : others;
+      await admin.admin(node, 'fault.set', { plan }, { deadlineMs: PUSH_MS });
+    },
+    ...(admin !== null && { knowsClientFaults: (node) => knowsClientFaults(admin, node) }),
     // A node would join a running copy of this cluster, since both have the same ports and tokens.
     assertCanStart: async () => {
       const config = await readClusterConfig(dir);
@@ -42,6 +49,17 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, adm
     assertCanLosePower: (node) => readDiskOperationLog(dir, node),
   };
   return new FaultController(host, owner);
+}
+
+/** The list of clients and their faults came with the same release. */
+async function knowsClientFaults(admin: ClusterClient, node: NodeId): Promise<boolean> {
+  try {
+    await admin.call('node.clients', {}, { node, deadlineMs: PUSH_MS });
+    return true;
+  } catch (error) {
+    if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return false;
+    throw error;
+  }
 }
 
 /** Runs `work` with a fault controller, for programs that have no cluster driver. */

@@ -7,7 +7,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan.ts';
-import { clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/wire/fault-schema.ts';
+import { clientFaultSchema, clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/wire/fault-schema.ts';
 import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/active-fault.ts';
 import { isClusterName } from './home.ts';
 
@@ -83,6 +83,7 @@ export const activeFaultLedgerSchema = lazyValue(() =>
           links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES),
           disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES),
           clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES),
+          clients: z.array(clientFaultSchema()).max(2).optional(),
           since: z.int().min(0),
           until: z.int().min(0).nullable(),
           owner: z.string().max(128),

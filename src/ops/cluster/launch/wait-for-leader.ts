@@ -6,7 +6,7 @@ import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
-import { readLedger } from '../faults/ledger.ts';
+import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createLocalClusterClient } from '../local-client.ts';
@@ -213,7 +213,7 @@ async function explainMissingLeader(
     damaged.length === 0 ? [] : [`These nodes cannot vote until their lost entries are restored: ${damaged.join(', ')}`];
   const damage = [...waits, ...lost].map((reason) => ` ${reason}.`).join('');
   const { faults } = await readLedger(dir);
-  const active = faults.map((fault) => fault.command).join(', ');
+  const active = faults.map((fault) => toActiveFault(fault).label).join(', ');
   const hint = active === '' ? '' : ` Active faults: ${active}. End them with: ${cliCommandForCluster(dir, 'fault heal')}`;
   const reasons = problems.map(({ node, reason }) => `\n  ${node} ${reason}`).join('');
   return `No leader of '${name}' serves, and no node has made progress for ${NODE_PROGRESS_TIMEOUT_MS / 1_000} s.${damage}${hint}${reasons}`;

@@ -6,6 +6,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime, parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
+import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
 import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
 import {
   NODE_FAULT_KINDS,
@@ -13,6 +14,7 @@ import {
   type NodeFaultDescriptor,
   type NodeFaultOption,
 } from '../../../store/fault/node-faults.ts';
+import { MAX_LOST_REPLIES } from '../../../store/fault/plan.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';
@@ -20,6 +22,7 @@ import { type CommandArgs, type CommandContext, type CommandParamSpec, type Comm
 import { FAULT_FLAGS, getRequiredArgument, nodeScope } from '../common-args.ts';
 import { type Flag, type Flags, flag, parseIntegerInRange, type ValueKind } from '../flag.ts';
 import { parseNodeSet, parsePartitionGroups, parseSingleNodeId } from '../node-set.ts';
+import { CLIENT_WORDS, parseClientLink, parseLoseReply } from './client-actions.ts';
 
 const NODES_PARAM: CommandParamSpec = {
   name: 'nodes',
@@ -58,8 +61,18 @@ function parseTargetNodes(context: CommandContext, args: CommandArgs): ReturnTyp
   return parseNodeSet('marked', nodeScope(context));
 }
 
-const FROM: CommandParamSpec = { name: 'from', kind: 'node', summary: 'the node that sends', required: true };
-const TO: CommandParamSpec = { name: 'to', kind: 'node', summary: 'the node that receives', required: true };
+const FROM: CommandParamSpec = {
+  name: 'from',
+  kind: 'node',
+  summary: 'the sender: a node, clients or client:NAME',
+  required: true,
+  extraChoices: CLIENT_WORDS,
+};
+const TO: CommandParamSpec = {
+  ...FROM,
+  name: 'to',
+  summary: 'the receiver; if one end is a client, the other may be several nodes',
+};
 
 const kill = defineNodeSetFault('kill');
 
@@ -115,6 +128,7 @@ const LINK_FLAGS = { both: flag.switch('in both directions'), ...FAULT_FLAGS };
 const link = defineFault(
   {
     ...describeFault('link'),
+    examples: [...describeFault('link').examples, 'link clients all --delay 200ms'],
     params: [FROM, TO],
     flags: {
       drop: flag.probability('probability that a message is lost: 0.3 or 30%'),
@@ -133,24 +147,43 @@ const link = defineFault(
     if (drop === null && delay === null && duplicate === null) {
       throw new UsageError('what should happen on the link?', { next: 'add --drop 0.3, --delay 80ms..120ms or --duplicate 0.1' });
     }
-    return {
-      ...linkAction(context, args, drop ?? 0, delay ?? [0, 0], duplicate ?? 0),
-      ...(only && { only }),
-      ...(instead && { instead }),
-    };
+    const effect = { drop: drop ?? 0, delayMs: delay ?? ([0, 0] as const), duplicate: duplicate ?? 0 };
+    return linkAction(context, args, { ...effect, ...(only && { only }), ...(instead && { instead }) });
   },
 );
 
 const cut = defineFault(
   {
     name: 'cut',
-    summary: 'Drop every message from one node to another.',
+    summary: 'Drop every message from one node or client to another.',
     params: [FROM, TO],
     flags: LINK_FLAGS,
-    examples: ['cut n1 n5', 'cut leader n3 --both --for 10s'],
+    examples: ['cut n1 n5', 'cut leader n3 --both --for 10s', 'cut clients n1', 'cut all client:billing'],
     needs: 'link-faults',
   },
-  (context, args) => linkAction(context, args, 1, [0, 0], 0),
+  (context, args) => linkAction(context, args, { drop: 1, delayMs: [0, 0], duplicate: 0 }),
+);
+
+const loseReply = defineFault(
+  {
+    ...describeFault('lose-reply'),
+    params: [
+      {
+        name: 'client',
+        kind: 'text',
+        summary: 'clients (the default) or client:NAME',
+        required: false,
+        extraChoices: CLIENT_WORDS,
+      },
+      { ...NODES_PARAM, summary: 'the nodes that lose replies (default: all)' },
+    ],
+    flags: {
+      count: flag.integer('replies to lose on all nodes together (default 1; no limit with --share)', 1, MAX_LOST_REPLIES),
+      share: flag.probability('probability that a reply is lost: 0.3 or 30%'),
+      ...FAULT_FLAGS,
+    },
+  },
+  (context, { flags, values }) => parseLoseReply(context, [values.get('client'), values.get('nodes')], flags),
 );
 
 /** Value kind of each option type of a node fault, for completion and `--help`; null for a switch. */
@@ -287,6 +320,7 @@ export const FAULT_COMMANDS: readonly CommandSpec[] = [
   partition,
   link,
   cut,
+  loseReply,
   ...DESCRIBED_COMMANDS,
   stall,
   powerLoss,
@@ -299,16 +333,17 @@ export const FAULT_COMMANDS: readonly CommandSpec[] = [
 function linkAction(
   context: CommandContext,
   args: CommandArgs<typeof LINK_FLAGS>,
-  drop: number,
-  delayMs: readonly [number, number],
-  duplicate: number,
+  impairment: Omit<ImpairLinkFaultAction, 'type' | 'from' | 'to' | 'bothWays' | 'forMs'>,
 ): ClusterAction {
+  const [sender, receiver] = [getRequiredArgument(args, 'from'), getRequiredArgument(args, 'to')];
+  const effect = { bothWays: args.flags.both, ...impairment, forMs: args.flags.for };
+  const ofClients = parseClientLink(context, sender, receiver, effect);
+  if (ofClients !== null) return ofClients;
   const scope = nodeScope(context);
-  const from = parseSingleNodeId(getRequiredArgument(args, 'from'), scope);
-  const to = parseSingleNodeId(getRequiredArgument(args, 'to'), scope);
+  const from = parseSingleNodeId(sender, scope);
+  const to = parseSingleNodeId(receiver, scope);
   if (from === to) throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
-  const bothWays = args.flags.both;
-  return { type: 'link', from, to, bothWays, drop, delayMs, duplicate, forMs: args.flags.for };
+  return { type: 'link', from, to, ...effect };
 }
 
 function faultId(status: ClusterStatus, text: string | undefined): number | null {

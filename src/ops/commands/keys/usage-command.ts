@@ -48,4 +48,4 @@ function formatUsage(
 }
 
 const writerName = ({ name, session }: KeyStorageUsageByPrefix['rows'][number]['writers'][number]): string =>
-  session === null ? 'no session' : name === null ? `session ${session}` : `${name} (session ${session})`;
+  session === null ? (name ?? 'no session') : name === null ? `session ${session}` : `${name} (session ${session})`;

@@ -3,6 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type ClusterConnectivity, mutuallyReachableNodes, withoutUnready } from '../connectivity.ts';
 import { isEtcd } from './remedies.ts';
@@ -27,7 +28,8 @@ export function observeMargin(cluster: ClusterStatus): Margin {
 
 /** Adds to a prediction from the injected faults what the nodes report beyond those faults. */
 export function withObservedTroubles(links: ClusterConnectivity, cluster: ClusterStatus): ClusterConnectivity {
-  const hasFault = (id: string): boolean => cluster.faults.some(({ nodes }) => nodes.some((each) => each === id));
+  const hasFault = (id: string): boolean =>
+    cluster.faults.some(({ action, nodes }) => !isClientFaultAction(action) && nodes.some((each) => each === id));
   const isUnfit = (node: ObservedNode): boolean =>
     node.state === 'up' && (node.silence !== undefined || node.status?.repairing === true || hasBlockedDisk(node));
   const unfit = cluster.nodes.filter((node) => isUnfit(node) && !hasFault(node.id)).map(({ id }) => id);

@@ -1,5 +1,7 @@
 /** Finds what needs attention although the cluster serves: load, elections, certificates, clocks, members and versions. */
+
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterAudit } from '../../cluster/driver.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
@@ -160,7 +162,9 @@ function findUnverifiedTls({ status }: DiagnosisContext): readonly Finding[] {
   ];
 }
 
-function findActiveFaults({ status: { faults } }: DiagnosisContext): readonly Finding[] {
+function findActiveFaults({ status }: DiagnosisContext): readonly Finding[] {
+  // Those of clients have findings of their own.
+  const faults = status.faults.filter(({ action }) => !isClientFaultAction(action));
   if (faults.length === 0) return [];
   const nodes = [...new Set(faults.flatMap((fault) => fault.nodes))];
   const text = `${formatCountWithNoun(faults.length, 'fault')} injected on ${list(nodes)}: ${formatFaultList(faults)}.`;

@@ -20,7 +20,7 @@ import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCallRunner } from './replicated-calls.ts';
-import type { CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
+import type { ClientSummary, CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
 import { createTransactionHandlers, toPutCommand } from './transaction-api.ts';
@@ -40,6 +40,8 @@ export interface PublicHandlerOptions {
   readonly trace?: TraceService;
   /** Default: the node reports none. */
   readonly credentials?: () => readonly CredentialFingerprint[];
+  /** Default: the node reports none. */
+  readonly listClients?: () => ClientSummary[];
   /** The least time between a client's background calls. Default: clients poll at their own pace. */
   readonly pollMs?: () => number;
   /** Default: a new registry. */
@@ -75,6 +77,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     },
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
+    'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [] })),
     'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])] }),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),
@@ -240,7 +243,7 @@ function adminMethods(admin: NodeAdminService): Pick<Methods, AdminMethodName> {
   return {
     'fault.set': ({ plan }) => {
       admin.setFaults(plan);
-      return { rules: plan.links.length + plan.disks.length + plan.clocks.length };
+      return { rules: plan.links.length + plan.disks.length + plan.clocks.length + (plan.clients?.length ?? 0) };
     },
     'fault.clear': () => {
       admin.clearFaults();

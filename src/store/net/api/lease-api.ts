@@ -23,8 +23,8 @@ export function createLeaseRpcHandlers(
   pace: PaceRead,
 ): LeaseMethods {
   return {
-    'lease.grant': (params) =>
-      calls.write(
+    'lease.grant': async (params, { link }) => {
+      const granted = await calls.write(
         'lease.grant',
         params,
         { type: 'grant-lease', ttlMs: params.ttlMs, request: extractSessionRequestId(params) },
@@ -32,7 +32,10 @@ export function createLeaseRpcHandlers(
           const { lease, ttlMs } = expectStoreReplyType(reply, 'lease');
           return { lease, ttlMs: asMillis(ttlMs) };
         },
-      ),
+      );
+      link?.noteLease(String(granted.lease));
+      return granted;
+    },
     'lease.revoke': (params) =>
       calls.write(
         'lease.revoke',
@@ -43,10 +46,12 @@ export function createLeaseRpcHandlers(
           return { revoked, deleted, revision };
         },
       ),
-    'lease.keepAlive': (params) =>
-      calls.read('lease.keepAlive', params, async (deadlineMs) => ({
+    'lease.keepAlive': (params, { link }) => {
+      for (const lease of params.leases) link?.noteLease(String(lease));
+      return calls.read('lease.keepAlive', params, async (deadlineMs) => ({
         leases: [...(await service.keepAlive(params.leases, deadlineMs))],
-      })),
+      }));
+    },
     'lease.timeToLive': (params, connection) =>
       calls.read('lease.timeToLive', params, async (deadlineMs) => {
         const status = await service.lease(params.lease, deadlineMs);

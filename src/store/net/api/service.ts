@@ -94,6 +94,19 @@ export interface NodeKvService {
   members(): readonly ClusterMember[];
 }
 
+/** The connections of one client to one node. */
+export interface ClientSummary {
+  /** Null: all clients for which the node's table has no room. */
+  readonly name: string | null;
+  readonly ports: string[];
+  readonly connections: number;
+  readonly calls: number;
+  readonly callsPerSecond: number;
+  readonly errors: number;
+  readonly watches: number;
+  readonly leases: number;
+}
+
 /** A token that a node accepts, or a certificate authority that it trusts. */
 export interface CredentialFingerprint {
   readonly kind: 'client' | 'admin' | 'peer' | 'authority' | 'etcd-authority';

@@ -2,6 +2,7 @@
  * Serves key watches. An index finds the watches that a new revision concerns; the others cost nothing. Watches with events
  * take turns, and read them from the history when their connection has room. So a client that does not read costs no buffer.
  */
+
 import { asRevision, type Revision } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -10,12 +11,13 @@ import { singleKeyRange } from '../../kv/key-order.ts';
 import { type KeyRangeBounds, resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import { ClientLimit } from '../client-limit.ts';
+import type { ClientCounters, ClientLink } from '../clients/client-link.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { RangeIndex } from './range-index.ts';
 import type { NodeKvService } from './service.ts';
 import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
-type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'>;
+type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'> & { readonly link?: ClientLink | null | undefined };
 type Watcher = Connection & Pick<RpcSocket, 'notify' | 'hasAnnouncedFeatures'> & { readonly sharesNotices?: boolean };
 type Notice = RpcMethodParams<'kv.event'>;
 
@@ -91,6 +93,13 @@ export class KeyWatchRegistry {
 
   get count(): number {
     return this.#limit.used;
+  }
+
+  countByClient(): ReadonlyMap<ClientCounters, number> {
+    const counts = new Map<ClientCounters, number>();
+    for (const [{ link }, { size }] of this.#watches)
+      if (link) counts.set(link.counters, (counts.get(link.counters) ?? 0) + size);
+    return counts;
   }
 
   /**

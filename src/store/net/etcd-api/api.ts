@@ -1,4 +1,5 @@
 /** etcd's methods, apart from their transport: which node answers each, and what it waits for. */
+
 import { randomUUID } from 'node:crypto';
 import { LIMITS } from '../../../base/limits.ts';
 import { pause, poll } from '../../../base/wait.ts';
@@ -10,6 +11,7 @@ import { LeaderCallRouter } from '../api/leader-call.ts';
 import type { PaceRead } from '../api/read-pacer.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { KeyWatchRegistry } from '../api/watches.ts';
+import type { ClientLink } from '../clients/client-link.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { EtcdCluster, type EtcdClusterOptions } from './cluster.ts';
 import type { Caller, EtcdConnection } from './connection.ts';
@@ -19,6 +21,7 @@ import { Reading } from './reads.ts';
 import { allRequests, rangeOf, transactionOf } from './requests.ts';
 import { mapSlices, type PaceStep } from './slices.ts';
 import { WatchStream } from './watch-stream.ts';
+import { hasChangedKeys } from './writes.ts';
 
 export interface EtcdApiOptions extends EtcdClusterOptions {
   readonly service: NodeKvService;
@@ -36,6 +39,7 @@ export interface EtcdApiOptions extends EtcdClusterOptions {
 export interface Call {
   readonly connection: EtcdConnection;
   readonly caller: Caller;
+  readonly link: ClientLink;
   readonly deadlineMs: number;
   /** etcd's `hasleader`: fail immediately without a leader, and end a stream when it is lost. */
   readonly needsLeader: boolean;
@@ -158,6 +162,9 @@ export class EtcdApi {
     const answered = this.#respond(method, request as never, call);
     this.#options.measure(`etcd.${method}`, answered);
     const response = await answered;
+    if (hasChangedKeys(method, response)) call.link.noteWrite(Number(response.header?.revision));
+    else if (method === 'LeaseGrant' || method === 'LeaseKeepAlive')
+      call.link.noteLease(String((response as ResponseOf<'LeaseGrant'>).ID));
     return { ...response, header: this.header(response.header?.revision) } as Init<ResponseOf<M>>;
   }
 
@@ -180,7 +187,8 @@ export class EtcdApi {
     return { cluster_id, member_id, revision, raft_term: this.#options.term() };
   }
 
-  #count(method: MethodName, { needsLeader }: Call): void {
+  #count(method: MethodName, { link, needsLeader }: Call): void {
+    link.counters.calls += 1;
     this.calls[method] = (this.calls[method] ?? 0) + 1;
     if (needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
   }
@@ -341,8 +349,8 @@ export class EtcdApi {
   async #keepAlive(stream: Stream<'LeaseKeepAlive'>, call: Call, reject: (error: unknown) => void): Promise<void> {
     const running = new Set<Promise<unknown>>();
     for await (const request of stream.requests) {
-      const done: Promise<unknown> = call.connection
-        .admitMessage(() => this.unary('LeaseKeepAlive', request, call))
+      const renew = () => call.connection.admitMessage(() => this.unary('LeaseKeepAlive', request, call));
+      const done: Promise<unknown> = (call.link.isFaulty ? call.link.arrival(0).then(renew) : renew())
         .then((response) => stream.send(response), reject)
         .finally(() => running.delete(done));
       running.add(done);
@@ -358,6 +366,7 @@ export class EtcdApi {
       get bufferedBytes() {
         return stream.bufferedBytes;
       },
+      link: call.link,
       whenClosed: (run) => cleanups.push(run),
       send: (revision, response) => stream.send({ ...response, header: this.header(revision) }),
       fail: reject,
@@ -377,7 +386,7 @@ export class EtcdApi {
       for (await pause(PROGRESS_MS, stream.closed); isOpen() && !stream.closed.aborted; await pause(PROGRESS_MS, stream.closed))
         watches.notifyProgress();
     };
-    for await (const request of stream.requests) {
+    const receive = async (request: RequestOf<'Watch'>): Promise<void> => {
       await call.connection.admitMessage(async () => {
         this.#count('Watch', call);
         await this.#begin();
@@ -385,6 +394,13 @@ export class EtcdApi {
       });
       if (watches.owesProgress && !isAnswering) answerProgress().catch(reject);
       if (request.create_request?.progress_notify === true && !isNotifying) notifyProgress().catch(reject);
+    };
+    for await (const request of stream.requests) {
+      const { key, range_end } = request.create_request ?? {};
+      // Later requests are read meanwhile, so that their delays overlap.
+      if (call.link.isFaulty)
+        call.link.pass('requests', (key?.length ?? 0) + (range_end?.length ?? 0), () => void receive(request).catch(reject));
+      else await receive(request);
       await hasRoom(stream);
     }
   }

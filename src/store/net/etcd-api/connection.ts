@@ -1,7 +1,12 @@
 /** One client connection: its login, and its place in the node's admission control. */
+
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
+import { MAX_CLIENT_NAME_LENGTH } from '../../fault/plan.ts';
+import type { ClientLink } from '../clients/client-link.ts';
+import { ANONYMOUS, nameClient } from '../clients/client-name.ts';
+import type { ClientTable } from '../clients/client-table.ts';
 import type { ConnectionTable } from '../connection-table.ts';
 import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
@@ -10,10 +15,13 @@ import { CODES, EtcdError, etcdError, ownError } from './errors.ts';
 
 export interface Caller {
   readonly role: 'client' | 'admin';
+  /** The name of its token, or the common name of its certificate. */
+  readonly name: string;
 }
 
 export interface LoginRules {
-  readonly tokens: Pick<HandshakeAuthenticator, 'roleOf'>;
+  readonly tokens: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf'>;
+  readonly clients: Pick<ClientTable, 'join'>;
   readonly needsLogin: boolean;
   readonly needsTls: boolean;
 }
@@ -21,6 +29,7 @@ export interface LoginRules {
 /** A request to log in has only a name and a token, and is the only one that is read without a login. */
 export const MAX_LOGIN_BYTES = 8_192;
 
+const WITHOUT_LOGIN: Caller = { role: 'admin', name: ANONYMOUS };
 const NO_FRAME = Buffer.alloc(0);
 /** The store's own client repeats a call that admission control refuses. etcd's clients do not, so it queues again here. */
 const MAX_WAIT_MS = LIMITS.requestDeadlineMs;
@@ -34,7 +43,9 @@ export class EtcdConnection {
   readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
   /** The tokens that were accepted on this connection. */
   readonly #tokens = new Map<string, Caller>();
+  readonly #links = new Map<Caller, ClientLink>();
   #certified: Caller | null = null;
+  readonly #onClose: (() => void)[] = [];
   #bytes = 0;
   /** The items of `#waiting` that are not messages of streams. */
   #waitingCalls = 0;
@@ -61,6 +72,7 @@ export class EtcdConnection {
     });
     socket.once('close', () => {
       this.#queue.close();
+      for (const run of this.#onClose) run();
       for (const start of this.#waiting.splice(0)) start(false);
     });
   }
@@ -72,7 +84,9 @@ export class EtcdConnection {
   secured(socket: TLSSocket): void {
     this.isPlain = false;
     if (!socket.authorized) return;
-    this.#certified = { role: socket.getPeerCertificate().subject?.OU === ADMIN_CERTIFICATE_UNIT ? 'admin' : 'client' };
+    const { subject } = socket.getPeerCertificate();
+    const role = subject?.OU === ADMIN_CERTIFICATE_UNIT ? 'admin' : 'client';
+    this.#certified = { role, name: String(subject?.CN || role).slice(0, MAX_CLIENT_NAME_LENGTH) };
     this.#enterIfRoom();
   }
 
@@ -88,10 +102,25 @@ export class EtcdConnection {
 
   loginOrNull(token: string | undefined): Caller | null {
     this.#checkTls();
-    const caller = this.#rules.needsLogin ? this.#identify(token) : ({ role: 'admin' } as const);
+    const caller = this.#rules.needsLogin ? this.#identify(token) : WITHOUT_LOGIN;
     // Without logins, every caller is an admin, so none may take the places that are kept for admins.
     if (caller !== null) this.#enter(this.#rules.needsLogin ? caller.role : 'client');
     return caller;
+  }
+
+  /** `ownName` is the header in which a client names itself. Only that of its first call counts. */
+  linkOf(caller: Caller, ownName: unknown): ClientLink {
+    const known = this.#links.get(caller);
+    if (known !== undefined) return known;
+    const link = this.#rules.clients.join({
+      name: nameClient(caller, ownName),
+      port: 'etcd',
+      isExempt: false,
+      terminate: () => this.socket.destroy(),
+      whenClosed: (run) => (this.isOpen ? this.#onClose.push(run) : run()),
+    });
+    this.#links.set(caller, link);
+    return link;
   }
 
   #identify(token: string | undefined): Caller | null {
@@ -132,8 +161,9 @@ export class EtcdConnection {
     if (known !== undefined) return known;
     const role = this.#rules.tokens.roleOf(`Bearer ${token}`);
     if (role === null || role === 'peer') return null;
-    this.#tokens.set(token, { role });
-    return { role };
+    const caller = { role, name: this.#rules.tokens.nameOf(`Bearer ${token}`) ?? role };
+    this.#tokens.set(token, caller);
+    return caller;
   }
 
   get hasRemovedToken(): boolean {

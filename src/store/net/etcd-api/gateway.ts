@@ -1,9 +1,12 @@
 /** Serves etcd's methods as JSON over HTTP/1, as etcd's gateway does. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { LIMITS } from '../../../base/limits.ts';
 import { METHODS } from '../../etcd-proto/generated/methods.ts';
 import { MalformedJsonError, messageFromJson, messageToJson, parseExactJson } from '../../etcd-proto/json.ts';
 import { type MethodName, methodOfGatewayPath, type RequestOf } from '../../etcd-proto/services.ts';
+import type { ClientLink } from '../clients/client-link.ts';
+import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
 import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
@@ -12,6 +15,7 @@ import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { CODES, etcdError, ownError } from './errors.ts';
 import { ObjectScanner, splitObjects } from './json-objects.ts';
 import { answerProbe, type ProbedNode } from './probes.ts';
+import { isWrite } from './writes.ts';
 
 const HTTP_STATUS: Readonly<Record<number, number>> = {
   3: 400,
@@ -35,30 +39,40 @@ export interface GatewayParts {
   readonly node: ProbedNode;
 }
 
+/** `link` is set once the caller is known. */
+interface Exchange {
+  link: ClientLink | null;
+}
+
 export async function serveGateway(
   parts: GatewayParts,
   connection: EtcdConnection,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
+  const exchange: Exchange = { link: null };
+  const reply = (bytes: number, write: () => void): void =>
+    exchange.link?.isFaulty ? exchange.link.pass('replies', bytes, write) : write();
   const send = (status: number, json: object): void => {
     const body = Buffer.isBuffer(json) ? json : toBytes(json);
     connection.bufferedBytes += body.length;
     response.once('close', () => {
       connection.bufferedBytes -= body.length;
     });
-    response.writeHead(status, { ...HEADERS, 'Content-Length': body.length }).end(body);
+    reply(body.length, () => response.writeHead(status, { ...HEADERS, 'Content-Length': body.length }).end(body));
   };
   try {
-    const answer = await route(parts, connection, request, response);
-    if (answer === null) response.end();
+    const answer = await route(parts, connection, request, response, exchange);
+    if (answer === null) reply(0, () => response.end());
     else if ('contentType' in answer) sendHttpPage(response, answer);
     else send(...answer);
   } catch (error) {
     if (response.destroyed) return;
+    if (exchange.link !== null) exchange.link.counters.errors += 1;
     const { code, message } = error instanceof MalformedJsonError ? ownError('invalid', error.message) : parts.api.explain(error);
     const status = HTTP_STATUS[code] ?? 500;
-    if (response.headersSent) response.end(`${JSON.stringify({ error: { grpc_code: code, http_code: status, message } })}\n`);
+    if (response.headersSent)
+      reply(0, () => response.end(`${JSON.stringify({ error: { grpc_code: code, http_code: status, message } })}\n`));
     else send(status, { error: message, message, code });
   }
   // The rest of the body is dropped, so that the client can finish sending and read the response.
@@ -71,6 +85,7 @@ async function route(
   connection: EtcdConnection,
   request: IncomingMessage,
   response: ServerResponse,
+  exchange: Exchange,
 ): Promise<HttpPage | readonly [number, object] | null> {
   const access = authenticator.judgePage(request);
   if (!access.ok) throw ownError('denied', access.hint);
@@ -93,12 +108,19 @@ async function route(
   if (method === 'MemberList' && connection.loginOrNull(authorization) === null)
     return [200, { members: [{ clientURLs: [`${connection.isPlain ? 'http' : 'https'}://${host}`] }] }];
   const caller = connection.login(authorization);
-  const call = { connection, caller, deadlineMs: LIMITS.requestDeadlineMs, needsLeader: hasLeader === 'true' };
+  const link = connection.linkOf(caller, request.headers[CLIENT_NAME_HEADER]);
+  exchange.link = link;
+  const call = { connection, caller, link, deadlineMs: LIMITS.requestDeadlineMs, needsLeader: hasLeader === 'true' };
   if (method === 'Watch' || method === 'LeaseKeepAlive') return serveStream(api, method, call, request, response);
   const body = await readJson(request);
+  if (link.isFaulty) await link.arrival(body.length);
   const encode = (part: object): Buffer => toBytes(messageToJson(METHODS[method].response, part));
   const run = async () => api.encode(await api.unary(method, decode(method, body), call), connection, encode);
-  return [200, joinParts(await connection.admit(body.length, run))];
+  const encoded = await connection.admit(body.length, run);
+  const lost = link.isFaulty && isWrite(method, decode(method, body)) ? link.loseReply() : null;
+  if (lost === null) return [200, joinParts(encoded)];
+  await lost;
+  throw etcdError('timedOut');
 }
 
 /** The metrics need the login of this port, unless `openMetrics` is set. Scrapers may send the token as a password. */
@@ -153,14 +175,16 @@ async function serveStream(
       for await (const text of splitObjects(chunksOf(request))) yield decode(method, text);
     })(),
     get bufferedBytes() {
-      return response.writableLength;
+      return response.writableLength + call.link.heldBytes;
     },
     closed: closed.signal,
     send(message: object): void {
       if (closed.signal.aborted) return;
       if (!response.headersSent) response.writeHead(200, HEADERS);
       // Some clients parse each chunk as one message.
-      response.write(`${JSON.stringify({ result: messageToJson(METHODS[method].response, message) })}\n`);
+      const line = `${JSON.stringify({ result: messageToJson(METHODS[method].response, message) })}\n`;
+      // The headers leave with the first chunk.
+      call.link.pass('replies', line.length, () => response.write(line));
     },
   };
   await api.stream(method, stream, call).finally(() => closed.abort());

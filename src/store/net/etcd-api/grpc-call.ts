@@ -1,6 +1,8 @@
 /** One gRPC call on an HTTP/2 stream: the framing of its messages, and its status (grpc/grpc, doc/PROTOCOL-HTTP2.md). */
+
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
+import type { ClientLink } from '../clients/client-link.ts';
 import { CODES, EtcdError, ownError } from './errors.ts';
 
 /** A flag for compression, and the length of the message. */
@@ -17,6 +19,8 @@ const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 
 export class GrpcCall {
   readonly stream: ServerHttp2Stream;
   readonly headers: IncomingHttpHeaders;
+  /** Set once the caller is known. All that is sent from then on passes through it. */
+  link: ClientLink | null = null;
   /** The start of a message that is not complete yet, and how many bytes it needs. */
   #chunks: Buffer[] = [];
   #bytes = 0;
@@ -67,6 +71,25 @@ export class GrpcCall {
   }
 
   sendHeaders(): void {
+    if (this.link?.isFaulty) this.link.pass('replies', 0, () => this.#sendHeaders());
+    else this.#sendHeaders();
+  }
+
+  /** Sends one message. Protocol buffers in a row are one message, so it may come in parts. */
+  send(parts: readonly Buffer[]): void {
+    if (!this.isOpen) return;
+    const framed = Buffer.concat([EMPTY_PREFIX, ...parts]);
+    framed.writeUInt32BE(framed.length - PREFIX_BYTES, 1);
+    if (this.link?.isFaulty) this.link.pass('replies', framed.length, () => this.#write(framed));
+    else this.#write(framed);
+  }
+
+  end(error?: Pick<EtcdError, 'code' | 'message'>): void {
+    if (this.link?.isFaulty && this.isOpen) this.link.pass('replies', 0, () => this.#end(error));
+    else this.#end(error);
+  }
+
+  #sendHeaders(): void {
     if (this.stream.headersSent || !this.isOpen) return;
     this.stream.respond(HEADERS, { waitForTrailers: true });
     this.stream.once('wantTrailers', () => {
@@ -75,16 +98,13 @@ export class GrpcCall {
     });
   }
 
-  /** Sends one message. Protocol buffers in a row are one message, so it may come in parts. */
-  send(parts: readonly Buffer[]): void {
+  #write(framed: Buffer): void {
     if (!this.isOpen) return;
-    this.sendHeaders();
-    const framed = Buffer.concat([EMPTY_PREFIX, ...parts]);
-    framed.writeUInt32BE(framed.length - PREFIX_BYTES, 1);
+    this.#sendHeaders();
     this.stream.write(framed);
   }
 
-  end(error?: Pick<EtcdError, 'code' | 'message'>): void {
+  #end(error?: Pick<EtcdError, 'code' | 'message'>): void {
     if (this.#status !== null) return;
     if (!this.isOpen) return void this.stream.destroy();
     this.#status =

@@ -8,12 +8,14 @@ import type { Socket } from 'node:net';
 import { LIMITS } from '../../../base/limits.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { grpcMethod, METHOD_NAMES, type MethodName, type RequestOf } from '../../etcd-proto/services.ts';
+import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
 import { noteClientWork } from '../long-turn.ts';
 import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { etcdError, ownError } from './errors.ts';
 import { GrpcCall } from './grpc-call.ts';
 import { checkHealth, watchHealth } from './grpc-health.ts';
+import { isWrite } from './writes.ts';
 
 /** As in etcd: a little more than a request may have, so that most oversized ones get etcd's own error. */
 const MAX_MESSAGE_BYTES = LIMITS.recordBytes + 512 * 1_024;
@@ -58,7 +60,10 @@ export class GrpcServer {
       onCall();
       const call = new GrpcCall(stream, headers);
       const method = METHOD_BY_PATH.get(headers[':path'] ?? '');
-      this.#respond(method, call, connection).catch((error) => call.end(this.#api.explain(error)));
+      this.#respond(method, call, connection).catch((error) => {
+        if (call.link !== null) call.link.counters.errors += 1;
+        call.end(this.#api.explain(error));
+      });
       if (!connection.isAdmitted) {
         open.pending += 1;
         this.#pendingCalls += 1;
@@ -97,12 +102,17 @@ export class GrpcServer {
     const api = this.#api;
     const context = method === 'Authenticate' ? null : contextOf(call, connection);
     const request = await call.readOne(context === null ? MAX_LOGIN_BYTES : MAX_MESSAGE_BYTES);
-    await connection.admit(request.length, async () => {
-      if (!call.isOpen) return;
+    const { link } = call;
+    if (link?.isFaulty) await link.arrival(request.length);
+    const outcome = await connection.admit(request.length, async () => {
+      if (!call.isOpen) return null;
       const response =
         context === null
           ? { header: api.header(), token: connection.authenticate(decode('Authenticate', request).password) }
           : await api.unary(method, decode(method, request), context);
+      const lost = link?.isFaulty && isWrite(method, decode(method, request)) ? link.loseReply() : null;
+      // It is awaited outside, where it holds no place in admission control.
+      if (lost !== null) return { lost };
       const parts = await api.encode(response, connection, codecOf(method).responseSerialize);
       const bytes = parts.reduce((sum, { length }) => sum + length, 0);
       if (bytes > SMALL_RESPONSE_BYTES && call.isOpen) {
@@ -112,7 +122,11 @@ export class GrpcServer {
         });
       }
       call.send(parts);
+      return null;
     });
+    if (outcome === null) return;
+    await outcome.lost;
+    throw etcdError('timedOut');
   }
 
   async #serveStream(method: StreamMethod, call: GrpcCall, context: Call): Promise<void> {
@@ -123,7 +137,7 @@ export class GrpcServer {
     const stream = {
       requests: call.readAll(MAX_MESSAGE_BYTES, (message) => decode(method, message)),
       get bufferedBytes() {
-        return call.stream.writableLength;
+        return call.stream.writableLength + context.link.heldBytes;
       },
       closed: closed.signal,
       send: (response: object) => call.send([codecOf(method).responseSerialize(response)]),
@@ -136,12 +150,14 @@ export class GrpcServer {
 
 const isStream = (method: MethodName | undefined): method is StreamMethod => method === 'Watch' || method === 'LeaseKeepAlive';
 
-function contextOf({ headers, timeoutMs }: GrpcCall, connection: EtcdConnection): Call {
+function contextOf(call: GrpcCall, connection: EtcdConnection): Call {
+  const { headers, timeoutMs } = call;
   const deadlineMs = clamp(Math.ceil(timeoutMs), 1, LIMITS.requestDeadlineMs);
   // Node joins the values of a repeated header with commas.
   const first = (name: string): string | undefined => headers[name]?.toString().split(',', 1)[0];
   const caller = connection.login(first('token') ?? first('authorization'));
-  return { connection, caller, deadlineMs, needsLeader: first('hasleader') === 'true' };
+  call.link = connection.linkOf(caller, headers[CLIENT_NAME_HEADER]);
+  return { connection, caller, link: call.link, deadlineMs, needsLeader: first('hasleader') === 'true' };
 }
 
 function decode<M extends MethodName>(method: M, bytes: Buffer): RequestOf<M> {

@@ -1,9 +1,11 @@
 /** The port for etcd's clients. The first bytes of a connection show whether it is TLS, gRPC or HTTP/1. */
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
 import type { EtcdApiStatus } from '../../replica/status.ts';
+import type { ClientTable } from '../clients/client-table.ts';
 import type { ConnectionTable } from '../connection-table.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
 import type { HttpPageHandler } from '../http-pages.ts';
@@ -20,13 +22,14 @@ import { RefusedClients } from './refused-clients.ts';
 
 export interface EtcdPortOptions extends EtcdApiOptions {
   readonly connections: ConnectionTable;
+  readonly clients: Pick<ClientTable, 'join'>;
   readonly host: string;
   readonly port: number;
   /** Where clients reach this port. */
   readonly url: string;
   readonly tls: TlsCredentials | null;
   readonly needsLogin: boolean;
-  readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'judgePage'>;
+  readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'judgePage'>;
   readonly admission: CallAdmissionController;
   /** The pages of the node's first port. This port serves their `/metrics`. */
   readonly pages: HttpPageHandler;
@@ -119,9 +122,9 @@ export class EtcdPort {
   }
 
   #accept(socket: Socket): void {
-    const { authenticator: tokens, admission, connections, host, needsLogin } = this.#options;
+    const { authenticator: tokens, admission, clients, connections, host, needsLogin } = this.#options;
     const peer = peerOf(socket);
-    const rules = { tokens, needsLogin, needsTls: !isLoopbackHost(host) };
+    const rules = { tokens, clients, needsLogin, needsTls: !isLoopbackHost(host) };
     admission.accepted();
     connections.add(socket, LOGIN_MS, () => connection.healthWatches > 0);
     const connection = new EtcdConnection(socket, rules, admission, connections);

@@ -1,4 +1,5 @@
 /** One stream of etcd's watches. The node's watch registry finds the changes; this file gives them etcd's form. */
+
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { Event, Int64, WatchCreateRequest, WatchRequest, WatchResponse } from '../../etcd-proto/generated/messages.ts';
@@ -7,6 +8,7 @@ import type { KeyChange } from '../../kv/change.ts';
 import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { FollowedRange, KeyWatchRegistry } from '../api/watches.ts';
+import type { ClientLink } from '../clients/client-link.ts';
 import { type EtcdError, ownError } from './errors.ts';
 import { boundsOf, isOpenEnd } from './key-bounds.ts';
 import { clamp, meaningOf } from './requests.ts';
@@ -14,6 +16,7 @@ import { keyValueOf } from './responses.ts';
 
 export interface WatchOutput {
   readonly bufferedBytes: number;
+  readonly link?: ClientLink;
   whenClosed(run: () => void): void;
   send(revision: number, response: Init<WatchResponse>): void;
   fail(error: EtcdError): void;

@@ -1,12 +1,14 @@
 /**
  * Runs the calls that one connection receives, with the server part of the library json-rpc-2.0, and serializes the responses.
  */
+
 import { randomUUID } from 'node:crypto';
 import { type JSONRPCErrorResponse, type JSONRPCResponse, JSONRPCServer } from 'json-rpc-2.0';
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { InvalidJsonRpcRequest, JsonRpcId, JsonRpcRequest, ParsedRpcFrame } from '../../wire/guard.ts';
+import { isWriteMethod } from '../../wire/methods.ts';
 import type { RpcCallContext, RpcSocketOptions } from './rpc-handler.ts';
 import { buildRpcErrorResponse } from './wire-errors.ts';
 
@@ -15,7 +17,7 @@ const SMALL_RESPONSE_UNITS = 1_024;
 
 export type RpcCallFrame = Extract<ParsedRpcFrame, { readonly type: 'calls' }>;
 
-export interface CallDispatcherOptions extends Pick<RpcSocketOptions, 'handlers' | 'log' | 'onBug'> {
+export interface CallDispatcherOptions extends Pick<RpcSocketOptions, 'handlers' | 'link' | 'log' | 'onBug'> {
   readonly context: RpcCallContext;
   /** Whether the caller accepts the responses to a batch one by one, instead of as one array (JSON-RPC 2.0 §6). */
   readonly answersSingly: boolean;
@@ -41,6 +43,8 @@ export class CallDispatcher {
 
   /** `onEnd` is called with the number of calls that have just ended, repeatedly until all have. */
   dispatch({ calls, batch, refused = [] }: RpcCallFrame, onEnd: (calls: number) => void): void {
+    const { link } = this.#options;
+    if (link !== undefined) link.counters.calls += calls.length;
     for (const { method } of calls) this.#register(method);
     if (batch && !this.#options.answersSingly) {
       void this.#answerBatch(calls, refused).finally(() => onEnd(calls.length));
@@ -49,7 +53,10 @@ export class CallDispatcher {
     for (const call of calls) {
       void this.#server.receive(call, this.#options.context).then((response) => {
         onEnd(1);
-        if (response !== null) this.#reply(response, true);
+        if (response === null) return;
+        const lost = link?.isFaulty && isCommitted(call, response) ? link.loseReply() : null;
+        if (lost === null) this.#reply(response, true);
+        else void lost.then(() => this.#reply(timedOut(response), true));
       });
     }
     for (const problem of refused) this.#reply(refusalOf(problem), true);
@@ -60,6 +67,11 @@ export class CallDispatcher {
       ...calls.flatMap(({ id }) => (id === undefined ? [] : [errorResponse(id, kind, data)])),
       ...refused.map(refusalOf),
     ];
+    const counters = this.#options.link?.counters;
+    if (counters !== undefined) {
+      counters.calls += calls.length;
+      counters.errors += calls.length;
+    }
     if (batch && !this.#options.answersSingly) {
       if (responses.length > 0) this.#reply(responses, false);
     } else for (const response of responses) this.#reply(response, true);
@@ -74,8 +86,15 @@ export class CallDispatcher {
   async #answerBatch(calls: readonly JsonRpcRequest[], refused: readonly InvalidJsonRpcRequest[]): Promise<void> {
     const responses = calls.length === 0 ? null : await this.#server.receive([...calls], this.#options.context);
     const all = [responses ?? [], refused.map(refusalOf)].flat(2);
+    const { link } = this.#options;
+    const hasCommitted = (call: JsonRpcRequest): boolean => all.some((each) => each.id === call.id && isCommitted(call, each));
+    const lost = link?.isFaulty && calls.some(hasCommitted) ? link.loseReply() : null;
+    if (lost !== null) {
+      const errors = all.map(timedOut);
+      void lost.then(() => this.#reply(errors, false));
+    }
     // The response to a JSON-RPC batch is an array, even if only one call gets a response. A batch of notifications gets none.
-    if (all.length > 0) this.#reply(withinFrame(all), false);
+    else if (all.length > 0) this.#reply(withinFrame(all), false);
   }
 
   #reply(response: object, joins: boolean): void {
@@ -94,6 +113,7 @@ export class CallDispatcher {
 
   /** An RpcError is sent as it is. Any other error is a bug: the caller gets only an incident id, which is logged. */
   #failure(id: JsonRpcId | null, error: unknown): JSONRPCErrorResponse {
+    if (this.#options.link !== undefined) this.#options.link.counters.errors += 1;
     if (error instanceof RpcError) return errorResponse(id, error.kind, error.data);
     const incident = randomUUID();
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -114,6 +134,11 @@ function withinFrame(responses: readonly JSONRPCResponse[]): readonly JSONRPCRes
     return roomBytes >= 0 ? response : errorResponse(response.id, 'UNKNOWN_OUTCOME', { detail });
   });
 }
+
+const isCommitted = ({ method }: JsonRpcRequest, { error }: JSONRPCResponse): boolean =>
+  error === undefined && isWriteMethod(method);
+
+const timedOut = ({ id }: JSONRPCResponse): JSONRPCErrorResponse => errorResponse(id, 'UNKNOWN_OUTCOME');
 
 function errorResponse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData = {}): JSONRPCErrorResponse {
   return buildRpcErrorResponse(id, kind, data) as JSONRPCErrorResponse;

@@ -1,5 +1,7 @@
 /** Types of RPC handlers and of the context that they receive. */
+
 import type { NodeId } from '../../../base/brand.ts';
+import type { ClientLink } from '../clients/client-link.ts';
 import type { CallAdmissionController } from './call-admission.ts';
 import type { RemoteEndpointRole, RpcConnectionLimits } from './rpc-limits.ts';
 
@@ -36,6 +38,8 @@ export interface RpcSocketOptions {
   readonly role: RemoteEndpointRole;
   readonly peer?: NodeId;
   readonly callerName?: string;
+  /** Absent unless the other end is an application. */
+  readonly link?: ClientLink | undefined;
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly limits?: Partial<RpcConnectionLimits>;
   /** Admission control shared by all client connections. Without it, only the connection's own limits apply. */

@@ -6,6 +6,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { type JsonRpcId, parseRpcFrame } from '../../wire/guard.ts';
+import type { ClientLink } from '../clients/client-link.ts';
 import { CallDispatcher, type RpcCallFrame } from './call-dispatcher.ts';
 import { connectionFeatures, findFrameSizeProblem } from './connection-features.ts';
 import { ConnectionFrameAdmission } from './frame-admission.ts';
@@ -24,8 +25,9 @@ const UNSUPPORTED_DATA = 1003;
 export class RpcSocket {
   readonly role: RemoteEndpointRole;
   readonly peer: NodeId | null;
-  /** Name of the access token that the other end has presented; null if it has not presented one. */
+  /** The name of the client at the other end; null if that is a node. */
   readonly callerName: string | null;
+  readonly link: ClientLink | null;
   readonly #socket: WebSocket;
   readonly #options: RpcSocketOptions;
   readonly #limits: RpcConnectionLimits;
@@ -44,12 +46,14 @@ export class RpcSocket {
     this.role = role;
     this.peer = peer;
     this.callerName = options.callerName ?? null;
+    this.link = options.link ?? null;
     this.#limits = { ...rpcLimitsForRole(role), ...options.limits };
     this.#writer = new WebSocketFrameWriter(socket);
     this.#calls = new OutgoingRpcCalls((call) => this.#sendCall(call));
     this.#dispatcher = new CallDispatcher({
       handlers,
       log,
+      link: options.link,
       ...(onBug === undefined ? {} : { onBug }),
       context: { role, peer, connection: this },
       answersSingly: connectionFeatures(socket).batchCalls > 1,
@@ -77,7 +81,7 @@ export class RpcSocket {
 
   /** Bytes for this connection that were written but that the operating system has not yet accepted. */
   get bufferedBytes(): number {
-    return this.#writer.bufferedBytes;
+    return this.#writer.bufferedBytes + (this.link?.heldBytes ?? 0);
   }
 
   /** Whether the other end reported features in the handshake. Clients of release 0.1.0 and other programs do not. */
@@ -138,6 +142,7 @@ export class RpcSocket {
     this.#socket.on('message', (data: Buffer, isBinary) => {
       this.#liveness.heard();
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
+      else if (this.link?.isFaulty) this.link.pass('requests', data.length, () => this.#admission.receive(data));
       else this.#admission.receive(data);
     });
     // A protocol error of the other end is only logged: the socket then closes, which is handled by the listener for `close`.
@@ -202,7 +207,8 @@ export class RpcSocket {
 
   #send(text: string, joins: boolean): boolean {
     if (!this.isOpen || this.bufferedBytes > this.#limits.sendBufferBytes) return false;
-    this.#writer.write(text, joins);
+    if (this.link?.isFaulty) this.link.pass('replies', text.length, () => this.#writer.write(text, joins));
+    else this.#writer.write(text, joins);
     return true;
   }
 

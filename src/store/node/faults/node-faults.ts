@@ -1,6 +1,8 @@
-/** Applies injected faults to a node's links, disk, clocks and event loop. */
+/** Applies injected faults to a node's links, clients, disk, clocks and event loop. */
+
 import { asMillis, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import { ClientFaultApplier } from '../../fault/client-filter.ts';
 import { LinkFaultApplier } from '../../fault/link-filter.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import type { CancelFunction, ReplicaClock } from '../../replica/ports.ts';
@@ -20,6 +22,7 @@ export interface NodeFaultInjectorOptions {
 
 export class NodeFaultInjector {
   readonly links: LinkFaultApplier;
+  readonly clients: ClientFaultApplier;
   readonly disk: Disk;
   readonly clock: ReplicaClock;
   readonly #options: NodeFaultInjectorOptions;
@@ -32,6 +35,7 @@ export class NodeFaultInjector {
     const { self, random, clock, disk, enabled } = options;
     this.#options = options;
     this.links = new LinkFaultApplier(self, clock, random.fork('links'));
+    this.clients = new ClientFaultApplier(random.fork('clients'));
     const after = (ms: number, run: () => void): void => void clock.after(asMillis(ms), run);
     this.#faultyDisk = new FaultyDisk({ inner: disk, random: random.fork('disk'), after });
     this.#faultyClock = new FaultyClock(clock);
@@ -63,7 +67,11 @@ export class NodeFaultInjector {
       rate: clocks.reduce((product, { rate }) => product * rate, 1),
       offsetMs: clocks.reduce((sum, { offsetMs }) => sum + offsetMs, 0),
     });
-    const ends = [...disks, ...clocks].map(({ until }) => until).filter((until) => until !== null);
+    const clients = (this.#plan.clients ?? []).filter(
+      ({ nodes, until }) => nodes.includes(self) && (until === null || until > now),
+    );
+    this.clients.set(clients);
+    const ends = [...disks, ...clocks, ...clients].map(({ until }) => until).filter((until) => until !== null);
     if (ends.length > 0) this.#cancel = clock.after(asMillis(Math.min(...ends) - now), () => this.#apply());
   }
 }

@@ -1,9 +1,11 @@
 /** Faults that an admin injects over the network: validates them, applies them, and reports them to watchers and the log. */
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { asMillis } from '../../../base/brand.ts';
+import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
+import { type ActiveFaultRules, CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import { RPC_METHODS } from '../../wire/methods.ts';
 import type { NodeLogger } from '../node-log.ts';
 import type { NodeEventPublisher } from '../publisher.ts';
@@ -35,8 +37,12 @@ export class PublishedFaults implements NodeFaultController {
     injector.set(plan);
     this.#plan = plan;
     const rules = { links: plan.links.length, disks: plan.disks.length, clocks: plan.clocks.length };
-    publisher.fault(`rules in force: ${rules.links} for links, ${rules.disks} for disks, ${rules.clocks} for clocks`);
-    log('info', 'faults', rules);
+    const clients = plan.clients?.length;
+    const forClients = clients === undefined ? '' : `, ${clients} for clients`;
+    publisher.fault(
+      `rules in force: ${rules.links} for links, ${rules.disks} for disks, ${rules.clocks} for clocks${forClients}`,
+    );
+    log('info', 'faults', { ...rules, ...(clients !== undefined && { clients }) });
   }
 
   /** Blocks the node's event loop for `ms` milliseconds, after the response to the request was sent. */
@@ -56,9 +62,23 @@ export class PublishedFaults implements NodeFaultController {
     const text = nullIfMissing(() => readFileSync(file, 'utf8'));
     // After a power failure the file may be empty or incomplete.
     const plan: unknown = text === null ? NO_ACTIVE_FAULT_RULES : nullIfMissing(() => JSON.parse(text));
-    const checked = RPC_METHODS['fault.set'].params.safeParse({ plan });
+    const clients: unknown = nullIfMissing(() => JSON.parse(readFileSync(join(dirname(file), CLIENT_PLAN_FILE), 'utf8')));
+    this.#options.injector.clients.claim = (fault, number) =>
+      claimFile(join(dirname(file), LOST_REPLIES_FOLDER, `${fault}.${number}`));
+    const checked = RPC_METHODS['fault.set'].params.safeParse({ plan: plan && clients ? { ...plan, clients } : plan });
     if (!checked.success) this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
     else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) this.set(checked.data.plan);
+  }
+}
+
+/** The nodes that share a plan file share the count of a fault. If the file cannot be created, this node counts by itself. */
+function claimFile(path: string): boolean {
+  nullIfMissing(() => mkdirSync(dirname(path), { mode: 0o700 }));
+  try {
+    writeFileSync(path, '', { flag: 'wx', mode: 0o600 });
+    return true;
+  } catch (error) {
+    return systemErrorCodeOf(error) !== 'EEXIST';
   }
 }
 

@@ -65,11 +65,13 @@ describe('the fault menu', () => {
   });
 
   it('has every fault, and every option of disks and clocks, on one screen of 80x24', () => {
-    const state = opened(fakeClusterStatus(5), ['j']);
+    const usual = opened(fakeClusterStatus(5), ['j']);
+    const state = { ...usual, capabilities: new Set<DriverCapability>([...usual.capabilities, 'client-faults']) };
     const items = buildFaultMenu(state, selectedNodes(state));
     const flags = Object.values(NODE_FAULTS).flatMap(({ options }) => Object.values(options).map(({ flag }) => `--${flag}`));
     const words = items.flatMap(({ line }) => line.split(' '));
-    expect(words).toEqual(expect.arrayContaining([...Object.keys(PROCESS_AND_LINK_FAULTS), ...flags]));
+    const kinds = Object.keys(PROCESS_AND_LINK_FAULTS).map((kind) => (kind === 'client-link' ? 'clients' : kind));
+    expect(words).toEqual(expect.arrayContaining([...kinds, ...flags]));
     const screen = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
     for (const { key, label } of items) expect(screen).toContain(`${key}  ${label}`);
   });

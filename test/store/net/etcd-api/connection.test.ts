@@ -1,9 +1,14 @@
 import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
+import { createSeededRandom } from '../../../../src/base/random.ts';
+import { ClientFaultApplier } from '../../../../src/store/fault/client-filter.ts';
+import { ClientTable } from '../../../../src/store/net/clients/client-table.ts';
 import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
 import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
 import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+
+const clients = new ClientTable(new ClientFaultApplier(createSeededRandom(1)), () => false);
 
 it('lets calls wait for a busy node: a single one for a while, a message of a stream until it has room', async () => {
   vi.useFakeTimers();
@@ -14,7 +19,7 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
   };
   const clock = { now: () => asMillis(performance.now()), soon: (run: () => void) => void after(1, run), after };
   const admission = new CallAdmissionController({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
-  const rules = { tokens: { roleOf: () => null }, needsLogin: false, needsTls: false };
+  const rules = { clients, tokens: { roleOf: () => null, nameOf: () => null }, needsLogin: false, needsTls: false };
   const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   const slow = Promise.withResolvers<void>();
   const outcomes: string[] = [];
@@ -37,7 +42,12 @@ it('refuses a login without TLS where other machines can reach the port', () => 
     soon: () => {},
     after: () => () => {},
   });
-  const rules = { tokens: { roleOf: () => 'client' as const }, needsLogin: true, needsTls: true };
+  const rules = {
+    clients,
+    tokens: { roleOf: () => 'client' as const, nameOf: () => 'client' },
+    needsLogin: true,
+    needsTls: true,
+  };
   const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   expect(() => connection.login('token')).toThrow('needs TLS');
   expect(() => connection.authenticate('token')).toThrow('needs TLS');

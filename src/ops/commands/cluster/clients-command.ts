@@ -1,0 +1,43 @@
+/** The `clients` command: who calls each node, on both ports. */
+import { escapeForTerminal } from '../../../base/safe.ts';
+import { alignTextColumns } from '../../../base/text/columns.ts';
+import { formatWithCommas } from '../../../base/text/wording.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import type { ClientList, ListedClient } from '../../cluster/driver.ts';
+import { defineCommand } from '../command.ts';
+
+export const NO_CLIENT_LIST =
+  "Only this store's own running nodes list their clients: etcd, virtual clusters and recordings do not.";
+export const NO_CLIENTS = 'No application is connected. The console and the commands are not listed.';
+
+export const formatClientName = ({ name }: ListedClient): string => (name === null ? '(others)' : escapeForTerminal(name));
+
+export const formatCallRate = ({ callsPerSecond: rate }: ListedClient): string =>
+  rate < 10 ? String(rate) : formatWithCommas(Math.round(rate));
+
+export const describeUnlisted = ({ unlisted }: ClientList): readonly string[] =>
+  unlisted.map(({ node, reason }) => `The clients of ${node} are not listed: ${reason}.`);
+
+export const CLIENTS_COMMAND = defineCommand({
+  name: 'clients',
+  group: 'clusters',
+  summary: 'List the clients of each node, with their calls, watches and leases.',
+  examples: ['clients'],
+  effect: 'reads',
+  run: async ({ driver }) => {
+    if (driver.clients === undefined) throw new UsageError(NO_CLIENT_LIST, { next: 'try it after raftkv-tui start' });
+    const list = await driver.clients();
+    const columns = ['CLIENT', 'NODE', 'PORT', 'CONNECTIONS', 'CALLS/S', 'CALLS', 'ERRORS', 'WATCHES', 'LEASES'];
+    const rows = list.clients.map((each) => [
+      formatClientName(each),
+      each.node,
+      each.ports.join(','),
+      formatWithCommas(each.connections),
+      formatCallRate(each),
+      ...[each.calls, each.errors, each.watches, each.leases].map(formatWithCommas),
+    ]);
+    const hasAnswer = list.unlisted.length < driver.status().nodes.length;
+    const listed = rows.length > 0 ? alignTextColumns([columns, ...rows], [3, 4, 5, 6, 7, 8]) : hasAnswer ? [NO_CLIENTS] : [];
+    return { lines: [...listed, ...describeUnlisted(list)], json: list, exit: hasAnswer ? 0 : 4 };
+  },
+});

@@ -1,0 +1,24 @@
+/** Reports the injected faults of clients. No node's status shows them, since the cluster itself stays healthy. */
+import { type ClientFaultAction, isClientFaultAction } from '../../../store/fault/client-faults.ts';
+import type { ClusterStatus } from '../../cluster/driver.ts';
+import type { Finding } from '../finding.ts';
+
+export function findClientFaults({ faults }: ClusterStatus): readonly Finding[] {
+  return faults.flatMap((fault): readonly Finding[] => {
+    if (!isClientFaultAction(fault.action)) return [];
+    const evidence = ['This fault affects neither the links between the nodes, nor the console and the commands.'];
+    return [
+      { kind: 'client-fault', severity: 'warn', nodes: [], text: describe(fault.action), evidence, remedy: [], faults: [fault] },
+    ];
+  });
+}
+
+function describe(action: ClientFaultAction): string {
+  const [clients, nodes] = [action.client === null ? 'clients' : `the client ${action.client}`, action.nodes.join(', ')];
+  if (action.type === 'lose-reply') return `Writes of ${clients} on ${nodes} may commit without a reply.`;
+  const effect = action.delayMs === null ? 'lost' : 'delayed';
+  if (action.bothWays) return `Messages between ${clients} and ${nodes} are ${effect}.`;
+  return action.direction === 'requests'
+    ? `Requests from ${clients} to ${nodes} are ${effect}.`
+    : `Replies from ${nodes} to ${clients} are ${effect}.`;
+}

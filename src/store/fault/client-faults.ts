@@ -1,0 +1,89 @@
+/** Faults of the link between clients and nodes. They are kinds of their own, so that nothing takes them for a cut between nodes. */
+import type { NodeId } from '../../base/brand.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import type { FaultCommandDescriptor } from './descriptor.ts';
+import type { ClientDirection } from './plan.ts';
+
+interface ClientFaultScope {
+  /** Null: all clients. */
+  readonly client: string | null;
+  readonly nodes: readonly NodeId[];
+  readonly forMs: number | null;
+}
+
+/** `cut` or `link` with clients at one end. */
+export interface ClientLinkFaultAction extends ClientFaultScope {
+  readonly type: 'client-link';
+  readonly direction: ClientDirection;
+  readonly bothWays: boolean;
+  /** Null cuts the link. */
+  readonly delayMs: readonly [number, number] | null;
+}
+
+export interface LoseReplyFaultAction extends ClientFaultScope {
+  readonly type: 'lose-reply';
+  readonly share: number;
+  /** Null: no limit. */
+  readonly count: number | null;
+}
+
+export type ClientFaultAction = ClientLinkFaultAction | LoseReplyFaultAction;
+
+export const NO_CLIENT_FAULTS =
+  "Faults of clients are applied by this store's own node processes, so they work neither on etcd nor on a virtual cluster.";
+
+export const CLIENT_FAULTS = {
+  'client-link': {
+    summary: 'Cut or delay the messages between clients and nodes.',
+    examples: ['cut clients n1', 'cut all client:billing', 'link clients all --delay 200ms'],
+    needs: 'link-faults',
+    affectedNodes: ({ nodes }) => nodes,
+    formatCommand: formatClientLinkCommand,
+    clientEffects: ({ bothWays, delayMs, direction: given }) =>
+      (bothWays ? (['requests', 'replies'] as const) : [given]).map((direction) =>
+        delayMs === null ? { effect: 'cut', direction } : { effect: 'delay', direction, delayMs },
+      ),
+    torture: {},
+  } satisfies FaultCommandDescriptor<ClientLinkFaultAction>,
+  'lose-reply': {
+    summary: "Commit a client's next write, and lose the reply.",
+    examples: ['lose-reply', 'lose-reply client:billing --count 3', 'lose-reply clients n1 --share 20% --for 1m'],
+    needs: 'link-faults',
+    affectedNodes: ({ nodes }) => nodes,
+    formatCommand: ({ client, count, nodes, share }) =>
+      [
+        `lose-reply ${formatClientEnd(client)} ${nodes.join(',')}`,
+        ...(share < 1 || count === null ? [`--share ${share}`] : []),
+        ...(count === null ? [] : [`--count ${count}`]),
+      ].join(' '),
+    clientEffects: ({ count, share }) => [{ effect: 'lose-reply', share, count }],
+    torture: {},
+  } satisfies FaultCommandDescriptor<LoseReplyFaultAction>,
+};
+
+export function isClientFaultAction<Action extends { readonly type: string }>(
+  action: Action,
+): action is Action & ClientFaultAction {
+  return Object.hasOwn(CLIENT_FAULTS, action.type);
+}
+
+/** Whether a command is that of a client fault. Events have only this text. */
+export const isClientFaultCommand = (command: string): boolean => /^lose-reply\b| "?client(?:s\b|:)/.test(command);
+
+export const formatClientEnd = (client: string | null): string =>
+  client === null ? 'clients' : quoteWordIfNeeded(`client:${client}`);
+
+/** Parses `clients` or `client:NAME`. Returns null for any other word. */
+export function parseClientEnd(word: string): Pick<ClientFaultScope, 'client'> | null {
+  if (word === 'clients') return { client: null };
+  return word.startsWith('client:') ? { client: word.slice('client:'.length) } : null;
+}
+
+function formatClientLinkCommand({ bothWays, client, delayMs, direction, nodes }: ClientLinkFaultAction): string {
+  const ends = [formatClientEnd(client), nodes.join(',')];
+  const path = (direction === 'requests' ? ends : ends.toReversed()).join(' ');
+  const both = bothWays ? ' --both' : '';
+  if (delayMs === null) return `cut ${path}${both}`;
+  const [least, most] = delayMs;
+  return `link ${path} --delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}${both}`;
+}

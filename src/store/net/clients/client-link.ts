@@ -1,0 +1,219 @@
+/**
+ * One client's end of a connection: it has the client's counters, and applies injected faults to its messages.
+ *
+ * TCP delivers in order or not at all, and so does this link. A delayed message is never overtaken. A connection that has lost
+ * a message to a cut is closed before it delivers another, so a watch has no gap.
+ */
+import { LIMITS } from '../../../base/limits.ts';
+import type { ClientFaultApplier } from '../../fault/client-filter.ts';
+import type { ClientDirection } from '../../fault/plan.ts';
+
+/** A client notices a loss after this time at the latest, as it would through keep-alive probes. */
+export const SILENCE_MS = 2 * LIMITS.pingMs;
+/** A connection that would hold more, by itself or with all others of the node, is closed. */
+const MAX_HELD = { messages: LIMITS.heldMessages, bytes: 2 * LIMITS.sendBufferBytes, nodeBytes: 16 * LIMITS.sendBufferBytes };
+/** Counted for each message, so that many small ones are bounded too. */
+const OVERHEAD_BYTES = 512;
+/** Replies are released first, or the answer to a released request could overtake them. */
+const DIRECTIONS: readonly ClientDirection[] = ['replies', 'requests'];
+
+export interface ClientCounters {
+  calls: number;
+  errors: number;
+}
+
+/** What the links of a node share. */
+export interface LinkHost {
+  readonly faults: ClientFaultApplier;
+  /** The links that hold or have lost messages. */
+  readonly disturbed: Set<ClientLink>;
+  heldBytes: number;
+  noteLease(lease: string, counters: ClientCounters): void;
+  noteWrite(revision: number, name: string): void;
+}
+
+interface Held {
+  readonly dueAt: number;
+  readonly bytes: number;
+  readonly deliver: () => void;
+}
+
+/** Runs callbacks in the order in which they were added, none before its time. */
+class DelayQueue {
+  bytes = 0;
+  readonly #host: LinkHost;
+  readonly #items: Held[] = [];
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(host: LinkHost) {
+    this.#host = host;
+  }
+
+  get isEmpty(): boolean {
+    return this.#items.length === 0;
+  }
+
+  /** Returns false if there is no room. */
+  add(delayMs: number, size: number, deliver: () => void): boolean {
+    const bytes = size + OVERHEAD_BYTES;
+    const isFull = this.#items.length >= MAX_HELD.messages || this.bytes > MAX_HELD.bytes;
+    if (isFull || this.#host.heldBytes > MAX_HELD.nodeBytes) return false;
+    this.#count(bytes);
+    if (this.#items.push({ dueAt: performance.now() + delayMs, bytes, deliver }) === 1) this.#schedule();
+    return true;
+  }
+
+  release(until: number = Number.POSITIVE_INFINITY): void {
+    for (let first = this.#items[0]; first !== undefined && first.dueAt <= until; first = this.#items[0]) {
+      this.#items.shift();
+      this.#count(-first.bytes);
+      first.deliver();
+    }
+    this.#schedule();
+  }
+
+  clear(): void {
+    this.#items.length = 0;
+    this.#count(-this.bytes);
+    this.#schedule();
+  }
+
+  #count(bytes: number): void {
+    this.bytes += bytes;
+    this.#host.heldBytes += bytes;
+  }
+
+  #schedule(): void {
+    clearTimeout(this.#timer);
+    const [first] = this.#items;
+    if (first !== undefined)
+      this.#timer = setTimeout(() => this.release(performance.now()), Math.max(1, Math.ceil(first.dueAt - performance.now())));
+  }
+}
+
+interface Disturbance extends Readonly<Record<ClientDirection, DelayQueue>> {
+  /** The callers whose replies were lost. */
+  readonly unanswered: DelayQueue;
+  /** The directions in which a cut has taken a message. */
+  readonly broken: Set<ClientDirection>;
+  closeTimer?: NodeJS.Timeout;
+}
+
+export interface ClientLinkOptions {
+  readonly name: string;
+  readonly counters: ClientCounters;
+  /** Whether faults pass this connection by. */
+  readonly isExempt: boolean;
+  /** Closes the connection at once. */
+  readonly terminate: () => void;
+}
+
+export class ClientLink {
+  readonly name: string;
+  readonly counters: ClientCounters;
+  readonly #host: LinkHost;
+  readonly #isExempt: boolean;
+  readonly #terminate: () => void;
+  /** Created by the first fault, so that other connections carry none of it. */
+  #disturbance: Disturbance | null = null;
+  #isClosed = false;
+
+  constructor(host: LinkHost, { name, counters, isExempt, terminate }: ClientLinkOptions) {
+    this.#host = host;
+    this.name = name;
+    this.counters = counters;
+    this.#isExempt = isExempt;
+    this.#terminate = terminate;
+  }
+
+  /** While this is false, messages need not pass through the link. */
+  get isFaulty(): boolean {
+    return this.#host.faults.isActive && !this.#isExempt;
+  }
+
+  /** The size of the delayed replies. Senders count it as unsent, so they slow down as for a slow client. */
+  get heldBytes(): number {
+    return this.#disturbance?.replies.bytes ?? 0;
+  }
+
+  /** Calls `deliver` now, later or never. */
+  pass(direction: ClientDirection, bytes: number, deliver: () => void): void {
+    const { faults } = this.#host;
+    if (!this.isFaulty) deliver();
+    else if (this.#isClosed) return;
+    else if (faults.has(this.name, 'cut', direction)) this.#break(direction);
+    else {
+      const delayMs = faults.delayMs(this.name, direction);
+      if (delayMs === 0 && this.#disturbance?.[direction].isEmpty !== false) deliver();
+      else if (!this.#disturb()[direction].add(delayMs, bytes, deliver)) this.#abort();
+    }
+  }
+
+  /** Resolves when a request arrives, and never if it is lost. */
+  arrival(bytes: number): Promise<void> {
+    return new Promise((resolve) => this.pass('requests', bytes, resolve));
+  }
+
+  /**
+   * Call it when a write has committed. Returns null if the reply is to be sent. Otherwise the reply is lost, and the promise
+   * resolves when a client that still waits is to be told that its call has timed out.
+   */
+  loseReply(): Promise<void> | null {
+    if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name)) return null;
+    return new Promise((resolve) => {
+      if (!this.#disturb().unanswered.add(SILENCE_MS, 0, resolve)) this.#abort();
+    });
+  }
+
+  noteLease(lease: string): void {
+    this.#host.noteLease(lease, this.counters);
+  }
+
+  noteWrite(revision: number): void {
+    this.#host.noteWrite(revision, this.name);
+  }
+
+  /** Ends the effects of the faults that are no longer in force. */
+  review(): void {
+    const { faults } = this.#host;
+    const disturbance = this.#disturbance;
+    if (disturbance === null) return;
+    if ([...disturbance.broken].some((direction) => !faults.has(this.name, 'cut', direction))) this.#abort();
+    for (const direction of DIRECTIONS) if (!faults.has(this.name, 'delay', direction)) disturbance[direction].release();
+    if (!faults.has(this.name, 'lose-reply')) disturbance.unanswered.release();
+    if (!faults.isActive) this.#forget();
+  }
+
+  /** Call it when the connection has closed. */
+  close(): void {
+    this.#isClosed = true;
+    this.#forget();
+  }
+
+  #forget(): void {
+    const disturbance = this.#disturbance;
+    if (disturbance === null) return;
+    for (const queue of [disturbance.requests, disturbance.replies, disturbance.unanswered]) queue.clear();
+    clearTimeout(disturbance.closeTimer);
+    this.#disturbance = null;
+    this.#host.disturbed.delete(this);
+  }
+
+  #disturb(): Disturbance {
+    const queue = (): DelayQueue => new DelayQueue(this.#host);
+    this.#disturbance ??= { requests: queue(), replies: queue(), unanswered: queue(), broken: new Set() };
+    this.#host.disturbed.add(this);
+    return this.#disturbance;
+  }
+
+  #break(direction: ClientDirection): void {
+    const disturbance = this.#disturb();
+    disturbance.broken.add(direction);
+    disturbance.closeTimer ??= setTimeout(() => this.#abort(), SILENCE_MS);
+  }
+
+  #abort(): void {
+    this.close();
+    this.#terminate();
+  }
+}

@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import type { ClientList, ClusterAction, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
+import { driverWith } from '../../../../src/ops/cluster/driver-with.ts';
+import { ConsoleSession } from '../../../support/console-session.ts';
+import { FakeDriver } from '../../../support/fake-driver.ts';
+
+const COUNTS = { ports: ['etcd'], connections: 2, calls: 900, callsPerSecond: 41.5, errors: 3, watches: 7, leases: 1 };
+const LIST: ClientList = {
+  clients: [
+    { ...COUNTS, name: 'a\u001b[2J', node: asNodeId('n1') },
+    { ...COUNTS, name: 'billing', node: asNodeId('n2') },
+  ],
+  unlisted: [{ node: asNodeId('n3'), reason: 'it is paused' }],
+};
+
+it('lists the clients, and the menu injects a fault into the one under the cursor', async () => {
+  const actions: ClusterAction[] = [];
+  const act = async (action: ClusterAction) => ({ text: 'done', fault: actions.push(action) });
+  const driver = driverWith(new FakeDriver(), { clients: async () => LIST, act });
+  const session = new ConsoleSession({ capabilities: new Set<DriverCapability>(['link-faults', 'client-faults']) }, driver);
+  const text = await session.press('C');
+  expect(text).toMatch(/billing +n2 .* 42 .* 3 +7 +1/);
+  expect(text).toContain('The clients of n3 are not listed: it is paused.');
+  expect(text).not.toContain('\u001b');
+  expect(await session.press('j', 'f')).toContain('FAULT ON billing AT n2');
+  await session.press('r');
+  expect(actions).toMatchObject([{ type: 'client-link', client: 'billing', nodes: ['n2'], direction: 'replies', delayMs: null }]);
+});
+
+it('says why a cluster has no list', async () => {
+  expect(await new ConsoleSession().press('C')).toContain("Only this store's own running nodes");
+});

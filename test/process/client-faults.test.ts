@@ -1,0 +1,37 @@
+/** Faults of clients on real processes: what is stored, what the commands still do, and what a restart keeps. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { startCluster } from '../../src/cli/testing/testing-library.ts';
+
+it('cuts an application off across a restart, while commands with the same token work', { timeout: 120_000 }, async () => {
+  await using cluster = await startCluster({ nodes: 3, etcdApi: 'no-login' });
+  const [web, other] = [await cluster.client({ clientName: 'web' }), await cluster.client({ clientName: 'other' })];
+  const patient = { deadlineMs: 60_000 };
+  await cluster.fault('cut client:web all');
+  await cluster.fault('restart all');
+  await other.put('k', 'other', patient);
+  await expect(web.get('k', { deadlineMs: 300 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
+
+  await cluster.fault('cut clients all --both');
+  // Nodes of older releases read this file, and reject fields that they do not know.
+  expect(JSON.parse(readFileSync(join(cluster.dir, 'plan.json'), 'utf8'))).toEqual({ links: [], disks: [], clocks: [] });
+  await cluster.run('put k operator --deadline 60s');
+  expect((await cluster.fault('ls')).json).toMatchObject({ faults: [{ kind: 'client-link' }, { kind: 'client-link' }] });
+  expect((await cluster.run('why')).text).toContain('cut client:web n1,n2,n3');
+  const waiting = web.get('k', patient);
+  await cluster.heal();
+  expect((await waiting).kv?.value).toBe('operator');
+  expect(existsSync(join(cluster.dir, 'client-plan.json'))).toBe(false);
+
+  for (const endpoint of String((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS']).split(',')) {
+    const url = `http://${endpoint.replace('http://', '')}/v3/kv/put`;
+    expect((await fetch(url, { method: 'POST', body: JSON.stringify({ key: btoa('etcd/k') }) })).ok).toBe(true);
+  }
+  const writers = [{ session: null, name: 'anonymous', writes: 3 }];
+  await expect
+    .poll(async () => (await cluster.run('usage etcd/')).json, { timeout: 30_000 })
+    .toMatchObject({ rows: [{ writers }] });
+  const { clients } = Object((await cluster.run('clients')).json);
+  expect(new Set(clients.map(({ name }: { name: string }) => name))).toEqual(new Set(['anonymous', 'other', 'web']));
+});
