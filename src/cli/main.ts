@@ -22,6 +22,10 @@ async function run(argv: readonly string[]): Promise<number> {
     enableCompileCache(CACHE_DIR);
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
+  if (command === 'etcd-proxy' && flag === '--dir' && file !== undefined) {
+    enableCompileCache(CACHE_DIR);
+    return (await import('../ops/cluster/proxy/proxy-process.ts')).runProxyProcess(file, last === '--standby');
+  }
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is not an error.
     if (error.code === 'EPIPE') process.exit(0);

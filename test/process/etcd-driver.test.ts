@@ -9,6 +9,8 @@ describe.skipIf(!isEtcdInstalled)(`the driver of etcd${skippedWithoutEtcd}`, () 
   describeDriverContract(() => startEtcdUnderTest(), {
     capabilities: [
       'process-faults',
+      'link-faults',
+      'stream-links',
       'transfer-leadership',
       'member-changes',
       'compaction',

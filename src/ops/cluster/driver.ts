@@ -22,6 +22,8 @@ export type DriverCapability =
   | 'client-faults'
   | 'node-faults'
   | 'power-loss'
+  /** Links are streams of bytes: they can be cut or delayed, but single messages cannot be dropped or duplicated. */
+  | 'stream-links'
   | 'transfer-leadership'
   | 'elections'
   | 'member-changes'

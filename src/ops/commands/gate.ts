@@ -19,6 +19,7 @@ import {
 } from '../cluster/driver.ts';
 import { cutCommandOf } from '../cluster/faults/active-fault.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
+import { findEtcdRefusal } from '../etcd/unsupported-faults.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, type Effect, effectOf } from './command.ts';
@@ -50,6 +51,8 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     if (effect !== 'reads' && readOnlyReason !== undefined) throw new ClusterError(readOnlyReason);
     if (effect !== 'reads') assertWritable(driver.gate);
     if (action !== null) assertForced(driver, action);
+    const unsupported = action !== null && driver.capabilities.has('stream-links') ? findEtcdRefusal(action) : null;
+    if (unsupported !== null) throw new ClusterError(`${unsupported}.`);
   } catch (error) {
     return { ...fixedResult(commandResultFromError(error, false)), spec, effect };
   }

@@ -1,7 +1,7 @@
 /** The driver for etcd clusters. The console and the commands use it like the driver of this program's own clusters. */
 
 import type { NodeId } from '../../base/brand.ts';
-import { ClusterError } from '../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type {
@@ -41,6 +41,8 @@ export interface LocalEtcdMemberController {
   readonly ownsNodes: boolean;
   /** Executes an action on the processes of local etcd members. Returns null if the action needs no process. */
   act(action: ClusterAction): Promise<ClusterActionResult> | null;
+  /** Starts the proxy between the members again if it is missing. Resolves with whether it was. */
+  reviveProxy(): Promise<boolean>;
   poll(): Promise<ClusterStatus['faults']>;
   detach(): void;
   close(): Promise<void>;
@@ -78,6 +80,10 @@ export class EtcdDriver implements ClusterDriver {
   async poll(): Promise<void> {
     const { findProcess, local } = this.#options;
     if (local === null || findProcess === null) return;
+    const revived = (wasMissing: boolean): string | null =>
+      wasMissing ? 'the proxy between the members had ended, and was started again' : null;
+    const text = await local.reviveProxy().then(revived, errorMessageOf);
+    if (text !== null) this.#observer.emit({ node: null, kind: 'note', severity: 'warn', text, fault: null });
     const { store } = this.#observer;
     const [faults, ...found] = await Promise.all([
       local.poll(),

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
+import type { LinkFaultAction } from '../../store/fault/link-faults.ts';
 import type { ProcessFaultAction } from '../../store/fault/process-faults.ts';
 import type { ClusterAction, ClusterActionResult, DriverCapability } from '../cluster/driver.ts';
 import type { FaultController } from '../cluster/faults/fault-controller.ts';
@@ -16,17 +17,27 @@ import {
 import { readLedger, toActiveFault } from '../cluster/faults/ledger.ts';
 import { localFaults } from '../cluster/faults/local-faults.ts';
 import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
+import { cliCommandForCluster } from '../cluster/files/home.ts';
 import type { LocalClusterEngine } from '../cluster/launch/launch.ts';
 import { stopAllNodes } from '../cluster/launch/lifecycle.ts';
-import { findEndedNodes } from '../cluster/launch/unavailable-nodes.ts';
+import { assertMajorityAvailable, findEndedNodes } from '../cluster/launch/unavailable-nodes.ts';
 import { findNodeProcess } from '../cluster/processes/processes.ts';
+import { connectMembers, reviveProxy } from '../cluster/proxy/proxy-control.ts';
+import { needsProxy, readEtcdMembers } from '../cluster/proxy/proxy-settings.ts';
 import { EtcdCaller } from './caller.ts';
 import type { EtcdMemberProcessFinder } from './cluster-observer.ts';
 import { EtcdDriver, type LocalEtcdMemberController } from './etcd-driver.ts';
 import type { EtcdMember } from './members.ts';
 import { EtcdTransport, NO_CREDENTIALS } from './transport/transport.ts';
+import { findEtcdRefusal } from './unsupported-faults.ts';
 
-const PROCESS_CAPABILITIES: readonly DriverCapability[] = ['process-faults', 'stop-cluster', 'detach'];
+const PROCESS_CAPABILITIES: readonly DriverCapability[] = [
+  'process-faults',
+  'link-faults',
+  'stream-links',
+  'stop-cluster',
+  'detach',
+];
 const START_MS = 30_000;
 const POLL_MS = 50;
 const STATUS_MS = 500;
@@ -41,7 +52,9 @@ export function assertEtcdInstalled(): void {
 
 export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   name: 'etcd',
-  waitForLeader: async (dir, file, { launched, problems, signal }) => {
+  waitForLeader: async (dir, file, { launched, problems: unlaunched, signal }) => {
+    const problems = [...unlaunched, ...(await connectMembers(dir))];
+    assertMajorityAvailable(file.name, file.nodes.length, problems);
     const transport = transportTo(file);
     const deadline = performance.now() + START_MS;
     try {
@@ -72,6 +85,17 @@ function transportTo({ nodes }: ClusterConfig): EtcdTransport {
   );
 }
 
+export function listLocalMembers({ nodes }: ClusterConfig): readonly EtcdMember[] {
+  return nodes.map(({ id, peerPort, url }) => ({
+    id: asNodeId(id),
+    name: id,
+    memberId: '',
+    url,
+    peerUrls: [`http://127.0.0.1:${peerPort}`],
+    isLearner: false,
+  }));
+}
+
 export interface OpenLocalEtcdOptions {
   readonly watch: boolean;
   readonly ownsNodes?: boolean;
@@ -92,18 +116,8 @@ export async function openLocalEtcdCluster(
       : console === 'cli'
         ? null
         : new LazyClusterCleanupGuard(() => spawnFaultCleanupGuard(dir, console, { stopNodes: ownsNodes }));
-  const local = new LocalEtcdMembers({ dir, file, owner: console, guard: kept, ownsNodes });
-  const members = file.nodes.map(
-    ({ id, peerPort, url }): EtcdMember => ({
-      id: asNodeId(id),
-      name: id,
-      memberId: '',
-      url,
-      peerUrls: [`http://127.0.0.1:${peerPort}`],
-      isLearner: false,
-    }),
-  );
-  const caller = new EtcdCaller(transportTo(file), members);
+  const caller = new EtcdCaller(transportTo(file), listLocalMembers(file));
+  const local = new LocalEtcdMembers({ dir, file, caller, owner: console, guard: kept, ownsNodes });
   const own = new Set(file.nodes.map(({ id }) => id));
   const findProcess: EtcdMemberProcessFinder = async (id) => (own.has(id) ? findNodeProcess(dir, id) : null);
   const driver = new EtcdDriver({ name: file.name, dir, caller, findProcess, local, watch });
@@ -114,6 +128,7 @@ export async function openLocalEtcdCluster(
 interface LocalMembersOptions {
   readonly dir: string;
   readonly file: ClusterConfig;
+  readonly caller: EtcdCaller;
   readonly owner: string;
   readonly guard: ClusterCleanupGuard | null;
   readonly ownsNodes: boolean;
@@ -124,6 +139,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   readonly #options: LocalMembersOptions;
   readonly #faults: FaultController;
   #ownsNodes: boolean;
+  #revival: Promise<boolean> | null = null;
 
   constructor(options: LocalMembersOptions) {
     const { dir, file, owner } = options;
@@ -137,10 +153,16 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   }
 
   act(action: ClusterAction): Promise<ClusterActionResult> | null {
+    const refusal = findEtcdRefusal(action);
+    if (refusal !== null) return Promise.reject(new ClusterError(`${refusal}.`));
     switch (action.type) {
       case 'kill':
       case 'pause':
         return this.#setFault({ ...action, type: action.type });
+      case 'isolate':
+      case 'partition':
+      case 'link':
+        return this.#assertProxied().then(() => this.#setFault(action));
       case 'restart':
         return this.#faults.restart(action.nodes);
       case 'resume':
@@ -156,7 +178,28 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
     }
   }
 
-  async #setFault(action: ProcessFaultAction): Promise<ClusterActionResult> {
+  /** A member without a proxy would still reach a member that is cut off. */
+  async #assertProxied(): Promise<void> {
+    const { dir, file, caller } = this.#options;
+    const direct = (await readEtcdMembers(dir))
+      .filter((member) => member.pid !== null && !needsProxy(member))
+      .map(({ id }) => id);
+    if (direct.length > 0) {
+      const restart = cliCommandForCluster(dir, `fault restart ${direct.join(',')}`);
+      throw new ClusterError(
+        `Link faults need a proxy in front of each member, and an older release started ${direct.join(', ')} without one. Restart with: ${restart}`,
+      );
+    }
+    const ownUrls = listLocalMembers(file).flatMap(({ peerUrls }) => peerUrls);
+    const foreign = caller.members.find(({ peerUrls }) => peerUrls.some((url) => !ownUrls.includes(url)));
+    if (foreign === undefined) return;
+    const remove = cliCommandForCluster(dir, `member remove ${foreign.id}`);
+    throw new ClusterError(
+      `Link faults need a proxy in front of each member, and ${foreign.id} at ${foreign.peerUrls.join(', ')} has none. Remove it with: ${remove}`,
+    );
+  }
+
+  async #setFault(action: ProcessFaultAction | LinkFaultAction): Promise<ClusterActionResult> {
     const { dir, guard } = this.#options;
     await guard?.stand();
     const result = await this.#faults.set(action);
@@ -167,6 +210,15 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   async #stop(): Promise<ClusterActionResult> {
     const stopped = await stopAllNodes(this.#options.dir);
     return { text: stopped.length === 0 ? 'no member was running' : `stopped ${stopped.join(', ')}`, fault: null };
+  }
+
+  reviveProxy(): Promise<boolean> {
+    // Polls overlap, and only the first of them reports the result.
+    if (this.#revival !== null) return Promise.resolve(false);
+    this.#revival = reviveProxy(this.#options.dir).finally(() => {
+      this.#revival = null;
+    });
+    return this.#revival;
   }
 
   async poll(): ReturnType<LocalEtcdMemberController['poll']> {

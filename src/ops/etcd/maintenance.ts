@@ -48,7 +48,7 @@ export async function runEtcdMaintenanceAction(context: MaintenanceContext, acti
       return { text: await disarm(context), fault: null };
     default:
       throw new ClusterError(
-        `${action.type} is not available for this cluster. On etcd, only kill, pause and restart work, and only on members started by start --engine etcd.`,
+        `${action.type} is not available for this cluster. On etcd, only faults of processes and links work, and only on members started by start --engine etcd.`,
       );
   }
 }

@@ -17,6 +17,7 @@ import {
   rejectCliOnlyCommand,
   unknownCommandError,
 } from '../commands/registry.ts';
+import { explainFaultOnEtcd } from '../etcd/unsupported-faults.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
@@ -109,6 +110,8 @@ function unavailableError(
   if (spec !== null && wall !== undefined && readOnlyReason !== undefined) return new UsageError(readOnlyReason);
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
+  const onEtcd = spec !== null && driver.capabilities.has('stream-links') ? explainFaultOnEtcd(spec.name) : null;
+  if (onEtcd !== null) return new UsageError(onEtcd);
   if (spec !== null)
     return new UsageError(`${spec.name} does not work on this cluster: it lacks ${spec.needs}`, { column: start });
   const line = words

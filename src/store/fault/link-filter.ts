@@ -14,11 +14,11 @@ export const DELIVER_IMMEDIATELY: MessageDeliveryDecision = { delaysMs: [0] };
 
 export class LinkFaultApplier {
   readonly #self: NodeId;
-  readonly #clock: ReplicaClock;
+  readonly #clock: Pick<ReplicaClock, 'wallTime'>;
   readonly #random: RandomSource;
   #plan: LinkPlan = { links: [] };
 
-  constructor(self: NodeId, clock: ReplicaClock, random: RandomSource) {
+  constructor(self: NodeId, clock: Pick<ReplicaClock, 'wallTime'>, random: RandomSource) {
     this.#self = self;
     this.#clock = clock;
     this.#random = random;

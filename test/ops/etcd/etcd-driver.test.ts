@@ -48,7 +48,15 @@ it('takes the state of its own processes from the system, and of a member that w
     { ID: 4, name: 'n4', clientURLs: [running.url] },
   ];
   const local: LocalEtcdMemberController = {
-    ...{ capabilities: [], ownsNodes: false, act: () => null, poll: async () => [], detach: () => {}, close: async () => {} },
+    ...{
+      capabilities: [],
+      ownsNodes: false,
+      act: () => null,
+      reviveProxy: async () => false,
+      poll: async () => [],
+      detach: () => {},
+      close: async () => {},
+    },
   };
   const driver = new EtcdDriver({
     ...{ name: 'lab', dir: '/lab', local, watch: false },

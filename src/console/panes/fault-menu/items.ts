@@ -118,8 +118,12 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
     ...(nodes.length === 1 ? partitionChoices(state, first) : []),
     promptChoice('o', 'cut 1-way', `cut ${first} ${far}`),
     promptChoice('l', 'latency', `link ${first} ${far} --delay 80ms..120ms --both`),
-    promptChoice('d', 'drop', `link ${first} ${far} --drop 30% --both`),
-    promptChoice('x', 'duplicate', `link ${first} ${far} --duplicate 30% --both`),
+    ...(state.capabilities.has('stream-links')
+      ? []
+      : [
+          promptChoice('d', 'drop', `link ${first} ${far} --drop 30% --both`),
+          promptChoice('x', 'duplicate', `link ${first} ${far} --duplicate 30% --both`),
+        ]),
   ];
 }
 

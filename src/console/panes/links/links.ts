@@ -47,6 +47,8 @@ const delayBy =
   (state: State): State =>
     editLink(state, ({ delayMs }) => ({ delayMs: shifted(delayMs, direction) }));
 
+const NO_LOSS = 'On etcd, a link can be cut or delayed, but cannot lose single messages.';
+
 const EDITS = ['link-slower', 'link-quicker', 'link-loss', 'link-reset'];
 
 export const linksView: View = {
@@ -71,7 +73,7 @@ export const linksView: View = {
     ),
     linkKey('link-quicker', '-', 'Decrease the delay of the link by the same step.', delayBy(-1)),
     linkKey('link-loss', '%', 'Drop 10 % more of the messages on the link under the cursor; after 90 % none.', (state) =>
-      editLink(state, moreLoss),
+      state.capabilities.has('stream-links') ? notify(state, NO_LOSS) : editLink(state, moreLoss),
     ),
     {
       ...linkKey('slow-link', '=', 'Type exact values for the link under the cursor: opens the command line.', (state) =>
@@ -139,7 +141,7 @@ function editKeys({ keymap, capabilities }: State): Row {
     span(' '),
     ...part('link-slower', '10 ms slower'),
     ...part('link-quicker', 'faster'),
-    ...part('link-loss', '10 % more loss'),
+    ...(capabilities.has('stream-links') ? [] : part('link-loss', '10 % more loss')),
     ...part('slow-link', 'exact values'),
     ...part('link-reset', 'reset'),
   ];

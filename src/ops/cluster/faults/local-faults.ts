@@ -5,12 +5,13 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
-import { readClusterConfig } from '../files/directory.ts';
+import { readClusterConfig, writeNodeConfigs } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses } from '../files/find-cluster.ts';
 import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import { connectMembers, syncProxy } from '../proxy/proxy-control.ts';
 import { FaultController, type FaultHost } from './fault-controller.ts';
 import { readLedger, writeLedger } from './ledger.ts';
 import { corruptNodeLog } from './log-corruption.ts';
@@ -19,8 +20,23 @@ import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
 /** A node that does not answer in time gets the plan with the next change, or from a file when it starts. */
 const PUSH_MS = 1_500;
 
-/** `admin` is null for etcd, whose members accept no fault rules. */
+/** `admin` is null for etcd, whose proxy applies the fault rules. */
 export function localFaults(dir: string, file: ClusterConfig, owner: string, admin: ClusterClient | null): FaultController {
+  const isEtcd = file.engine === 'etcd';
+  // The nodes share one proxy process, which must be started only once.
+  let proxyWork: Promise<unknown> = Promise.resolve();
+  const inTurn = <T>(work: (dir: string) => Promise<T>): Promise<T> => {
+    const result = proxyWork.then(() => work(dir));
+    proxyWork = result.catch(() => null);
+    return result;
+  };
+  const startEtcd = async (node: string): Promise<number> => {
+    await writeNodeConfigs(dir, file, [node]);
+    const { pid } = await spawnNodeProcess(dir, node);
+    const [problem] = await inTurn(connectMembers);
+    if (problem !== undefined) throw new ClusterError(`${problem.node} ${problem.reason}`);
+    return pid;
+  };
   const host: FaultHost = {
     lock: (work) => withClusterFolderLock(dir, work),
     read: () => readLedger(dir),
@@ -29,14 +45,14 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, adm
     members: async () => ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
     state: async (node) => (await findNodeProcess(dir, node)).state,
     control: async (node, verb) => {
-      if (verb === 'start') return (await spawnNodeProcess(dir, node)).pid;
+      if (verb === 'start') return isEtcd ? startEtcd(node) : (await spawnNodeProcess(dir, node)).pid;
       if (verb === 'stop') return stopNode(dir, node).then(() => null);
       return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
     },
     losePower: async (node, random) => `${await simulatePowerLoss(dir, node, random)} changes not synced`,
     corrupt: (node, random) => corruptNodeLog(dir, node, random),
     push: async (node, { clients, ...others }) => {
-      if (admin === null) return;
+      if (admin === null) return void (await inTurn(syncProxy));
       const plan = clients !== undefined && (await knowsClientFaults(admin, node)) ? { ...others, clients } : others;
       await admin.admin(node, 'fault.set', { plan }, { deadlineMs: PUSH_MS });
     },

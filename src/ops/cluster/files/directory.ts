@@ -10,6 +10,7 @@ import { etcdApiConfigOf } from './etcd-api.ts';
 import { formatEtcdConfig } from './etcd-config.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { cliCommandForCluster, clusterDirPath, isClusterName } from './home.ts';
+import { findFreePorts } from './ports.ts';
 import {
   assertPrivateDir,
   createPrivateDir,
@@ -32,6 +33,8 @@ export const clusterFilePaths = {
   faults: (dir: string) => join(dir, 'faults.json'),
   plan: (dir: string) => join(dir, 'plan.json'),
   guardLog: (dir: string) => join(dir, 'guard.log'),
+  proxy: (dir: string) => join(dir, 'proxy.json'),
+  proxyLog: (dir: string) => join(dir, 'proxy.log'),
   node: (dir: string, id: string) => join(dir, id),
   /** Path of the node's log of disk operations, which is outside of its data folder. */
   operations: (dir: string, id: string) => join(dir, id, 'operations.log'),
@@ -157,8 +160,10 @@ export async function readAccessToken(dir: string, role: AccessTokenRole): Promi
 /** Writes the configuration file of each node in `ids`. Done before every start, since ports may have changed. */
 export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: readonly string[]): Promise<void> {
   if (file.engine === 'etcd') {
-    const write = (id: string): Promise<void> =>
-      replacePrivateFile(clusterFilePaths.etcdConfig(dir, id), formatEtcdConfig(file, id), { durable: false });
+    // Only a member's proxy dials the port on which the member listens for peers, so any free one will do.
+    const ports = await findFreePorts(ids.length);
+    const write = (id: string, at: number): Promise<void> =>
+      replacePrivateFile(clusterFilePaths.etcdConfig(dir, id), formatEtcdConfig(file, id, ports[at] ?? 0), { durable: false });
     await Promise.all(ids.map(write));
     return;
   }

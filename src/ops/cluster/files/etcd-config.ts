@@ -5,8 +5,26 @@ import type { ClusterConfig } from './file-schemas.ts';
 
 const HOST = 'http://127.0.0.1';
 
+export interface EtcdPeerPorts {
+  /** The port that the other members dial. The member's proxy listens on it. */
+  readonly peerPort: number;
+  /** The port on which the member itself listens for its peers. */
+  readonly listenPort: number;
+}
+
+/** Null if the text is not a configuration that `formatEtcdConfig` has written. */
+export function parseEtcdPeerPorts(text: string | null): EtcdPeerPorts | null {
+  try {
+    const config = JSON.parse(text ?? '');
+    const portOf = (name: string): number => Number(new URL(config[name]).port);
+    return { peerPort: portOf('initial-advertise-peer-urls'), listenPort: portOf('listen-peer-urls') };
+  } catch {
+    return null;
+  }
+}
+
 /** Paths in it are relative to the node's folder, which is etcd's working directory. */
-export function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: string): string {
+export function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: string, listenPort: number): string {
   const own = nodes.find((node) => node.id === id);
   const peerUrl = (port: number | undefined): string => `${HOST}:${port}`;
   const config = {
@@ -14,7 +32,7 @@ export function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, i
     'data-dir': 'data/etcd',
     'listen-client-urls': own?.url,
     'advertise-client-urls': own?.url,
-    'listen-peer-urls': peerUrl(own?.peerPort),
+    'listen-peer-urls': peerUrl(listenPort),
     'initial-advertise-peer-urls': peerUrl(own?.peerPort),
     'initial-cluster': nodes.map((node) => `${node.id}=${peerUrl(node.peerPort)}`).join(','),
     'initial-cluster-token': clusterId,
@@ -28,6 +46,8 @@ export function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, i
     // Enables etcd's HTTP gateway, through which raftkv-tui calls etcd. etcd 3.4 disables it by default when it reads a
     // configuration file.
     'enable-grpc-gateway': true,
+    // The default from etcd 3.5 on. Without it, a member that returns from a partition deposes the leader.
+    'pre-vote': true,
     logger: 'zap',
     'log-level': 'warn',
   };

@@ -12,6 +12,7 @@ import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findCluster, findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { type SpawnNodeOptions, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import { syncProxy } from '../proxy/proxy-control.ts';
 import { assertNoRunningClusterCopy } from './other-copy.ts';
 import { assertMajorityAvailable, type UnavailableNode } from './unavailable-nodes.ts';
 import { replaceOccupiedNodePorts } from './usable-ports.ts';
@@ -22,6 +23,8 @@ export interface StartClusterOptions extends ClusterSelector {
   readonly count?: number;
   /** The first of consecutive ports. Default: free ports, which are stored in the cluster's configuration. */
   readonly basePort?: number;
+  /** For a new cluster of etcd: the first of consecutive peer ports. Default: the ports after the client ports. */
+  readonly peerBasePort?: number;
   readonly heartbeatMs?: number;
   readonly electionMs?: number;
   /** Leaders of a new cluster may serve reads under their leader lease, without asking the other nodes. Default false. */
@@ -175,6 +178,7 @@ function launchError(error: unknown, folder: string): string {
 /** Stops the nodes `ids` of the cluster in `dir`. Errors are ignored. */
 export async function stopNodes(dir: string, ids: readonly string[]): Promise<void> {
   await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
+  await syncProxy(dir).catch(() => null);
 }
 
 function assertProcessesVisible(processes: readonly MemberWithProcess[]): void {

@@ -27,6 +27,7 @@ import {
 import { clusterDirPath, defaultClustersHome } from '../files/home.ts';
 import { findFreePorts } from '../files/ports.ts';
 import { removeNodeProcessRecord, stopNode } from '../processes/processes.ts';
+import { syncProxy } from '../proxy/proxy-control.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import {
   type ClusterLaunchResult,
@@ -83,12 +84,11 @@ export async function createClusterFolder(
   const isEtcd = options.engine?.name === 'etcd';
   const portCount = isEtcd ? 2 * count : count;
   const ports = options.basePort === undefined ? await findFreePorts(portCount) : consecutivePorts(options.basePort, portCount);
+  const peerPorts = options.peerBasePort === undefined ? ports.slice(count) : consecutivePorts(options.peerBasePort, count);
   const nodes = ports
     .slice(0, count)
     .map((port, index) =>
-      isEtcd
-        ? createEtcdMemberConfig(`n${index + 1}`, port, ports[count + index] ?? 0)
-        : createMemberConfig(`n${index + 1}`, port),
+      isEtcd ? createEtcdMemberConfig(`n${index + 1}`, port, peerPorts[index] ?? 0) : createMemberConfig(`n${index + 1}`, port),
     );
   if (options.basePort !== undefined) assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
   const { heartbeatMs, electionMs, leaseReads, snapshotEntries, historyChanges, operationLog, quotaBytes } = options;
@@ -175,6 +175,7 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
     const results = await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
     await clearLedger(dir);
     await Promise.all(ids.map((id, index) => (results[index]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null)));
+    await syncProxy(dir);
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
     return ids.filter((_, index) => results[index]?.status === 'fulfilled' && results[index].value);
@@ -184,7 +185,9 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
 /** Deletes a cluster with all its data. Rejects while one of its nodes runs, even if the node's pid file is missing. */
 export async function removeCluster(which: ClusterSelector): Promise<string> {
   const { dir, ids } = await findClusterFolder(which);
-  await withClusterFolderLock(dir, () => withNodeDataLocked(dir, ids, () => deleteClusterDir(dir)));
+  // The proxy of etcd's members may not have noticed yet that they were killed.
+  const remove = (): Promise<void> => syncProxy(dir).then(() => deleteClusterDir(dir));
+  await withClusterFolderLock(dir, () => withNodeDataLocked(dir, ids, remove));
   return dir;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { execFile } from 'node:child_process';
-import { readdir, stat } from 'node:fs/promises';
+import { readdir, readlink, stat } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { promisify } from 'node:util';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -77,6 +77,28 @@ export async function hasProcessFileOpen(pid: number, file: string): Promise<boo
   if (wanted === null) return false;
   const names = await readdir(folder).catch(() => []);
   return (await Promise.all(names.map((name) => fileNumber(`${folder}/${name}`)))).includes(wanted);
+}
+
+/** Which of `pids` has the TCP connection from port `from` to port `to` on this machine; null if none has, or it is not known. */
+export async function findConnectionOwner(pids: readonly number[], from: number, to: number): Promise<number | null> {
+  if (!HAS_PROC) {
+    const args = ['-a', '-nP', '-t', '-p', pids.join(','), `-iTCP:${from}`];
+    const { stdout } = await promisify(execFile)('lsof', args).catch(() => ({ stdout: '' }));
+    return pids.find((pid) => stdout.split('\n').includes(String(pid))) ?? null;
+  }
+  const portOf = (address = ''): number => Number.parseInt(address.split(':')[1] ?? '', 16);
+  // The columns are those of proc(5): slot, local address, remote address, and the inode as the tenth.
+  const sockets = procText('net/tcp')
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/))
+    .flatMap((row) => (portOf(row[1]) === from && portOf(row[2]) === to ? `socket:[${row[9]}]` : []));
+  for (const pid of pids) {
+    const folder = procPath(`${pid}/fd`) ?? '';
+    const names = await readdir(folder).catch(() => []);
+    const targets = await Promise.all(names.map((name) => readlink(`${folder}/${name}`).catch(() => '')));
+    if (targets.some((target) => sockets.includes(target))) return pid;
+  }
+  return null;
 }
 
 /** Returns device and inode number of a file, which are the same for all paths to it. */

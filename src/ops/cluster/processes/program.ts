@@ -17,6 +17,7 @@ export interface DetachedCliProcess {
   readonly pid: number;
   /** Pipe to the standard input of the started process; null unless `piped` was set. */
   readonly input: Writable | null;
+  readonly isRunning: () => boolean;
 }
 
 export interface DetachedCliOptions {
@@ -71,7 +72,7 @@ function spawnDetached(
       // Without this, the open pipe to the started process would keep this program from ending.
       if (stdin !== null && 'unref' in stdin && typeof stdin.unref === 'function') stdin.unref();
       if (pid === undefined) reject(new ClusterError('The operating system gave no process id.'));
-      else resolve({ pid, input: stdin });
+      else resolve({ pid, input: stdin, isRunning: () => child.exitCode === null && child.signalCode === null });
     });
   });
 }

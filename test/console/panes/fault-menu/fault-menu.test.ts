@@ -27,6 +27,11 @@ function menuAfter(keys: readonly string[], others: Iterable<DriverCapability> =
 const memberLines = (menu: ReturnType<typeof menuAfter>) =>
   menu.filter(({ line }) => line.startsWith('member')).map(({ key, line }) => `${key} ${line}`);
 
+it('offers cuts and delays on etcd, but no faults of single messages', () => {
+  const network = menuAfter([], ['link-faults', 'stream-links']).filter(({ group }) => group === 'network');
+  expect(network.map(({ label }) => label)).toEqual(['isolate', 'minority', 'bridge', 'ring', 'cut 1-way', 'latency']);
+});
+
 describe('the keys for members', () => {
   it('list, add, remove and move a voter', () => {
     expect(memberLines(menuAfter(['j']))).toEqual(['= member ls', '+ member add', '- member remove n2', '> member update n2']);

@@ -22,6 +22,12 @@ function settled({ state, effects }: Played): Played {
 const sent = ({ effects }: Played): string[] => effects.flatMap((effect) => (effect.type === 'act' ? [effect.line] : []));
 
 describe('the link under the cursor', () => {
+  it('cannot lose single messages on etcd', () => {
+    const { state, effects } = press({ ...links(), capabilities: new Set(['link-faults', 'stream-links']) }, ['%']);
+    expect(JSON.stringify(state.flash)).toContain('cannot lose single messages');
+    expect(effects).toEqual([]);
+  });
+
   it('gets 10 ms slower with each +, as one change', () => {
     const played = settled(press(links(), ['+', '+', '+']));
     expect(sent(played)).toEqual(['link n1 n2 --delay 30ms --instead']);
