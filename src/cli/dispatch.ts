@@ -117,7 +117,7 @@ function globalsOf(
   const attached = spec.name === 'attach' ? positional : [];
   const urls = parseUrlList([...flags.url, ...flags.endpoints, ...attached.filter(isClusterUrl)]);
   const isNamed = urls.length + attached.length > 0 || flags.cluster !== null;
-  // `start` has an --engine of its own.
+  // `start` and `torture` have an --engine of their own.
   const usesEnvironment = flags.engine === 'etcd' && !isNamed && !('engine' in spec.flags);
   return {
     named: { cluster: flags.cluster, home: flags.home },

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type * as etcd from '../../src/store/etcd-proto/generated/messages.ts';
 import { METHODS } from '../../src/store/etcd-proto/generated/methods.ts';
 import { messageToJson } from '../../src/store/etcd-proto/json.ts';
@@ -10,8 +11,8 @@ import type { MethodName, RequestOf } from '../../src/store/etcd-proto/services.
 import { EtcdGrpc, type EtcdStream } from '../support/etcd-grpc.ts';
 import { EtcdRequests } from '../support/etcd-requests.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
-import { searchSize } from '../support/search-size.ts';
-import { testCluster } from './in-home.ts';
+import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
+import { ids, testCluster } from './in-home.ts';
 
 const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 const SEED = Number(process.env['ETCD_API_SEED'] ?? 1);
@@ -52,7 +53,7 @@ const textOf = (method: MethodName, request: object): string => JSON.stringify(m
 class Comparison {
   readonly draw = new EtcdRequests(createSeededRandom(SEED));
   readonly counts: Record<string, number> = {};
-  readonly #real: EtcdGrpc;
+  #real: EtcdGrpc;
   readonly #nodes: readonly EtcdGrpc[];
   #ours: EtcdGrpc;
   #watches: { readonly request: Init<etcd.WatchCreateRequest>; readonly streams: readonly EtcdStream<'Watch'>[] }[] = [];
@@ -69,6 +70,11 @@ class Comparison {
     this.#ours = this.draw.pick(this.#nodes);
     // After a linearizable read, the node's serializable ones are up to date too.
     await this.#both('Range', { key: this.draw.key() });
+  }
+
+  use(real: EtcdGrpc, ours: EtcdGrpc): void {
+    this.#real = real;
+    this.#ours = ours;
   }
 
   async step(): Promise<unknown> {
@@ -191,4 +197,64 @@ it.skipIf(!isEtcdInstalled)(
     expect(Object.keys(comparison.counts)).toEqual(expect.arrayContaining(rare));
   },
   60_000 + 50 * CALLS,
+);
+
+const ALL_KEYS = { key: Buffer.of(0), range_end: Buffer.of(0) };
+
+/** One engine's three nodes, with a connection to each. */
+async function connect(cluster: TestCluster) {
+  const endpoints = ((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS'] ?? '').split(',');
+  const nodes = endpoints.map((endpoint) => new EtcdGrpc(endpoint));
+  onTestFinished(() => nodes.forEach((client) => void client.close()));
+  const at = (node: string): EtcdGrpc => nodes[Number(node.slice(1)) - 1] as EtcdGrpc;
+  const read = async (node: string, serializable: boolean): Promise<Message> =>
+    comparable({}, await at(node).call('Range', { ...ALL_KEYS, serializable }));
+  const kv = await cluster.client();
+  return {
+    /** Resolves with the leader of the majority, and with a probe of the node that the fault leaves behind. */
+    inject: async (fault: string) => {
+      await Promise.all(ids(3).map((node) => read(node, false)));
+      const leader = await cluster.leader();
+      const follower = ids(3).find((id) => id !== leader) ?? '';
+      await cluster.fault(fault.replace('LEADER', leader).replace('FOLLOWER', follower));
+      const node = fault.includes('FOLLOWER') ? follower : leader;
+      const probe = async () => ({
+        stale: await read(node, true),
+        linearizable: await kv.get('key', { node: node as never, deadlineMs: 500 }).then(
+          () => 'served',
+          () => 'refused',
+        ),
+      });
+      return { leader: at(await cluster.leader()), probe };
+    },
+    heal: () => cluster.heal().then(() => Promise.all(ids(3).map((node) => read(node, true)))),
+  };
+}
+
+it.runIf(isEtcdInstalled && RUNS_FULL_SEARCHES)(
+  `answers as etcd does on both sides of a partition, and after it${skippedWithoutEtcd}`,
+  async () => {
+    // No election may interrupt the calls, even on a loaded machine.
+    const options = { nodes: 3, etcdApi: 'no-login', electionMs: 3_000 } as const;
+    const [real, ours] = [
+      await connect(await testCluster({ ...options, engine: 'etcd' })),
+      await connect(await testCluster(options)),
+    ];
+    let comparison: Comparison | undefined;
+    for (const fault of ['partition FOLLOWER', 'cut LEADER FOLLOWER', 'isolate LEADER']) {
+      const [realSides, ourSides] = await Promise.all([real.inject(fault), ours.inject(fault)]);
+      comparison ??= new Comparison(realSides.leader, [ourSides.leader]);
+      comparison.use(realSides.leader, ourSides.leader);
+      for (const end = comparison.calls + CALLS_PER_NODE; comparison.calls < end; ) await comparison.step();
+      await comparison.endWatches();
+      const [realBehind, ourBehind] = await Promise.all([realSides.probe(), ourSides.probe()]);
+      expect(ourBehind, fault).toEqual(realBehind);
+      expect(realBehind.linearizable).toBe('refused');
+      expect(realBehind.stale['revision']).toBeLessThan(comparison.draw.revision);
+      const [realData, ourData] = await Promise.all([real.heal(), ours.heal()]);
+      expect(ourData, `after ${fault}`).toEqual(realData);
+      expect(realData.map((data) => data['revision'])).toEqual(Array(3).fill(comparison.draw.revision));
+    }
+  },
+  180_000,
 );

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { isEtcdInstalled } from '../support/etcd-under-test.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -148,6 +149,14 @@ describe('the examples, copied out of the installed package', () => {
   it.runIf(RUNS_FULL_SEARCHES)('count twice after a lost reply, and once in the corrected form', async () => {
     expect(await node('--test', '--test-reporter', 'tap', 'lost-reply.test.mjs')).toContain('# pass 2');
   });
+
+  it.runIf(RUNS_FULL_SEARCHES).each(['raftkv', ...(isEtcdInstalled ? ['etcd'] : [])])(
+    'pass one test on the engine %s',
+    async (ENGINE) => {
+      const args = ['--test', '--test-reporter', 'tap', 'either-engine.test.mjs'];
+      expect((await run(process.execPath, args, { cwd: folder, env: { ...env(), ENGINE } })).stdout).toContain('# pass 1');
+    },
+  );
 });
 
 describe('on a Node that is too old', () => {

@@ -7,16 +7,20 @@ import { invalidInput, refuseUnknown } from '../../client/strict-input.ts';
 import { findNodeBehind, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
+import type { ClusterConfig } from '../../ops/cluster/files/file-schemas.ts';
 import { cliCommandForCluster } from '../../ops/cluster/files/home.ts';
 import { reservePorts } from '../../ops/cluster/files/ports.ts';
+import type { LocalClusterEngine } from '../../ops/cluster/launch/launch.ts';
 import { startCluster as launch, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
-import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
+import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
 import { type LocalClientOptions, RaftKvClient } from '../client-library.ts';
 import { isNextTickFake } from '../real-time.ts';
 import { createTestHome } from './test-home.ts';
 
 export interface TestClusterOptions {
+  /** `etcd` runs members of the `etcd` on the PATH. Default `raftkv`, the nodes of this store. */
+  readonly engine?: 'raftkv' | 'etcd' | undefined;
   /** 1 to 9. Default 3. */
   readonly nodes?: number;
   readonly heartbeatMs?: number;
@@ -44,14 +48,14 @@ export interface TestCluster extends AsyncDisposable {
   readonly home: string;
   /** The cluster's folder in `home`, with the data and the log of each node. */
   readonly dir: string;
-  /** The URLs of the members and the client token, for `new RaftKvClient()`. */
+  /** The URLs of the members and the client token, for `new RaftKvClient()`. On etcd, the URLs are for any etcd client. */
   readonly endpoints: readonly string[];
   readonly token: string;
   /** The command line that opens the console on this cluster. */
   readonly attachCommand: string;
-  /** A new client, which is closed with the cluster. */
+  /** A new client, which is closed with the cluster. On etcd, it has the same methods but is not an instance of the class. */
   client(options?: TestClientOptions): Promise<RaftKvClient>;
-  /** With `etcdApi`: the variables `ETCDCTL_*`, as `raftkv-tui env` prints them. */
+  /** On etcd, or with `etcdApi`: the variables `ETCDCTL_*`, as `raftkv-tui env` prints them. */
   etcdEnv(): Promise<Readonly<Record<string, string>>>;
   /** Injects a fault as `raftkv-tui fault` does: `kill leader`, `pause n2 --for 3s`. */
   fault(line: string): Promise<CommandOutput>;
@@ -70,6 +74,7 @@ export interface TestCluster extends AsyncDisposable {
 }
 
 const OPTIONS = Object.keys({
+  engine: true,
   nodes: true,
   heartbeatMs: true,
   electionMs: true,
@@ -81,38 +86,75 @@ const OPTIONS = Object.keys({
   etcdApi: true,
 } satisfies Record<keyof TestClusterOptions, true>);
 
+/** The options that etcd lacks, with the reason. */
+const NOT_ON_ETCD = {
+  leaseReads: 'etcd confirms every linearizable read with a quorum',
+  historyChanges: 'etcd keeps all revisions until you compact them',
+  operationLog: 'the fault power-loss does not work on etcd',
+} as const;
+
 const NAME = 'default';
 const REFRESH_MS = 2_000;
+const READ_MS = 1_000;
 const SETTLE_MS = 30_000;
 
 /** Starts a cluster in a temporary folder, on free ports. Resolves when all nodes serve. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   refuseUnknown('the argument of startCluster', options, OPTIONS);
-  const problem = optional(oneOf('etcdApi', true, false, 'no-login'))(options.etcdApi);
+  const problem =
+    optional(oneOf('etcdApi', true, false, 'no-login'))(options.etcdApi) ??
+    optional(oneOf('engine', 'raftkv', 'etcd'))(options.engine);
   if (problem !== null) throw invalidInput(problem);
   if (isNextTickFake()) {
     throw new ClusterError(
       "Node's sockets do not work while process.nextTick is fake. Leave 'nextTick' out of the option toFake.",
     );
   }
+  const engine = options.engine === 'etcd' ? await loadEtcdEngine(options) : null;
   const ports = await reservePorts();
   const closers: Closers = [ports.release];
   try {
     const { path: home, remove } = await createTestHome();
     closers.push(remove);
-    const { etcdApi, ...others } = options;
-    const etcdPorts = etcdApi ? await reservePorts() : null;
-    if (etcdPorts !== null) closers.unshift(etcdPorts.release);
-    const etcd = etcdPorts && { etcdApi: { port: etcdPorts.basePort, ...(etcdApi === 'no-login' && { noLogin: true }) } };
-    const { dir } = await launch({ ...others, ...etcd, home, name: NAME, count: options.nodes ?? 3, basePort: ports.basePort });
-    const driver = await openLocalCluster(NAME, { home, watch: false });
+    const { etcdApi, engine: _, ...others } = options;
+    // Each node has a second port: for the peers of a member of etcd, or for etcd's API on a node of this store.
+    const second = engine !== null || etcdApi ? await reservePorts() : null;
+    if (second !== null) closers.unshift(second.release);
+    const login = etcdApi === 'no-login' && { noLogin: true };
+    const etcd =
+      second && (engine ? { engine, peerBasePort: second.basePort } : { etcdApi: { port: second.basePort, ...login } });
+    const { dir, file } = await launch({
+      ...others,
+      ...etcd,
+      home,
+      name: NAME,
+      count: options.nodes ?? 3,
+      basePort: ports.basePort,
+    });
+    const driver = await openAnyLocalCluster(NAME, { home, watch: false });
     closers.push(() => driver.close());
     await untilCaughtUp(driver);
-    return new RunningCluster(driver, closers, { home, dir, token: await readAccessToken(dir, 'client') });
+    return new RunningCluster(driver, closers, { home, dir, file, engine, token: await readAccessToken(dir, 'client') });
   } catch (error) {
     await closeAll(closers);
     throw error;
   }
+}
+
+async function loadEtcdEngine(options: TestClusterOptions): Promise<LocalClusterEngine> {
+  for (const [name, reason] of Object.entries(NOT_ON_ETCD)) {
+    const value = options[name as keyof typeof NOT_ON_ETCD];
+    if (value !== undefined && value !== false) throw invalidInput(`${name} does not work with engine 'etcd': ${reason}`);
+  }
+  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
+  assertEtcdInstalled();
+  return LOCAL_ETCD_CLUSTER_ENGINE;
+}
+
+interface ClusterParts extends Readonly<Record<'home' | 'dir' | 'token', string>> {
+  readonly file: ClusterConfig;
+  /** Null for this store. */
+  readonly engine: LocalClusterEngine | null;
 }
 
 type Closers = (() => Promise<void> | void)[];
@@ -128,10 +170,14 @@ class RunningCluster implements TestCluster {
   readonly attachCommand: string;
   readonly #driver: ClusterDriver;
   readonly #closers: Closers;
+  readonly #file: ClusterConfig;
+  readonly #engine: LocalClusterEngine | null;
   readonly #closed = new AbortController();
   #closing: Promise<void> | null = null;
 
-  constructor(driver: ClusterDriver, closers: Closers, { home, dir, token }: Record<'home' | 'dir' | 'token', string>) {
+  constructor(driver: ClusterDriver, closers: Closers, { home, dir, token, file, engine }: ClusterParts) {
+    this.#file = file;
+    this.#engine = engine;
     this.#driver = driver;
     this.#closers = closers;
     this.home = home;
@@ -146,7 +192,10 @@ class RunningCluster implements TestCluster {
 
   async client(options: TestClientOptions = {}): Promise<RaftKvClient> {
     this.#closed.signal.throwIfAborted();
-    const client = new RaftKvClient({ endpoints: this.#driver.status().nodes, token: this.token, ...options });
+    const client =
+      this.#engine === null
+        ? new RaftKvClient({ endpoints: this.#driver.status().nodes, token: this.token, ...options })
+        : (await import('./etcd-client.ts')).createEtcdTestClient(this.#file, options);
     this.#closers.push(() => client.close());
     return client;
   }
@@ -183,7 +232,10 @@ class RunningCluster implements TestCluster {
   async leader(): Promise<string> {
     this.#closed.signal.throwIfAborted();
     // A leader that is cut off still reports its role, but serves no read.
-    await this.#driver.kv.get('leader', { deadlineMs: SETTLE_MS });
+    const read = (deadlineMs: number): Promise<unknown> => this.#driver.kv.get('leader', { deadlineMs });
+    // A member of etcd that is cut off holds a read for seconds, so short reads find the other members sooner.
+    const hasRead = this.#engine !== null && (await poll(() => read(READ_MS).catch(() => null), { timeoutMs: SETTLE_MS }));
+    if (!hasRead) await read(this.#engine === null ? SETTLE_MS : READ_MS);
     await until(this.#driver, () => (this.#driver.status().leader === null ? 'there is no leader' : null));
     return this.#driver.status().leader ?? this.leader();
   }
@@ -195,7 +247,7 @@ class RunningCluster implements TestCluster {
 
   async start(): Promise<void> {
     this.#closed.signal.throwIfAborted();
-    const { problems } = await launch({ home: this.home, name: NAME });
+    const { problems } = await launch({ home: this.home, name: NAME, ...(this.#engine && { engine: this.#engine }) });
     if (problems.length > 0) throw new ClusterError(problems.map(({ node, reason }) => `${node}: ${reason}`).join('\n'));
     await untilCaughtUp(this.#driver);
   }

@@ -9,7 +9,12 @@ import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { RecordedOperation } from '../../check/history.ts';
-import { parseTortureFaultKinds, TORTURE_FAULT_KINDS, type TortureFaultKind } from '../../lab/torture/kinds.ts';
+import {
+  ETCD_TORTURE_KINDS,
+  parseTortureFaultKinds,
+  TORTURE_FAULT_KINDS,
+  type TortureFaultKind,
+} from '../../lab/torture/kinds.ts';
 import { runOperatorCommand } from '../../lab/torture/operator/command.ts';
 import { startTortureCluster, type TortureCluster } from '../../lab/torture/own-cluster.ts';
 import type { TortureProgress } from '../../lab/torture/progress.ts';
@@ -40,6 +45,10 @@ const LOG_INTERVAL_MS = 2_000;
 export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {
   const { io, globals, flags } = invocation;
   if (flags.operator && flags.etcdApi) throw new UsageError('the operator mode does not use --etcd-api');
+  if (flags.engine === 'etcd' && (flags.operator || flags.etcdApi))
+    throw new UsageError(`${flags.operator ? '--operator' : '--etcd-api'} tests this store, not etcd`, {
+      next: 'leave it out, or leave out --engine etcd',
+    });
   if (flags.operator) return runOperatorCommand(invocation);
   if (flags.steps !== null || flags.procedures !== null)
     throw new UsageError('--steps and --procedures belong to the operator mode', { next: 'add --operator' });
@@ -54,7 +63,12 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
   try {
     const folder = settings.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));
     line.show(`seed ${settings.seed}: starting ${formatCountWithNoun(settings.nodes, 'node')}`);
-    const cluster = await startTortureCluster(folder, settings.nodes, settings.clients, settings.etcdApi);
+    const cluster = await startTortureCluster(
+      folder,
+      settings.nodes,
+      settings.clients,
+      settings.engine ?? (settings.etcdApi ? 'etcd-api' : 'store'),
+    );
     let done: CompletedTortureRun | null = null;
     let exit: number;
     try {
@@ -97,13 +111,14 @@ async function runRecorded(
 function parseSettings(flags: ProgramFlags['torture']): Settings {
   const minPerSecond = flags.least;
   return {
+    ...(flags.engine === 'etcd' && { engine: 'etcd' }),
     seed: flags.seed ?? randomInt(2 ** 32),
     seconds: flags.seconds,
     nodes: flags.nodes,
     clients: flags.clients,
     perSecond: flags.rate ?? 2 * Math.max(200, minPerSecond),
     minPerSecond,
-    kinds: parseKinds(flags.faults),
+    kinds: flags.engine === 'etcd' ? parseEtcdKinds(flags.faults) : parseKinds(flags.faults),
     keep: flags.keep,
     etcdApi: flags.etcdApi,
     out: flags.out !== null ? resolve(flags.out) : null,
@@ -117,6 +132,19 @@ function parseKinds(text: string | null): readonly TortureFaultKind[] {
   throw new UsageError(`there is no kind of fault "${found.unknown}"`, {
     next: `process, network, disk, power, clock, people, members, or one of ${TORTURE_FAULT_KINDS.join(', ')}`,
   });
+}
+
+/** A group stands for those of its kinds that work on etcd. */
+function parseEtcdKinds(text: string | null): readonly TortureFaultKind[] {
+  if (text === null) return ETCD_TORTURE_KINDS;
+  const found = parseTortureFaultKinds(text, ETCD_TORTURE_KINDS);
+  if ('kinds' in found) return found.kinds;
+  throw new UsageError(
+    `there is no kind of fault "${found.unknown}" on etcd, where faults only signal processes and cut or delay links`,
+    {
+      next: `process, network, people, or one of ${ETCD_TORTURE_KINDS.join(', ')}`,
+    },
+  );
 }
 
 function progressReporter(line: StderrStatusLine): (progress: TortureProgress) => void {
@@ -159,7 +187,8 @@ function reportLines(report: TortureReport, result: TortureResult, settings: Set
   ];
 }
 
-function replayCommand({ seed, seconds, nodes, kinds }: Settings): string {
-  const only = kinds.length === TORTURE_FAULT_KINDS.length ? '' : ` --faults ${kinds.join(',')}`;
-  return `raftkv-tui torture --seed ${seed} --seconds ${seconds} --nodes ${nodes}${only}`;
+function replayCommand({ engine, seed, seconds, nodes, kinds }: Settings): string {
+  const all = engine === 'etcd' ? ETCD_TORTURE_KINDS : TORTURE_FAULT_KINDS;
+  const only = kinds.length === all.length ? '' : ` --faults ${kinds.join(',')}`;
+  return `raftkv-tui torture${engine === undefined ? '' : ` --engine ${engine}`} --seed ${seed} --seconds ${seconds} --nodes ${nodes}${only}`;
 }

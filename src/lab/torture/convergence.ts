@@ -44,6 +44,17 @@ export function findStateHashMismatches({ nodes }: ClusterStatus): readonly stri
     .map(({ id, hash }) => `at index ${first.applied} ${id} has state ${hash}, ${first.id} has ${first.hash}`);
 }
 
+/** The same for an engine that compares the data of its members on request. Null unless all members took part. */
+export async function findDataMismatches(driver: ClusterDriver, signal: AbortSignal): Promise<readonly string[] | null> {
+  await driver.compareData?.(signal);
+  const comparison = driver.status().databases?.comparison;
+  if (comparison === undefined || comparison.skipped.length > 0) return null;
+  const { groups } = comparison;
+  return groups.length < 2
+    ? []
+    : [`the data differ: ${groups.map(({ nodes, data }) => `${nodes.join(', ')} with ${data}`).join('; ')}`];
+}
+
 const PAGE_KEYS = 500;
 
 /** Reads the own state of `node`, or linearizably if it is null. Rejects if the node does not respond. */

@@ -25,6 +25,14 @@ export type TortureFaultKind = (typeof TORTURE_FAULT_GROUPS)[Group][number];
 
 export const TORTURE_FAULT_KINDS: readonly TortureFaultKind[] = Object.values(TORTURE_FAULT_GROUPS).flat();
 
+/** The kinds that work on etcd. Its proxy cannot lose or duplicate single messages, and new members must be started by hand. */
+export const ETCD_TORTURE_KINDS: readonly TortureFaultKind[] = [
+  ...tortureKindsOf('kill'),
+  ...tortureKindsOf('pause'),
+  ...TORTURE_FAULT_GROUPS.network.filter((kind) => kind !== 'loss' && kind !== 'duplication'),
+  ...TORTURE_FAULT_GROUPS.people,
+];
+
 /** Faults that make the leader lose its role. A torture test that injects one of them but sees no election is invalid. */
 export const DEPOSING_FAULTS: readonly TortureFaultKind[] = [
   'kill-leader',
@@ -38,17 +46,18 @@ export const DEPOSING_FAULTS: readonly TortureFaultKind[] = [
 /** Never combined: they may damage a third of the nodes permanently, which is safe only while the others are intact. */
 export const EXCLUSIVE_FAULTS: readonly TortureFaultKind[] = ['rot', 'kill-all', 'power-loss-all'];
 
-/** Takes kinds, groups, or first words of kinds (`kill`), separated by commas. Returns the first unknown word. */
+/** Takes kinds, groups, or first words of kinds (`kill`), separated by commas. Returns the first word that names none of `all`. */
 export function parseTortureFaultKinds(
   text: string,
+  all: readonly TortureFaultKind[] = TORTURE_FAULT_KINDS,
 ): { readonly kinds: readonly TortureFaultKind[] } | { readonly unknown: string } {
   const kinds = new Set<TortureFaultKind>();
   for (const word of text.split(',').map((each) => each.trim())) {
-    const found = TORTURE_FAULT_KINDS.filter((kind) => kind === word || groupOf(kind) === word || kind.startsWith(`${word}-`));
+    const found = all.filter((kind) => kind === word || groupOf(kind) === word || kind.startsWith(`${word}-`));
     if (found.length === 0) return { unknown: word };
     for (const kind of found) kinds.add(kind);
   }
-  return { kinds: TORTURE_FAULT_KINDS.filter((kind) => kinds.has(kind)) };
+  return { kinds: all.filter((kind) => kinds.has(kind)) };
 }
 
 function groupOf(wanted: TortureFaultKind): string | undefined {

@@ -29,6 +29,7 @@ export interface TortureLoadOptions {
   readonly random: RandomSource;
   readonly perSecond: number;
   readonly epoch: number;
+  readonly skipsLeases?: boolean;
   readonly onWritten: (written: Written) => void;
 }
 
@@ -70,7 +71,7 @@ export class TortureLoad {
   }
 
   #holdLeases(client: KvClient, at: number): readonly LeaseHolder[] {
-    if (at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
+    if (this.#options.skipsLeases === true || at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
     const { epoch, recorder } = this.#options;
     const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), LONG_DEADLINE_MS);
     return [new LeaseHolder({ kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];

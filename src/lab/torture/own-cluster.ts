@@ -9,17 +9,20 @@ import { ClusterClient } from '../../client/client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
-import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
-import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
+import { type StartClusterOptions, startCluster } from '../../ops/cluster/launch/lifecycle.ts';
+import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
 
 export interface TortureCluster {
   readonly driver: ClusterDriver;
   readonly clients: readonly KvClient[];
-  /** A new client that knows the first members. The caller closes it. */
-  readonly connect: () => ClusterClient;
+  /** A new client that knows the first members. The caller closes it. Null on etcd. */
+  readonly connect: (() => ClusterClient) | null;
   readonly home: string;
   end(keep: boolean): Promise<void>;
 }
+
+/** This store through its own protocol or through etcd's API, or real etcd. */
+export type TortureTarget = 'store' | 'etcd-api' | 'etcd';
 
 const NAME = 'torture';
 /** Low enough that a load of some seconds causes snapshots and snapshot transfers. */
@@ -30,23 +33,29 @@ export async function startTortureCluster(
   folder: string,
   nodes: number,
   clients: number,
-  etcdApi = false,
+  target: TortureTarget = 'store',
 ): Promise<TortureCluster> {
   const home = join(folder, 'cluster');
   // The cluster of an earlier run is refused: the torture test would take its keys and values for violations.
   if (existsSync(home))
     throw new ClusterError(`${home} holds the cluster of an earlier run. Choose another folder, or delete it.`);
-  const options = { operationLog: true, snapshotEntries: SNAPSHOT_ENTRIES, detach: false, ...(etcdApi && { etcdApi: {} }) };
-  const { dir, file, hold } = await startCluster({ home, name: NAME, count: nodes, ...options });
-  const driver = await openLocalCluster(NAME, { home, ...(hold ?? {}) });
+  const isEtcd = target === 'etcd';
+  const { dir, file, hold } = await startCluster({
+    home,
+    name: NAME,
+    count: nodes,
+    detach: false,
+    ...(await optionsFor(target)),
+  });
+  const driver = await openAnyLocalCluster(NAME, { home, ...(hold ?? {}) });
   const token = await readAccessToken(dir, 'client');
   const connect = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   // Each client of the torture test has its own connection, like a separate program, so that a waiting client does not block the
   // others.
-  const ports = Object.values(file.options.etcdApi?.ports ?? {});
-  const etcd = etcdApi ? await import('./etcd-clients.ts') : null;
+  const ports = isEtcd ? file.nodes.map(({ port }) => port) : Object.values(file.options.etcdApi?.ports ?? {});
+  const etcd = target === 'store' ? null : await import('./etcd-clients.ts');
   const own = Array.from({ length: clients }, (_, index) => {
-    if (etcd !== null) return etcd.createEtcdClient(ports, index, token);
+    if (etcd !== null) return etcd.createEtcdClient(ports, index, isEtcd ? null : token);
     const kv = connect();
     return { kv, close: () => kv.close() };
   });
@@ -54,7 +63,7 @@ export async function startTortureCluster(
   return {
     driver,
     clients: own.map(({ kv }) => kv),
-    connect,
+    connect: isEtcd ? null : connect,
     home,
     end: async (keep) => {
       for (const client of own) client.close();
@@ -62,4 +71,12 @@ export async function startTortureCluster(
       if (!keep) await rm(home, { recursive: true, force: true });
     },
   };
+}
+
+async function optionsFor(target: TortureTarget): Promise<StartClusterOptions> {
+  if (target !== 'etcd')
+    return { operationLog: true, snapshotEntries: SNAPSHOT_ENTRIES, ...(target === 'etcd-api' && { etcdApi: {} }) };
+  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
+  assertEtcdInstalled();
+  return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
 }

@@ -11,6 +11,8 @@ export interface TortureReport {
   readonly broken: readonly string[];
   /** Descriptions of the requirements that the torture run did not meet, such as the rate or the recovery time. */
   readonly failed: readonly string[];
+  /** Absent for this store. */
+  readonly engine?: 'etcd';
   readonly seed: number;
   readonly nodes: number;
   readonly seconds: number;
@@ -61,6 +63,7 @@ export function createTortureReport(result: TortureResult): TortureReport {
     exit: EXIT[verdict],
     broken: result.broken,
     failed,
+    ...(options.engine && { engine: options.engine }),
     seed: options.seed,
     nodes: result.nodes,
     seconds: Math.round(elapsedMs / 100) / 10,
@@ -97,7 +100,7 @@ function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]):
   return [
     acked < min ? `only ${acked} operations were acknowledged, fewer than ${min}` : '',
     kinds.size === 0 ? 'no fault was injected' : '',
-    result.promises.every(({ checked }) => checked === 0) ? 'no node reported its status' : '',
+    options.engine !== 'etcd' && result.promises.every(({ checked }) => checked === 0) ? 'no node reported its status' : '',
     DEPOSING_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0 ? 'the leader never changed' : '',
     kills >= MIN_KILLS_FOR_UNKNOWN && unknown === 0 ? `a leader was killed ${kills} times, and no outcome was unknown` : '',
   ].filter((text) => text !== '');
@@ -126,6 +129,9 @@ function sum(counts: readonly number[]): number {
   return counts.reduce((total, count) => total + count, 0);
 }
 
+/** Rows that a run on etcd does not measure. */
+const STORE_ROWS = ['longest stall', 'snapshots', 'live invariants', 'watches and locks'];
+
 export function tortureReportRows(report: TortureReport): readonly (readonly [string, string])[] {
   const { slowestRecovery, slowestConvergence, longLived } = report;
   const kinds = Object.entries(report.faults);
@@ -133,8 +139,12 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
   const counts = Object.values(report.promises);
   const took = (found: TortureReport['slowestRecovery']): string =>
     found === null ? 'none' : `${found.ms} ms, epoch ${found.epoch}`;
-  return [
-    ['seed', `${report.seed}, ${report.nodes} nodes, ${report.seconds} s, ${report.epochs.length} epochs`],
+  const isEtcd = report.engine === 'etcd';
+  const rows: readonly (readonly [string, string])[] = [
+    [
+      'seed',
+      `${report.seed}, ${report.nodes} ${isEtcd ? 'members of etcd' : 'nodes'}, ${report.seconds} s, ${report.epochs.length} epochs`,
+    ],
     [
       'operations',
       `${report.acked} acknowledged (${report.ackedPerSecond}/s), ${report.unknown} unknown, ${report.refused} refused`,
@@ -161,4 +171,5 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
     ['state', report.equalState ? 'equal on all nodes' : 'not compared, or not equal'],
     ['verdict', TORTURE_VERDICT_TEXTS[report.verdict]],
   ];
+  return rows.filter(([name]) => !isEtcd || !STORE_ROWS.includes(name));
 }

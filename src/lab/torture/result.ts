@@ -6,6 +6,8 @@ import type { LongLivedCounts } from './long-lived.ts';
 import type { TortureEpochReport } from './progress.ts';
 
 export interface TortureOptions {
+  /** Absent for this store. On etcd, only the histories, the final values and the members' hashes are checked. */
+  readonly engine?: 'etcd';
   readonly seed: number;
   readonly seconds: number;
   readonly kinds: readonly TortureFaultKind[];

@@ -13,6 +13,7 @@ import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
 import { CheckWorker } from '../../ops/cluster/watch/check-worker.ts';
 import {
   findConvergenceObstacle,
+  findDataMismatches,
   findStateHashMismatches,
   highestNodeCommitIndex,
   readKeysWithPrefixFromNode,
@@ -34,7 +35,8 @@ import { generateTortureEpochs, type TortureEpochFaultPlan } from './schedule.ts
 export interface TortureRunContext {
   readonly driver: ClusterDriver;
   readonly clients: readonly KvClient[];
-  readonly connect: () => ClusterClient;
+  /** Creates the long-lived clients. Null on etcd, since they rely on sessions. */
+  readonly connect: (() => ClusterClient) | null;
   readonly options: TortureOptions;
   readonly onOperation: (operation: RecordedOperation) => void;
   readonly onProgress: (progress: TortureProgress) => void;
@@ -51,6 +53,8 @@ const REFRESH_MS = 1_000;
 const POLL_MS = 50;
 /** The typical duration. No epoch starts if it would end after the planned end of the run. */
 const EPOCH_MS = 5_000;
+/** etcd takes up to this long to notice a lost leader, so its faults are held longer by as much. */
+const ETCD_ELECTION_MS = 2_000;
 const FINAL_READ_MS = 10_000;
 const PREFIX = 'torture/';
 
@@ -61,7 +65,7 @@ export class TortureRunner {
   readonly #observer: TortureClusterObserver;
   readonly #diagnosis: DiagnosisCheck;
   readonly #recorder: OperationRecorder;
-  readonly #longLived: LongLivedClients;
+  readonly #longLived: LongLivedClients | null;
   readonly #firstMembers: readonly NodeId[];
   readonly #startedAt = performance.now();
   /** Time (`performance.now()`) by which all leases of the torture test's completed epochs have expired. */
@@ -81,7 +85,7 @@ export class TortureRunner {
 
   constructor(parts: TortureRunContext) {
     this.#parts = parts;
-    this.#longLived = new LongLivedClients(parts.connect);
+    this.#longLived = parts.connect && new LongLivedClients(parts.connect);
     this.#firstMembers = this.#members;
     this.#observer = new TortureClusterObserver(parts.driver);
     this.#diagnosis = new DiagnosisCheck(parts.driver);
@@ -99,7 +103,7 @@ export class TortureRunner {
     try {
       await this.#checkLongLived('the start');
       for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
-        await this.#runEpoch(planned);
+        await this.#runEpoch({ ...planned, holdMs: planned.holdMs + (this.#isEtcd ? ETCD_ELECTION_MS : 0) });
         const isLast = this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
         // The torture test ends early if an invariant was violated or the cluster did not recover: further epochs would show
         // nothing new.
@@ -108,7 +112,7 @@ export class TortureRunner {
       if (options.kinds.includes('add-node') && options.kinds.includes('remove-node')) await this.#replaceMembers();
       if (!this.#aborted) await this.#checkAll();
     } finally {
-      await this.#longLived.stop();
+      await this.#longLived?.stop();
       await driver.act({ type: 'heal', fault: null }).catch(() => null);
       this.#enter('judging');
       await Promise.all(this.#verdicts);
@@ -123,6 +127,11 @@ export class TortureRunner {
 
   get #members(): readonly NodeId[] {
     return this.#parts.driver.status().nodes.map(({ id }) => id);
+  }
+
+  /** The checks of leases and of the diagnosis assume this store's timeouts, so they are left out on etcd. */
+  get #isEtcd(): boolean {
+    return this.#parts.options.engine === 'etcd';
   }
 
   get #isOver(): boolean {
@@ -153,11 +162,12 @@ export class TortureRunner {
       random,
       perSecond: options.perSecond,
       epoch: planned.number,
+      skipsLeases: this.#isEtcd,
       // etcd's API does not report the log entry of a write.
       onWritten: (written) => written.index > 0 && this.#parts.driver.noteAcknowledged(written),
     });
-    const stopWork = this.#longLived.work();
-    this.#diagnosis.start();
+    const stopWork = this.#longLived?.work();
+    if (!this.#isEtcd) this.#diagnosis.start();
     try {
       const rateBefore = await this.#waitForRate();
       this.#enter('fault');
@@ -171,8 +181,8 @@ export class TortureRunner {
       this.#observer.clearExpectedExits();
       await this.#checkDiagnosis(planned.number);
       this.#enter('reading');
-      await Promise.all([load.stop(), stopWork()]);
-      this.#leasesEndBy = performance.now() + MAX_LEASE_EXPIRY_MS;
+      await Promise.all([load.stop(), stopWork?.()]);
+      if (!this.#isEtcd) this.#leasesEndBy = performance.now() + MAX_LEASE_EXPIRY_MS;
       await this.#settle(planned.number);
       this.#settled.push(...load.leasedKeys.map((key) => ({ key, allowed: [null] })));
       await this.#checkLongLived(`epoch ${planned.number}`);
@@ -183,7 +193,7 @@ export class TortureRunner {
       this.#checkEpoch(operations, { ...report, recoveryMs, convergenceMs, operations: operations.length, unknown });
     } finally {
       this.#diagnosis.stop();
-      await Promise.all([load.stop(), stopWork()]);
+      await Promise.all([load.stop(), stopWork?.()]);
     }
     this.#collectViolations();
   }
@@ -191,7 +201,7 @@ export class TortureRunner {
   async #checkDiagnosis(epoch: number): Promise<void> {
     const diagnosis = this.#diagnosis;
     diagnosis.stop();
-    if (this.#isOver || this.#isViolated) return;
+    if (this.#isEtcd || this.#isOver || this.#isViolated) return;
     if (diagnosis.missed > 0) this.#failed.push(`epoch ${epoch}: puts failed for 3 s, and no finding was an error`);
     await poll(() => diagnosis.problems().length === 0, { timeoutMs: RECOVERY_MS, signal: this.#parts.signal });
     const [left] = this.#aborted ? [] : diagnosis.problems();
@@ -200,7 +210,7 @@ export class TortureRunner {
 
   /** Clients cannot be judged in a cluster that has not recovered. */
   async #checkLongLived(when: string): Promise<void> {
-    if (this.#isOver || this.#isViolated) return;
+    if (this.#longLived === null || this.#isOver || this.#isViolated) return;
     this.#violations.push(...(await this.#longLived.check(this.#parts.signal)).map((text) => `${when}: ${text}`));
   }
 
@@ -374,7 +384,7 @@ export class TortureRunner {
     const unequal = await poll(
       async () => {
         await driver.refresh(REFRESH_MS);
-        return findStateHashMismatches(driver.status());
+        return this.#isEtcd ? findDataMismatches(driver, this.#parts.signal) : findStateHashMismatches(driver.status());
       },
       { timeoutMs: RECOVERY_MS, signal: this.#parts.signal },
     );
@@ -431,7 +441,7 @@ export class TortureRunner {
       longestStallMs: this.#observer.longestStallMs,
       snapshots: this.#observer.snapshots,
       promises: this.#observer.invariants,
-      longLived: this.#longLived.counts,
+      longLived: this.#longLived?.counts ?? { events: 0, watchErrors: 0, handovers: 0, compactions: 0 },
       membersReplaced: this.#firstMembers.filter((id) => !this.#members.includes(id)).length,
       equalState: this.#equalState,
       events: this.#observer.events,

@@ -464,6 +464,7 @@ export const PROGRAM_COMMANDS = [
       rate: flag.integer('operations per second of all clients together (default 400)', 1, 100_000),
       least: flag.integer('acknowledged operations per second required before and after each fault', 0, 100_000).default(200),
       etcdApi: flag.switch("send the load through etcd's API"),
+      engine: flag.choice('test members of etcd, which must be installed, instead of nodes of this store', ['etcd']),
       console: flag.switch('show the run in the console, in the view Checks; q ends the run'),
       operator: flag.switch(
         "test the manual's procedures on three machines instead; --seconds, --nodes, --clients and --least do not apply",
@@ -478,6 +479,7 @@ export const PROGRAM_COMMANDS = [
       'torture --console',
       'torture --seconds 600 --seed 7',
       'torture --faults kill,network --nodes 3',
+      'torture --engine etcd',
       'torture --operator --seed 1 --steps 9',
       'torture --json --out torture-report',
     ],

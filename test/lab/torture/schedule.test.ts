@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { resolvePlannedFault } from '../../../src/lab/torture/fault-actions.ts';
 import {
+  ETCD_TORTURE_KINDS,
   EXCLUSIVE_FAULTS,
   parseTortureFaultKinds,
   TORTURE_FAULT_KINDS,
@@ -42,6 +43,7 @@ describe('the kinds', () => {
     expect(parseTortureFaultKinds('rot, kill-leader')).toEqual({ kinds: ['kill-leader', 'rot'] });
     expect(parseTortureFaultKinds('clock')).toEqual({ kinds: ['clock-rate', 'clock-jump'] });
     expect(parseTortureFaultKinds('partition')).toEqual({ kinds: ['partition-leader', 'partition-follower'] });
+    expect(parseTortureFaultKinds('pause,disk', ETCD_TORTURE_KINDS)).toEqual({ unknown: 'disk' });
     expect(parseTortureFaultKinds('power,nonsense')).toEqual({ unknown: 'nonsense' });
   });
 });

@@ -1,0 +1,111 @@
+/** The client of a test cluster of etcd. It has the methods of `RaftKvClient`, so that one test runs on both engines. */
+import { ClusterError } from '../../base/cluster-error.ts';
+import type { Call } from '../../client/call.ts';
+import { checkCalls } from '../../client/check-calls.ts';
+import { checkDuration } from '../../client/deadline.ts';
+import { LeaseRenewer } from '../../client/kept-leases.ts';
+import { KvClient } from '../../client/kv-client.ts';
+import { Locks } from '../../client/lock/locks.ts';
+import { NameElection } from '../../client/lock/name-election.ts';
+import { readRangePages } from '../../client/range-pages.ts';
+import { CLIENT_SIGNATURES } from '../../client/signatures.ts';
+import { invalidInput } from '../../client/strict-input.ts';
+import type { ClusterConfig } from '../../ops/cluster/files/file-schemas.ts';
+import { ETCD_DEADLINE_MS, EtcdCaller } from '../../ops/etcd/caller.ts';
+import { etcdClient } from '../../ops/etcd/keys/etcd-kv.ts';
+import { listLocalMembers } from '../../ops/etcd/local-etcd.ts';
+import type { EtcdMember } from '../../ops/etcd/members.ts';
+import { EtcdTransport, NO_CREDENTIALS } from '../../ops/etcd/transport/transport.ts';
+import type { LocalClientOptions, RaftKvClient } from '../client-library.ts';
+
+const RELEASE_MS = 2_000;
+
+type Method<Name extends keyof RaftKvClient> = RaftKvClient[Name];
+
+export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOptions): RaftKvClient {
+  const { defaultDeadlineMs = ETCD_DEADLINE_MS, ...others } = options;
+  const [foreign] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
+  if (foreign !== undefined)
+    throw invalidInput(`'${foreign}' is an option of this store's protocol. On etcd, client() takes only defaultDeadlineMs`);
+  // The cast: the private fields of the two classes differ.
+  return new EtcdTestClient(
+    listLocalMembers(file),
+    checkDuration('defaultDeadlineMs', defaultDeadlineMs),
+  ) as unknown as RaftKvClient;
+}
+
+class EtcdTestClient extends KvClient {
+  readonly #renewer = new LeaseRenewer(this);
+  readonly #locks = new Locks(this);
+  readonly #transport: EtcdTransport;
+  readonly #closed: AbortController;
+
+  constructor(members: readonly EtcdMember[], defaultDeadlineMs: number) {
+    const transport = new EtcdTransport(
+      members.map(({ url }) => url),
+      NO_CREDENTIALS,
+    );
+    const kv = etcdClient(new EtcdCaller(transport, members));
+    const closed = new AbortController();
+    const untilClosed = (signal?: AbortSignal): AbortSignal => AbortSignal.any([closed.signal, ...(signal ? [signal] : [])]);
+    const call: Call = async (method, params, { deadlineMs = defaultDeadlineMs, signal, ...options }) => {
+      closed.signal.throwIfAborted();
+      return kv.call(method, params, { ...options, deadlineMs, signal: untilClosed(signal) });
+    };
+    super({
+      call,
+      watch: (query, options) => kv.watch(query, { ...options, signal: untilClosed(options.signal) }),
+      retryUnknown: () => refuse('retryUnknown', 'etcd has no sessions. Repeat the write in a way that is safe to run twice'),
+      hasTransactions: true,
+      isEtcd: true,
+    });
+    this.#transport = transport;
+    this.#closed = closed;
+  }
+
+  lease(...[{ ttlMs, ...options }]: Parameters<Method<'lease'>>): ReturnType<Method<'lease'>> {
+    return this.#renewer.grant(ttlMs, options);
+  }
+
+  lock(...[name, { owner = '', ...options } = {}]: Parameters<Method<'lock'>>): ReturnType<Method<'lock'>> {
+    return this.#locks.acquire(name, owner, options);
+  }
+
+  tryLock(...[name, { owner = '', ...options } = {}]: Parameters<Method<'tryLock'>>): ReturnType<Method<'tryLock'>> {
+    return this.#locks.tryAcquire(name, owner, options);
+  }
+
+  election(name: string): NameElection {
+    return new NameElection(this, this.#locks, name);
+  }
+
+  async *entries(...[prefix = '', options = {}]: Parameters<Method<'entries'>>): ReturnType<Method<'entries'>> {
+    for await (const { kvs } of readRangePages(this, { prefix }, options)) yield* kvs;
+  }
+
+  /** Resolves when the locks are released and the connections are closed. */
+  async close(): Promise<void> {
+    this.#renewer.close();
+    await Promise.allSettled(this.#locks.close().map((lease) => this.revokeLease(lease, { deadlineMs: RELEASE_MS })));
+    this.#closed.abort(new ClusterError('The client is closed.'));
+    this.#transport.close();
+  }
+}
+
+function refusal(method: string, reason: string): ClusterError {
+  return new ClusterError(`${method}() does not work on etcd: ${reason}.`);
+}
+
+const refuse = (method: string, reason: string): Promise<never> => Promise.reject(refusal(method, reason));
+
+const NODE_METHODS = ['status', 'members', 'logRows', 'usage', 'subscribe', 'trace', 'admin'] as const;
+const NODE_ADVICE = "it uses this store's own protocol. Use cluster.run('status'), or another command";
+
+Object.assign(EtcdTestClient.prototype, Object.fromEntries(NODE_METHODS.map((name) => [name, () => refuse(name, NODE_ADVICE)])), {
+  replaceMembers: (): never => {
+    throw refusal('replaceMembers', 'the members of a test cluster keep their addresses');
+  },
+});
+// These two signatures require a number, and the id of a lease of etcd is text.
+const { revokeLease: _revoke, leaseTimeToLive: _timeToLive, ...signatures } = CLIENT_SIGNATURES;
+checkCalls(EtcdTestClient.prototype, signatures);
