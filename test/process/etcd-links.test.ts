@@ -58,7 +58,7 @@ async function activeProxyOf({ dir }: TestCluster): Promise<number> {
 }
 
 describe.skipIf(!isEtcdInstalled)(`link faults on etcd${skippedWithoutEtcd}`, () => {
-  const shared = sharedCluster({ engine: 'etcd', electionMs: RUNS_FULL_SEARCHES ? 2_000 : 1_000 });
+  const shared = sharedCluster({ engine: 'etcd', electionMs: RUNS_FULL_SEARCHES ? 2_000 : 1_000, snapshotEntries: 1_000 });
 
   it('replace an isolated leader, which catches up after the heal', async () => {
     const cluster = await shared();
@@ -86,6 +86,20 @@ describe.skipIf(!isEtcdInstalled)(`link faults on etcd${skippedWithoutEtcd}`, ()
     expect((await raftOf(cluster, follower))?.term).toBe(term);
     await cluster.heal();
     expect(await ownValue(cluster, follower, 'without-follower')).toBe('written');
+  });
+
+  it.runIf(RUNS_FULL_SEARCHES)('leave a follower so far behind that it needs a snapshot', async () => {
+    const cluster = await shared();
+    const [leader, follower] = await rolesOf(cluster);
+    await cluster.fault(`isolate ${follower}`);
+    const write = (): Promise<unknown> =>
+      fetch(`${urlOf(cluster, leader)}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' }).then((response) =>
+        response.text(),
+      );
+    // etcd keeps 5,000 entries before its last snapshot.
+    for (let round = 0; round < 125; round += 1) await Promise.all(Array.from({ length: 50 }, write));
+    await cluster.heal();
+    expect(await page(cluster, follower, '/metrics')).toMatch(/^etcd_network_snapshot_receive_success\S+ [1-9]/m);
   });
 
   it.runIf(RUNS_FULL_SEARCHES).each(['to', 'from'])('cut only the direction %s the leader', async (way) => {

@@ -48,7 +48,9 @@ export async function removeTestHome(path: string): Promise<void> {
   if (!basename(path).startsWith(PREFIX)) throw new TypeError(`${path} is not the home of a test`);
   await Promise.allSettled((await listClusters(path)).map(({ dir }) => stopAllNodes(dir)));
   // No pid file names a node that was just spawned, or the guard of a timed fault.
-  const own = [` node --config ${path}${sep}`, ` guard --dir ${path}${sep}`, ` etcd-proxy --dir ${path}${sep}`];
+  const own = [' node --config', 'etcd --config-file', ' guard --dir', ' etcd-proxy --dir'].map(
+    (words) => `${words} ${path}${sep}`,
+  );
   for (const { pid } of await listProcesses()) {
     const command = await commandLineOf(pid);
     if (own.some((words) => command.includes(words))) trySignal(pid, 'SIGKILL');

@@ -96,6 +96,8 @@ const NOT_ON_ETCD = {
 const NAME = 'default';
 const REFRESH_MS = 2_000;
 const READ_MS = 1_000;
+/** Adds an entry to the log, but changes neither a key nor the revision. */
+const EMPTY_WRITE = { compare: [{ key: 'absent', exists: false }], success: [{ delete: 'absent' }] };
 const SETTLE_MS = 30_000;
 
 /** Starts a cluster in a temporary folder, on free ports. Resolves when all nodes serve. */
@@ -280,14 +282,18 @@ checkCalls(RunningCluster.prototype, {
 
 function untilCaughtUp(driver: ClusterDriver): Promise<void> {
   let index = 0;
-  return until(driver, () => {
+  return until(driver, async () => {
     index ||= highestNodeCommitIndex(driver.status());
-    return findNodeBehind(driver.status(), Math.max(1, index));
+    const obstacle = findNodeBehind(driver.status(), Math.max(1, index));
+    // A member of etcd that has installed a snapshot reports its old applied index until it applies another entry.
+    if (driver.kv.isEtcd && obstacle !== null && findNodeBehind(driver.status(), 0) === null)
+      await driver.kv.transaction(EMPTY_WRITE, { deadlineMs: READ_MS }).catch(() => null);
+    return obstacle;
   });
 }
 
-async function until(driver: ClusterDriver, findObstacle: () => string | null): Promise<void> {
-  const isReady = (): Promise<boolean> => driver.refresh(REFRESH_MS).then(() => findObstacle() === null);
+async function until(driver: ClusterDriver, findObstacle: () => Promise<string | null> | string | null): Promise<void> {
+  const isReady = (): Promise<boolean> => driver.refresh(REFRESH_MS).then(async () => (await findObstacle()) === null);
   if (await poll(isReady, { timeoutMs: SETTLE_MS })) return;
-  throw new ClusterError(`The cluster is not ready after ${SETTLE_MS / 1_000} s: ${findObstacle()}.`);
+  throw new ClusterError(`The cluster is not ready after ${SETTLE_MS / 1_000} s: ${await findObstacle()}.`);
 }

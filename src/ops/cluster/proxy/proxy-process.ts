@@ -30,11 +30,10 @@ export async function runProxyProcess(dir: string, isStandby: boolean): Promise<
   process.on('SIGHUP', () => supervisor.wake());
   process.chdir(dir);
   if (isStandby) await waitForTakeover();
-  const lock = await acquireLock(isStandby);
-  if (lock === null) return 0;
+  // The lock is kept until the process ends, so that a free lock means that no proxy is left.
+  if ((await acquireLock(isStandby)) === null) return 0;
   if (isStandby) log('the proxy has ended, so its standby takes over');
   await supervisor.run();
-  await lock.release();
   return 0;
 }
 
