@@ -190,7 +190,7 @@ describe.skipIf(!isEtcdInstalled)(`link faults on etcd${skippedWithoutEtcd}`, ()
     await kv.lock('job', { ttlMs: 600_000 });
     expect(await rival.tryLock('job')).toBeNull();
     const { revision } = await kv.put('seats/7A', 'ann', { lease: await kv.lease({ ttlMs: 600_000 }) });
-    expect(await Array.fromAsync(rival.entries('seats/'))).toMatchObject([{ key: 'seats/7A', value: 'ann' }]);
+    expect((await rival.entries('seats/').next()).value).toMatchObject({ key: 'seats/7A', value: 'ann' });
     const watch = rival.watch({ prefix: 'seats/', fromRevision: revision })[Symbol.asyncIterator]();
     expect((await watch.next()).value).toMatchObject({ revision });
     kv.close();

@@ -412,7 +412,7 @@ export class TortureRunner {
     onProgress({
       phase: this.#phase,
       epoch: this.#epoch,
-      faults: driver.status().faults.map(({ command }) => command),
+      faults: driver.status().faults.map(({ label }) => label),
       opsPerSecond: Math.round(this.#rate(RATE_WINDOW_MS)),
       acked: this.#meter.acked,
       unknown: this.#meter.unknown,
