@@ -30,6 +30,10 @@ export interface LoginRules {
 export const MAX_LOGIN_BYTES = 8_192;
 
 const WITHOUT_LOGIN: Caller = { role: 'admin', name: ANONYMOUS };
+/** Further names on a connection are ignored. */
+const MAX_OWN_NAMES = 16;
+/** A character takes up to four bytes, and each byte three characters. */
+const MAX_NAME_HEADER_LENGTH = 12 * MAX_CLIENT_NAME_LENGTH;
 const NO_FRAME = Buffer.alloc(0);
 /** The store's own client repeats a call that admission control refuses. etcd's clients do not, so it queues again here. */
 const MAX_WAIT_MS = LIMITS.requestDeadlineMs;
@@ -43,7 +47,7 @@ export class EtcdConnection {
   readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
   /** The tokens that were accepted on this connection. */
   readonly #tokens = new Map<string, Caller>();
-  readonly #links = new Map<Caller, ClientLink>();
+  readonly #links = new Map<Caller | string, ClientLink>();
   #certified: Caller | null = null;
   readonly #onClose: (() => void)[] = [];
   #bytes = 0;
@@ -108,10 +112,12 @@ export class EtcdConnection {
     return caller;
   }
 
-  /** `ownName` is the header in which a client names itself. Only that of its first call counts. */
+  /** `ownName` is the header in which a client names itself. A pool of connections may use one for several names. */
   linkOf(caller: Caller, ownName: unknown): ClientLink {
-    const known = this.#links.get(caller);
+    const key = typeof ownName === 'string' ? `${caller.name}\n${ownName.slice(0, MAX_NAME_HEADER_LENGTH)}` : caller;
+    const known = this.#links.get(key);
     if (known !== undefined) return known;
+    if (key !== caller && this.#links.size >= MAX_OWN_NAMES) return this.linkOf(caller, undefined);
     const link = this.#rules.clients.join({
       name: nameClient(caller, ownName),
       port: 'etcd',
@@ -119,7 +125,7 @@ export class EtcdConnection {
       terminate: () => this.socket.destroy(),
       whenClosed: (run) => (this.isOpen ? this.#onClose.push(run) : run()),
     });
-    this.#links.set(caller, link);
+    this.#links.set(key, link);
     return link;
   }
 

@@ -1,6 +1,8 @@
 /** Faults of clients and the list of clients, on both ports of nodes in this process. n0 leads. */
+
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
+import { Agent, request } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
@@ -123,6 +125,21 @@ it('loses the whole response to a plain JSON-RPC batch', async () => {
   await expect.poll(() => countLost(), WAIT).toBe(1);
   await inject(null);
   expect(JSON.parse(String((await answer)[0]))).toMatchObject([{ id: 1, error: { data: { kind: 'UNKNOWN_OUTCOME' } } }]);
+});
+
+it('tells two names apart on one HTTP connection', async () => {
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  onTestFinished(() => agent.destroy());
+  for (const name of ['first', 'second']) {
+    const headers = { authorization: tokenOf('client'), [CLIENT_NAME_HEADER]: name };
+    const call = request(`http://${nodes.endpoints[0]}/v3/kv/range`, { agent, headers, method: 'POST' }).end('{"key":"aw=="}');
+    await once((await once(call, 'response'))[0].resume(), 'end');
+  }
+  const { clients } = Object(await nodes.own(0, 'node.clients', {}));
+  expect(clients.slice(-2)).toMatchObject([
+    { name: 'first', calls: 1 },
+    { name: 'second', calls: 1 },
+  ]);
 });
 
 it('exempts a connection only if it shows the admin token', async () => {
