@@ -7,6 +7,7 @@ describe('the driver of local processes', () => {
     capabilities: [
       'process-faults',
       'link-faults',
+      'client-faults',
       'node-faults',
       'power-loss',
       'transfer-leadership',
