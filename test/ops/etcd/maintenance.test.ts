@@ -78,5 +78,5 @@ it('stops waiting for a compaction at an interrupt', async () => {
 
 it('names the faults that work on etcd', async () => {
   const { driver } = await openPair(() => false);
-  await expect(driver.act({ type: 'undo' })).rejects.toThrow(/kill, pause and restart/);
+  await expect(driver.act({ type: 'undo' })).rejects.toThrow(/faults of processes and links/);
 });
