@@ -109,13 +109,13 @@ export class LessonFacts {
   }
 
   /**
-   * Returns the milliseconds from the end of a lesson's command to the election of the next leader; null if none was elected.
-   * `begun` counts from the command's start, for commands such as `cut` that take effect before their last process has answered.
+   * Returns the milliseconds from the start of a lesson's command to the election of the next leader; null if none was elected.
+   * A fault takes effect before its command returns, so the end of the command may come after the election.
    */
-  untilLeader(words: string, since: 'done' | 'begun' = 'done'): number | null {
+  untilLeader(words: string): number | null {
     const led = this.leaderAfter(words);
     const done = this.statement(words);
-    return led === null || done === null ? null : Math.max(0, Math.round(led.at - (since === 'done' ? done.to : done.from)));
+    return led === null || done === null ? null : Math.round(led.at - done.from);
   }
 
   /** Returns all candidacies since a command of the lesson began, oldest first. Pre-votes are left out: they change no term. */

@@ -28,7 +28,10 @@ export const lessonDock: Dock = {
   hints: (state) => {
     if (state.lesson === null) return [];
     const { kind, past, language, choices } = state.lesson.shown;
-    return lessonKeys(kind, past, choices.length, labelsOf(state)).map(({ key, hint }) => [key, hint[language]]);
+    return lessonKeys(kind, past || isQuestionHidden(state.lesson), choices.length, labelsOf(state)).map(({ key, hint }) => [
+      key,
+      hint[language],
+    ]);
   },
   help: (state) => [...keyEntries(state), ...questionEntries(state)],
   update: (state, message) => (message.type === 'lesson' ? showPage(state, message.shown) : state),
@@ -51,6 +54,8 @@ function over(state: State, before: LessonState | null): State {
   return notify(state, LESSON_PANE_TEXTS.over[before.shown.language]);
 }
 
+const isQuestionHidden = ({ folded, shown: { kind } }: LessonState): boolean => folded && (kind === 'ask' || kind === 'guess');
+
 function onKey(state: State, pressed: string): State | null {
   const { lesson } = state;
   if (lesson === null) return null;
@@ -65,7 +70,7 @@ function onKey(state: State, pressed: string): State | null {
   if (name === 'backspace') return typed === '' ? send({ type: 'back' }) : withTyped(typed.slice(0, -1));
   if (name === 'enter') return send(typed === '' ? { type: 'next' } : { type: 'guess', value: Number(typed) });
   if (name === 'r' && shown.repeats) return send({ type: 'repeat' });
-  if (shown.past) return null;
+  if (shown.past || isQuestionHidden(lesson)) return null;
   if (shown.kind === 'ask') {
     const choice = name.length === 1 ? 'abcd'.indexOf(name) : -1;
     return choice < 0 || choice >= shown.choices.length ? null : send({ type: 'choose', choice });

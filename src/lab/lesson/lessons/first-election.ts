@@ -85,7 +85,7 @@ const WAKING: LessonPart = {
         return {
           choice: 'chance',
           text: bilingual(
-            `${node} won term ${term}. ${again ? 'It was also the previous leader, but only by chance: repeat this part and see.' : `The previous leader was ${facts.node('old')}.`} ${tries === 1 ? 'It drew the shortest timeout, so its vote requests arrived before any other node timed out.' : `There were ${tries} candidacies, and it was the first to get a majority.`}`,
+            `${node} won term ${term}. ${again ? 'It was also the previous leader, but only by chance: repeat this part and see.' : `The previous leader was ${facts.node('old')}.`} ${tries === 1 ? 'It drew the shortest timeout, so its vote requests arrived before any other node timed out.' : `The nodes campaigned ${tries} times in all, and it was the first to get a majority.`}`,
             `这次是 ${node}，任期 ${term}，${tries === 1 ? '只有一次参选' : `前后共有 ${tries} 次参选`}。${again ? '它之前也是领导者，但这只是巧合，重做一遍就知道' : `而不是之前的领导者 ${facts.node('old')}`}。${tries === 1 ? '它抽到的超时最短，所以在别人想到参选之前，它的投票请求就已经到了' : '还有别的节点几乎同时参选，而它最先拿到多数票'}。`,
           ),
         };
@@ -208,7 +208,7 @@ const DEATH: LessonPart = {
         return {
           choice: ms < SOON_MS ? 'soon' : 'timeout',
           text: bilingual(
-            `${led.node} won term ${led.term}, ${ms} ms after ${facts.node('first')} died. The followers saw the connection close, and each waited a short random time so that they would not all run at once. A closed connection does not prove a crash, so they first asked each other whether the leader was still alive. This is called a pre-vote.`,
+            `${led.node} won term ${led.term}, ${ms} ms after we killed ${facts.node('first')}. The followers saw the connection close, and each waited a short random time so that they would not all run at once. A closed connection does not prove a crash, so they first asked each other whether the leader was still alive. This is called a pre-vote.`,
             `${facts.node('first')} 消失 ${ms} 毫秒之后，${led.node} 成为任期 ${led.term} 的领导者。其他节点看到连接断开，各自随机等几毫秒，以免同时参选。连接断开只是线索，不是证据，所以它们先互相询问还有没有人能收到领导者的心跳（预投票）。`,
           ),
         };

@@ -149,7 +149,7 @@ const JOINING: LessonPart = {
       text: bilingual('How the leader left', '领导者怎样离开'),
       outcome: (facts) => {
         const led = facts.leaderAfter('member remove');
-        const ms = facts.untilLeader('member remove', 'begun');
+        const ms = facts.untilLeader('member remove');
         if (led === null || ms === null) return null;
         return {
           choice: ms < ELECTION_MS ? 'handover' : 'timeout',

@@ -115,7 +115,7 @@ const WRONG_SIDE: LessonPart = {
         const led = facts.leaderAfter('partition');
         const answer = facts.answer('put lesson:x 3');
         if (led === null || answer === null) return null;
-        const ms = facts.untilLeader('partition', 'begun') ?? 0;
+        const ms = facts.untilLeader('partition') ?? 0;
         return {
           choice: answer === 'OK' ? 'elect' : 'refuse',
           text: bilingual(

@@ -47,7 +47,7 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
       text: bilingual('How long it took', '用了多久'),
       outcome: (facts) => {
         const led = facts.leaderAfter('isolate $lone');
-        const ms = facts.untilLeader('isolate $lone', 'begun');
+        const ms = facts.untilLeader('isolate $lone');
         if (led === null || ms === null) return null;
         return {
           choice: null,

@@ -191,7 +191,7 @@ const SPLIT: LessonPart = {
       text: bilingual('How it ended', '结局'),
       outcome: (facts) => {
         const led = facts.leaderAfter(BEGUN);
-        const ms = facts.untilLeader(BEGUN, 'begun');
+        const ms = facts.untilLeader(BEGUN);
         if (led === null || ms === null) return null;
         const terms = new Set(
           facts

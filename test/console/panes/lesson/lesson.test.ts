@@ -194,6 +194,11 @@ describe('the keys of a lesson', () => {
     expect(text(press(folded, ['z']).state)).toContain('Refuses it');
   });
 
+  it('are not taken as an answer while the question is hidden', () => {
+    const { state } = press(shownIn(consoleState(), { kind: 'guess' }), ['z', '5']);
+    expect([state.lesson?.typed, state.view]).toEqual(['', 'events']);
+  });
+
   it('suggest the next step on the last page', () => {
     expect(text(send(shownIn(consoleState(), { kind: 'end' }), { type: 'lesson', shown: null }).state)).toContain(
       ':lesson for the list',

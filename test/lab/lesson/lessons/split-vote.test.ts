@@ -24,5 +24,8 @@ it('nobody had won where a later term was led, though not all refusals were coun
   tell('n4', { type: 'election', term: asTerm(3), preVote: false, reason: '' });
   tell('n4', { type: 'role', role: 'leader', term: asTerm(3), leader: asNodeId('n4'), reason: '' });
   expect(outcome()).toMatchObject({ choice: 'nobody' });
-  expect([facts.untilLeader('isolate n1'), facts.untilLeader('isolate n1', 'begun')]).toEqual([49, 50]);
+  expect(facts.untilLeader('isolate n1')).toBe(50);
+  // An election may be over before the command has returned.
+  facts.addDone({ statement: 'kill n1', lines: [], from: 5, to: 80 });
+  expect(facts.untilLeader('kill n1')).toBe(45);
 });
