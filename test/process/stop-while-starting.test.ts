@@ -57,7 +57,7 @@ it('a node that is told to stop while it reads its store ends at once', async ()
     if (told === 'opening') node.kill('SIGTERM');
   });
   expect(await once(node, 'close')).toEqual([0, null]);
-  expect(told).toContain('"stopping"');
+  expect(told).toContain('"node":"n1","level":"info","message":"stopping"');
   await startCluster({ home: home.path, count: 1 });
   expect((await client.get('a')).kv?.value).toBe('1');
 });

@@ -4,7 +4,7 @@ import type { CredentialFingerprint } from '../net/api/service.ts';
 import type { TlsCredentials } from '../net/server.ts';
 import { fingerprintAuthorities, fingerprintTokens, parseCertificates } from './fingerprints.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
-import type { NodeLogger } from './node-log.ts';
+import { type NodeLogger, RELOADED_MESSAGE } from './node-log.ts';
 
 const DAY_MS = 86_400_000;
 /** Number of days before a TLS certificate expires from which the node logs a warning once a day. */
@@ -47,7 +47,7 @@ export class NodeCredentials {
   replace(credentials: Credentials): void {
     if (this.#current.tls !== null) assertSameAuthority(this.#current.tls, credentials.tls);
     this.#current = credentials;
-    this.#log('info', 'tokens and certificates read again', { tokens: credentials.accessTokens.length });
+    this.#log('info', RELOADED_MESSAGE, { tokens: credentials.accessTokens.length });
     this.#warn();
   }
 

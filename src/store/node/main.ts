@@ -16,7 +16,8 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   const stopped = Promise.withResolvers<number>();
   const running = Promise.withResolvers<RunningNode>();
   let node: RunningNode | null = null;
-  const log = createNodeLogger(configFile);
+  // Until its configuration is read, the node is known only by that file.
+  let log = createNodeLogger(configFile);
   const fatal = (error: Error): void => {
     const bug = error instanceof InvariantViolation || error.name === 'TypeError';
     log('error', 'fatal', { error: error.message, stack: error.stack });
@@ -48,6 +49,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   try {
     const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
+    log = createNodeLogger(config.config.id);
     const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }).then((started) => {
       node = started;
       running.resolve(started);

@@ -1,5 +1,5 @@
 /** A logger that keeps a node's log small: it omits lines below a level, and writes a repeated line less and less often. */
-import type { NodeLogger } from './node-log.ts';
+import { type NodeLogger, RELOADED_MESSAGE } from './node-log.ts';
 
 export const LOG_LEVELS = ['info', 'warn', 'error'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
@@ -37,7 +37,7 @@ export function createQuietLogger(
     seen.delete(key);
     seen.set(key, { count, lastAt: now() });
     if (seen.size > MAX_REMEMBERED) seen.delete(seen.keys().next().value ?? key);
-    if (count <= WRITTEN_IN_FULL) log(level, message, detail);
+    if (count <= WRITTEN_IN_FULL || message === RELOADED_MESSAGE) log(level, message, detail);
     else if (Number.isInteger(Math.log2(count))) log(level, message, { ...detail, repeated: count });
   };
 }

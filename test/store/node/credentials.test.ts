@@ -6,6 +6,7 @@ import {
   renewAuthority,
 } from '../../../src/ops/cluster/files/certificates.ts';
 import { NodeCredentials } from '../../../src/store/node/credentials.ts';
+import { createQuietLogger } from '../../../src/store/node/quiet-log.ts';
 
 // Both have one name, as after `restore` into a folder of the same name.
 const [ours, theirs] = [await createCertificateAuthority('prod'), await createCertificateAuthority('prod')];
@@ -32,6 +33,18 @@ describe('certificates that are read again', () => {
     const [before, files] = [credentials.current, await filesOf(signer, ca)];
     expect(() => credentials.replace(files)).toThrow(message);
     expect(credentials.current).toBe(before);
+  });
+
+  it('are logged every time, although repeated lines are left out', async () => {
+    const lines: string[] = [];
+    const files = await filesOf(ours, ours.certificate);
+    const credentials = new NodeCredentials(
+      files,
+      createQuietLogger((_, message) => lines.push(message)),
+    );
+    onTestFinished(() => credentials.stop());
+    for (let reload = 0; reload < 7; reload += 1) credentials.replace(files);
+    expect(lines).toHaveLength(7);
   });
 
   it('keep their fingerprint when the authority is renewed', async () => {
