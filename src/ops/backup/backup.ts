@@ -22,7 +22,7 @@ import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from
 import { verifyBackupFile } from './backup-file.ts';
 
 const ETCD_NOTE =
-  'import loads these keys into etcd; for a file that etcdutl restores, with revisions and users: snapshot save FILE';
+  'Load this file into etcd with import FILE. To keep revisions and users too, use snapshot save FILE and restore it with etcdutl.';
 
 const NO_QUORUM_ADVICE = 'Without a quorum, backup FILE --from NODE saves what one node has.';
 const STALE_NOTE = 'POSSIBLY STALE: it was read from one node without a quorum, and may lack acknowledged writes';

@@ -87,7 +87,7 @@ export function describeResolution(
     });
   });
   const taken = list(adopted.map((name) => describeSetting(settings, name)));
-  const next = differences.length === 0 ? [] : ['doctor says what to change on those machines.'];
+  const next = differences.length === 0 ? [] : ['Run raftkv-tui doctor to see what to change on those machines.'];
   return [...(adopted.length === 0 ? [] : [`access.json now has ${taken}, as all nodes do.`]), ...differences, ...next];
 }
 

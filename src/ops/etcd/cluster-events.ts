@@ -152,5 +152,5 @@ function databaseEvents(old: ObservedNode, now: ObservedNode): readonly Unnumber
   const isNear = ({ database }: ObservedNode): boolean =>
     database?.quotaBytes != null && database.allocatedBytes > ETCD_QUOTA_WARNING_RATIO * database.quotaBytes;
   if (old.database === undefined || !isNear(now) || isNear(old)) return [];
-  return [note(now.id, 'warn', `its database has reached ${ETCD_QUOTA_WARNING_RATIO * 100} % of its quota`)];
+  return [note(now.id, 'warn', `its database is over ${ETCD_QUOTA_WARNING_RATIO * 100} % of its quota`)];
 }

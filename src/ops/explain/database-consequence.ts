@@ -59,7 +59,9 @@ function predictDefragment(
   const stops = left < quorum ? `; writes stop meanwhile, with only ${left} of ${voters.length} voters left` : '';
   const harm = `${each}${stops}`;
   const skipped = nodes.filter((id) => !order.includes(id)).map((id) => `; ${id} is skipped, since it cannot be asked`);
-  const text = `${harm}${skipped.join('')}; this frees ${formatByteSize(freed)}`;
+  // etcd counts the space that a compaction has freed only after its next write.
+  const gain = freed === 0 ? 'etcd reports no unused space yet' : `this frees at least ${formatByteSize(freed)}`;
+  const text = `${harm}${skipped.join('')}; ${gain}`;
   return { level: stops === '' && nodes.length === 1 ? 0 : 1, text, harm };
 }
 

@@ -72,7 +72,7 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {
           {
             ...base,
             nodes: full,
-            text: `Writes are refused: the database of ${joinWithConjunction(full)} has reached its quota (alarm NOSPACE).`,
+            text: `Writes are refused: ${full.length === 1 ? `the database of ${full[0]} has reached its quota` : `the databases of ${joinWithConjunction(full)} have reached their quota`} (alarm NOSPACE).`,
             remedy: [runCommand('compact'), runCommand('defragment', 'all'), runCommand('disarm')],
           },
         ]),

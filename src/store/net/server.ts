@@ -247,7 +247,7 @@ export class NodeWebSocketServer {
       ? ((await this.#options.pages?.(pathname, access.role).catch(() => createTextHttpPage(500, 'internal error\n'))) ?? null)
       : null;
     if (page !== null) return sendHttpPage(response, page, page.status === 401 ? { 'WWW-Authenticate': 'Bearer' } : {});
-    const hint = 'this port speaks JSON-RPC 2.0 over WebSocket; see docs/reference/protocol.md\n';
+    const hint = 'this port speaks JSON-RPC 2.0 over WebSocket: connect with ws:// or wss:// (docs/reference/protocol.md)\n';
     sendHttpPage(response, createTextHttpPage(426, hint), { Upgrade: 'websocket' });
   }
 

@@ -80,7 +80,7 @@ it('alarms and a database that comes near its quota are told once', () => {
     [clusterStatusOf('n1', 2, 3, { n3: { database: database(20), alarms: [] } }), 3],
   );
   expect(told.slice(-3)).toEqual([
-    'n3 its database has reached 80 % of its quota',
+    'n3 its database is over 80 % of its quota',
     'n3 alarm NOSPACE: the cluster refuses writes',
     'n3 alarm NOSPACE disarmed',
   ]);

@@ -46,7 +46,7 @@ describe('the preview', () => {
 
   it('of a defragmentation has the order, leaves silent nodes out, and says when writes stop', () => {
     const well = predictActionConsequence(statusesOfDatabases(), { type: 'defragment', nodes: all });
-    expect(well.text).toMatch(/^n2, then n3, then n1: .*frees 18 MiB$/);
+    expect(well.text).toMatch(/^n2, then n3, then n1: .*frees at least 18 MiB$/);
     const ill = predictActionConsequence(statusOfFullDatabase(), { type: 'defragment', nodes: all });
     expect(ill).toMatchObject({ level: 1, text: expect.stringMatching(/^n2, then n1: .*writes stop.*n3 is skipped/) });
   });

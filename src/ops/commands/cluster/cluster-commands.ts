@@ -64,7 +64,7 @@ const elect = defineCommand({
   name: 'elect',
   aliases: ['campaign'],
   group: 'clusters',
-  summary: 'Make a node start an election now; a working leader stays.',
+  summary: 'Make a node start an election now. It cannot replace a healthy leader.',
   params: [NODE],
   examples: ['elect n2'],
   effect: 'changes',

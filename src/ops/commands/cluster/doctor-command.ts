@@ -10,7 +10,7 @@ export const DOCTOR_COMMAND = defineCommand({
   name: 'doctor',
   group: 'clusters',
   summary:
-    "List the cluster's problems and how to fix them. Exit 0: at most warnings; 4: the cluster does not serve; 1: another error, or etcd's data could not be compared.",
+    "List the cluster's problems and how to fix them. It exits with 0 if there are only warnings, 4 if the cluster is unavailable, and 1 on other errors or if etcd's data could not be compared.",
   examples: ['doctor'],
   effect: 'reads',
   watches: true,

@@ -37,7 +37,7 @@ export const MEMBER_COMMAND = defineCommand({
     {
       name: 'change',
       kind: 'choice',
-      summary: 'ls (default), add, remove, promote (give a learner its vote), update (move to another address)',
+      summary: 'ls (default), add, remove, promote (make a learner a voter), update (move to another address)',
       required: false,
       choices: CHANGES,
     },

@@ -184,7 +184,7 @@ const compact = defineCommand({
   name: 'compact',
   aliases: ['compaction'],
   group: 'keys and values',
-  summary: 'Delete the old versions of all keys; the newest ones stay.',
+  summary: 'Delete the old versions of all keys, and keep the current values.',
   params: [
     {
       name: 'revision',

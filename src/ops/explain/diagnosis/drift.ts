@@ -55,7 +55,9 @@ function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefine
   const restart = ids.length === 1 ? `restart ${ids[0]}` : 'restart them one at a time';
   const remedy = [
     onMachines(cluster, ids, `${describeEdit(right, name)} the node.json of ${list(ids)}, then ${restart}`),
-    ...(home === undefined ? [] : [{ ...byHand(`correct settings in ${file}`), when: 'if the folder is wrong' }]),
+    ...(home === undefined
+      ? []
+      : [{ ...byHand(`change the value under "settings" in ${file}`), when: 'if that file has the wrong value' }]),
   ];
   return [{ ...finding, remedy }];
 }
