@@ -197,6 +197,7 @@ describe.skipIf(!isEtcdInstalled)(`link faults on etcd${skippedWithoutEtcd}`, ()
     await rival.lock('job', { deadlineMs: 30_000 });
     await expect(rival.status('n1' as never)).rejects.toThrow('status() does not work on etcd');
     await expect(cluster.client({ readFrom: 'any' })).rejects.toThrow('takes only defaultDeadlineMs');
+    await expect(cluster.client({ clientName: 'web' })).resolves.toHaveProperty('put');
     await expect(startCluster({ engine: 'etcd', leaseReads: true })).rejects.toThrow(
       "leaseReads does not work with engine 'etcd'",
     );

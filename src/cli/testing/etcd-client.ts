@@ -23,10 +23,13 @@ const RELEASE_MS = 2_000;
 type Method<Name extends keyof RaftKvClient> = RaftKvClient[Name];
 
 export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOptions): RaftKvClient {
-  const { defaultDeadlineMs = ETCD_DEADLINE_MS, ...others } = options;
+  // etcd keeps no list of clients, so a name has no effect.
+  const { defaultDeadlineMs = ETCD_DEADLINE_MS, clientName: _, ...others } = options;
   const [foreign] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
   if (foreign !== undefined)
-    throw invalidInput(`'${foreign}' is an option of this store's protocol. On etcd, client() takes only defaultDeadlineMs`);
+    throw invalidInput(
+      `'${foreign}' is an option of this store's protocol. On etcd, client() takes only defaultDeadlineMs and clientName`,
+    );
   // The cast: the private fields of the two classes differ.
   return new EtcdTestClient(
     listLocalMembers(file),
