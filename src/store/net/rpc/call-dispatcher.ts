@@ -113,7 +113,8 @@ export class CallDispatcher {
 
   /** An RpcError is sent as it is. Any other error is a bug: the caller gets only an incident id, which is logged. */
   #failure(id: JsonRpcId | null, error: unknown): JSONRPCErrorResponse {
-    if (this.#options.link !== undefined) this.#options.link.counters.errors += 1;
+    const isRedirect = error instanceof RpcError && error.kind === 'NOT_LEADER' && error.data.leader != null;
+    if (this.#options.link !== undefined && !isRedirect) this.#options.link.counters.errors += 1;
     if (error instanceof RpcError) return errorResponse(id, error.kind, error.data);
     const incident = randomUUID();
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);

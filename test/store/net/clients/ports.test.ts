@@ -205,3 +205,10 @@ it('lists a client of both ports at the node that it calls, and names its writes
     rows: [{ writers: [{ name: 'shop', writes: 1 }] }],
   });
 });
+
+it('does not count a redirect to the leader as an error', async () => {
+  const socket = await connect(1, { [CLIENT_NAME_HEADER]: 'redirected' });
+  await expect(socket.request('kv.put', { key: 'k', value: 'v', forward: false })).rejects.toMatchObject({ kind: 'NOT_LEADER' });
+  const { clients } = Object(await nodes.own(1, 'node.clients', {}));
+  expect(clients).toContainEqual(expect.objectContaining({ name: 'redirected', calls: 1, errors: 0 }));
+});
