@@ -35,3 +35,17 @@ it('cuts an application off across a restart, while commands with the same token
   const { clients } = Object((await cluster.run('clients')).json);
   expect(new Set(clients.map(({ name }: { name: string }) => name))).toEqual(new Set(['anonymous', 'other', 'web']));
 });
+
+it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => {
+  await using cluster = await startCluster({ nodes: 3 });
+  const web = await cluster.client({ clientName: 'web', defaultDeadlineMs: 60_000 });
+  const listed = async () => (await cluster.fault('ls')).json;
+  await cluster.fault('lose-reply client:web');
+  await expect.poll(listed, { timeout: 30_000 }).toMatchObject({ faults: [{ lostReplies: 0 }] });
+  const put = web.put('k', 'v');
+  await expect.poll(listed, { timeout: 60_000 }).toMatchObject({ faults: [{ lostReplies: 1 }] });
+  expect((await cluster.fault('ls')).text).toContain('1 of 1 lost');
+  expect((await cluster.run('why')).text).not.toContain('may commit without a reply');
+  await cluster.heal();
+  await put;
+});

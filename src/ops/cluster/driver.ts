@@ -149,6 +149,8 @@ export interface ActiveFault extends StoredFault {
   /** The shortest command for this fault, which people see: `cut n1 n5`. */
   readonly label: string;
   readonly formerAction?: LastingFaultAction;
+  /** How many replies a `lose-reply` with a count has lost so far. Recordings do not have it. */
+  readonly lostReplies?: number;
 }
 
 /** The latest known status of the whole cluster. A new object is created only when something has changed. */

@@ -6,6 +6,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { parseClientEnd } from '../../store/fault/client-faults.ts';
 import { bridgePartitionGroups, ringPartitionGroups } from '../../store/fault/presets.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from '../explain/connectivity.ts';
@@ -154,6 +155,8 @@ function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly N
     case 'marked':
       return markedNodes(scope);
     default:
+      if (parseClientEnd(name) !== null)
+        throw new UsageError(`"${name}" is not a node`, { next: `to cut it off from all nodes: cut ${name} all --both` });
       throw new UsageError(`there is no node "${name}"`, {
         next: didYouMean(name, [...ids, ...NODE_SELECTOR_KEYWORDS.keys()]) ?? `the nodes are ${ids.join(', ')}`,
       });

@@ -17,7 +17,13 @@ export function parseStoredFault(fault: StoredFault): ActiveFault {
   };
 }
 
-export const toStoredFault = ({ action: _, formerAction: _former, label: _label, ...stored }: ActiveFault): StoredFault => stored;
+export const toStoredFault = ({
+  action: _,
+  formerAction: _former,
+  label: _label,
+  lostReplies: _lost,
+  ...stored
+}: ActiveFault): StoredFault => stored;
 
 /** The command `cut` that has the same effect; null if the fault does something else. */
 export function cutCommandOf(action: LastingFaultAction): string | null {

@@ -1,6 +1,6 @@
 /** `faults.json`: the active faults of a cluster, from all owners. */
 
-import { rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
@@ -84,6 +84,19 @@ export function toActiveFault({
 }: LedgerEntry): ActiveFault {
   const former = replaced.at(-1);
   return parseStoredFault({ ...fault, ...(former && { former: { command: former.command, until: former.until } }) });
+}
+
+/** Returns the active faults, with the number of replies that each counted `lose-reply` has lost. */
+export async function readActiveFaults(dir: string): Promise<readonly ActiveFault[]> {
+  const { faults } = await readLedger(dir);
+  const countedRuleOf = ({ clients }: LedgerEntry): string | undefined =>
+    clients?.find((rule) => rule.effect === 'lose-reply' && rule.count !== null)?.id;
+  const claims = faults.some(countedRuleOf) ? await readdir(join(dir, LOST_REPLIES_FOLDER)).catch(() => []) : [];
+  return faults.map((fault) => {
+    const rule = countedRuleOf(fault);
+    if (rule === undefined) return toActiveFault(fault);
+    return { ...toActiveFault(fault), lostReplies: claims.filter((name) => name.startsWith(`${rule}.`)).length };
+  });
 }
 
 export function combineActiveFaultRules({ faults }: FaultLedger): ActiveFaultRules {

@@ -8,7 +8,7 @@ import type { RaftEvent } from '../../../store/raft/messages.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/divergence.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
-import { readLedger, toActiveFault } from '../faults/ledger.ts';
+import { readActiveFaults } from '../faults/ledger.ts';
 import { findCrashReasonLine, findNodeExitError, readLastLogFileLines } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 import { RaftEventFormatter } from './event-formatter.ts';
@@ -187,12 +187,11 @@ export class ClusterMonitor {
     this.#lookedAt = performance.now();
     if (await this.#options.members.poll()) this.#followNodes();
     const first = !this.#lookedOnce;
-    const [{ faults }, ...found] = await Promise.all([
-      readLedger(dir),
+    const [active, ...found] = await Promise.all([
+      readActiveFaults(dir),
       ...statuses.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
     this.#lookedOnce = true;
-    const active = faults.map(toActiveFault);
     if (!first) this.#reportFaults(statuses.status.faults, active);
     // The cluster status is updated with faults before processes: faults explain why a process has ended.
     statuses.updateFaults(active);

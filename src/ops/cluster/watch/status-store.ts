@@ -65,10 +65,10 @@ export class ClusterStatusStore {
 
   updateFaults(faults: readonly ActiveFault[]): void {
     const old = this.#status.faults;
-    const unchanged = faults.length === old.length && faults.every(({ id }, index) => id === old[index]?.id);
-    // The list of active faults is unchanged if ids and commands are equal: only the nodes of an active fault can change, and
-    // `command` contains them.
-    if (unchanged && faults.every(({ command }, index) => command === old[index]?.command)) return;
+    // Only the lost replies and the nodes of an active fault can change, and `command` contains the nodes.
+    const isSame = ({ id, command, lostReplies }: ActiveFault, at: number): boolean =>
+      id === old[at]?.id && command === old[at].command && lostReplies === old[at].lostReplies;
+    if (faults.length === old.length && faults.every(isSame)) return;
     this.#status = { ...this.#status, faults };
     this.#announce();
   }

@@ -29,7 +29,10 @@ export function parseClientLink(
   to: string,
   effect: LinkEffect,
 ): ClientLinkFaultAction | null {
-  const [isSender, isReceiver] = [parseClientEnd(from) !== null, parseClientEnd(to) !== null];
+  const { nodes } = context.driver.status();
+  // A member may be called "clients".
+  const isClient = (end: string): boolean => parseClientEnd(end) !== null && !nodes.some(({ id }) => id === end);
+  const [isSender, isReceiver] = [isClient(from), isClient(to)];
   if (!isSender && !isReceiver) return null;
   if (isSender && isReceiver)
     throw new UsageError('one end of a link must be a node', { next: 'write clients n1, or n1 clients' });

@@ -2,6 +2,8 @@
  * Commands that inject and heal faults. Each performs a cluster action, so its effect can be predicted before it is confirmed.
  */
 
+import type { NodeId } from '../../../base/brand.ts';
+import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime, parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -16,12 +18,12 @@ import {
 } from '../../../store/fault/node-faults.ts';
 import { MAX_LOST_REPLIES } from '../../../store/fault/plan.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
-import type { ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
+import type { ActiveFault, ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
 import { FAULT_FLAGS, getRequiredArgument, nodeScope } from '../common-args.ts';
 import { type Flag, type Flags, flag, parseIntegerInRange, type ValueKind } from '../flag.ts';
-import { parseNodeSet, parsePartitionGroups, parseSingleNodeId } from '../node-set.ts';
+import { NODE_SELECTOR_KEYWORDS, parseNodeSet, parsePartitionGroups } from '../node-set.ts';
 import { CLIENT_WORDS, parseClientLink, parseLoseReply } from './client-actions.ts';
 
 const NODES_PARAM: CommandParamSpec = {
@@ -296,17 +298,17 @@ const faults = defineCommand({
     const now = wall ?? Date.now();
     const lines = active.map((each) => {
       const ends = each.until === null ? '' : `  ends in ${formatElapsedTime(Math.max(0, each.until - now))}`;
-      return `${each.id}  ${each.label}  for ${formatElapsedTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
+      return `${each.id}  ${describeActiveFault(each)}  for ${formatElapsedTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
     });
     const rows = active.map((each) => [
       String(each.id),
-      each.label,
+      describeActiveFault(each),
       formatElapsedTime(Math.max(0, now - each.since)),
       each.until === null ? '' : formatElapsedTime(Math.max(0, each.until - now)),
       each.owner,
     ]);
     const table = { columns: ['ID', 'FAULT', 'FOR', 'ENDS IN', 'BY'], rows };
-    const json = { faults: active.map(toStoredFault) };
+    const json = { faults: active.map((each) => ({ ...toStoredFault(each), ...defined({ lostReplies: each.lostReplies }) })) };
     return { lines: lines.length === 0 ? ['no faults are active'] : lines, json, exit: 0, table };
   },
 });
@@ -339,11 +341,28 @@ function linkAction(
   const effect = { bothWays: args.flags.both, ...impairment, forMs: args.flags.for };
   const ofClients = parseClientLink(context, sender, receiver, effect);
   if (ofClients !== null) return ofClients;
-  const scope = nodeScope(context);
-  const from = parseSingleNodeId(sender, scope);
-  const to = parseSingleNodeId(receiver, scope);
+  const [from, to] = [parseLinkEnd(context, sender), parseLinkEnd(context, receiver)];
   if (from === to) throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
   return { type: 'link', from, to, ...effect };
+}
+
+function parseLinkEnd(context: CommandContext, text: string): NodeId {
+  let nodes: readonly NodeId[];
+  try {
+    nodes = parseNodeSet(text, nodeScope(context));
+  } catch (error) {
+    const mayBeClient =
+      context.driver.capabilities.has('client-faults') && !NODE_SELECTOR_KEYWORDS.has(text) && /^[\w.@-]+$/.test(text);
+    if (!(error instanceof UsageError) || !mayBeClient) throw error;
+    throw new UsageError(error.message, { next: `${error.next} (for an application, write client:${text})` });
+  }
+  const [node, ...others] = nodes;
+  if (node !== undefined && others.length === 0) return node;
+  throw new UsageError(`"${text}" names several nodes`, { next: 'name one node, or cut several off with isolate or partition' });
+}
+
+function describeActiveFault({ action, label, lostReplies }: ActiveFault): string {
+  return action.type === 'lose-reply' && lostReplies !== undefined ? `${label} (${lostReplies} of ${action.count} lost)` : label;
 }
 
 function faultId(status: ClusterStatus, text: string | undefined): number | null {

@@ -1,4 +1,5 @@
 /** Reports the injected faults of clients. No node's status shows them, since the cluster itself stays healthy. */
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClientFaultAction, isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import type { Finding } from '../finding.ts';
@@ -8,13 +9,23 @@ export function findClientFaults({ faults }: ClusterStatus): readonly Finding[] 
     if (!isClientFaultAction(fault.action)) return [];
     const evidence = ['This fault affects neither the links between the nodes, nor the console and the commands.'];
     return [
-      { kind: 'client-fault', severity: 'warn', nodes: [], text: describe(fault.action), evidence, remedy: [], faults: [fault] },
+      {
+        kind: 'client-fault',
+        severity: 'warn',
+        nodes: [],
+        text: describe(fault.action, fault.lostReplies),
+        evidence,
+        remedy: [],
+        faults: [fault],
+      },
     ];
   });
 }
 
-function describe(action: ClientFaultAction): string {
+function describe(action: ClientFaultAction, lostReplies: number | undefined): string {
   const [clients, nodes] = [action.client === null ? 'clients' : `the client ${action.client}`, action.nodes.join(', ')];
+  if (action.type === 'lose-reply' && lostReplies === action.count)
+    return `The fault has lost ${formatCountWithNoun(lostReplies, 'reply', 'replies')} to ${clients}, and will lose no more.`;
   if (action.type === 'lose-reply') return `Writes of ${clients} on ${nodes} may commit without a reply.`;
   const effect = action.delayMs === null ? 'lost' : 'delayed';
   if (action.bothWays) return `Messages between ${clients} and ${nodes} are ${effect}.`;

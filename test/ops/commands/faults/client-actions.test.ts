@@ -42,6 +42,9 @@ it.each([
 it.each([
   ['cut clients client:web', 'one end of a link must be a node'],
   ['cut client: n1', 'names no client'],
+  ['isolate client:web', 'cut client:web all --both'],
+  ['cut web n1', 'client:web'],
+  ['cut leader followers', 'isolate or partition'],
   ['lose-reply web', 'names no client'],
   ['lose-reply --share 0', '--share cannot be 0'],
   ['link clients n1 --drop 30%', 'lose-reply --share 30%'],
