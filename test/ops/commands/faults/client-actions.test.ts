@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
 import type { DriverCapability } from '../../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../../src/ops/cluster/faults/active-fault.ts';
 import { predictActionConsequence } from '../../../../src/ops/explain/consequence.ts';
@@ -57,4 +58,15 @@ it.each([
 
 it.each(['cut clients n1', 'lose-reply'])('refuses %s where only nodes have link faults', async (line) => {
   expect(await run(line, ['link-faults'])).toMatchObject({ exit: 2, text: expect.stringContaining('neither on etcd') });
+});
+
+it('takes "clients" for the member of that name, if there is one', async () => {
+  const driver = Object.assign(fakeCluster(), { capabilities: new Set<DriverCapability>(['link-faults', 'client-faults']) });
+  const status = driver.status();
+  driver.status = () => ({
+    ...status,
+    nodes: status.nodes.map((node) => (node.id === 'n3' ? { ...node, id: asNodeId('clients') } : node)),
+  });
+  await runShellLine('cut clients n2', { driver, marked: [], cursor: null, signal: new AbortController().signal });
+  expect(driver.actions).toMatchObject([{ type: 'link', from: 'clients', to: 'n2' }]);
 });
