@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';
-import { observeConnectivity } from './diagnosis/reports.ts';
+import { isConnected, observeConnectivity } from './diagnosis/reports.ts';
 import {
   activeFaultsOnNode,
   type ExplanationContext,
@@ -45,7 +45,7 @@ export function explainBlockedLink(context: ExplanationContext, from: NodeId, to
   if (cutting.length > 0) return blame(`nothing from ${from} reaches ${to}`, cutting);
   const link = findObservedNode(context.status, from)?.status?.links.find(({ peer }) => peer === to);
   if (link?.refusal !== undefined) return { text: `${to} refuses ${from}: ${link.refusal}` };
-  if (link !== undefined && !link.connected)
+  if (link !== undefined && !isConnected(context.status, from, to))
     return { text: `${from} has no connection to ${to}${link.failure === undefined ? '' : `: ${link.failure}`}` };
   return observeConnectivity(context.status).cuts.has(`${from}>${to}`) ? { text: `nothing from ${from} reaches ${to}` } : null;
 }

@@ -3,6 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatDurationMs } from '../../../base/text/duration.ts';
+import { isConnected } from '../../../ops/explain/diagnosis/reports.ts';
 import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
 import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
 import { clampIndex } from '../../drawing/layout.ts';
@@ -49,7 +50,7 @@ function renderNodeDetailView(state: State, id: string, width: number, glyphs: G
   const links = (node.status?.links ?? []).map(
     (link): Row => [
       span(` ${link.peer} `, 'bold'),
-      span(link.connected ? 'connected' : 'not connected', link.connected ? 'good' : 'warn'),
+      isConnected(state.status, node.id, link.peer) ? span('connected', 'good') : span('not connected', 'warn'),
       dim(link.rttMs === null ? '' : `  round trip ${formatDurationMs(link.rttMs)}`),
       span(link.queuedBytes === 0 ? '' : `  ${formatByteSize(link.queuedBytes)} queued`, 'warn'),
     ],

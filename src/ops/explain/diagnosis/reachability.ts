@@ -12,7 +12,7 @@ import { exitCause, isSilentFailure, reachesHaltedPeer, withoutTlsHint } from '.
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
 import { addressOf, isEtcd, isLocal, onMachines, startNodes } from './remedies.ts';
-import { isReporting, observeConnectivity, reportOn } from './reports.ts';
+import { isConnected, isReporting, observeConnectivity, reportOn } from './reports.ts';
 
 const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map(({ id }) => id);
 const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
@@ -27,7 +27,7 @@ export function findUnreachableNodes(cluster: ClusterStatus, explained: readonly
 function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, exitReason, silence, state, status, unknown } = node;
   if (isReporting(node)) return null;
-  const evidence = cluster.nodes.flatMap((other) => describeLink(other, node));
+  const evidence = cluster.nodes.flatMap((other) => describeLink(cluster, other, node));
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
   if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   if (state === 'up' && silence !== undefined) {
@@ -78,13 +78,13 @@ function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, un
 }
 
 /** What `node` reports of its link with `peer`, if anything is wrong with it. */
-function describeLink(node: ObservedNode, peer: ObservedNode): readonly string[] {
+function describeLink(cluster: ClusterStatus, node: ObservedNode, peer: ObservedNode): readonly string[] {
   const link = reportOn(node, peer.id);
   if (link === undefined) return [];
   if (reachesHaltedPeer(link)) return [`${node.id} reaches only a halted process of ${peer.id}, such as an old copy.`];
   const details = [
     ...(isPeerSilent(link) ? [`has not heard from ${peer.id} for ${Math.floor((link.silentMs ?? 0) / 1_000)} s`] : []),
-    ...(link.connected
+    ...(isConnected(cluster, node.id, peer.id)
       ? []
       : [`has no connection to ${peer.id}${link.failure === undefined ? '' : `: ${withoutTlsHint(link.failure)}`}`]),
   ];
@@ -118,7 +118,9 @@ function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNo
       severity: 'warn',
       nodes: isPair ? ends : blamed.nodes,
       text: describeCut(blamed, broken),
-      evidence: nodes.flatMap((node) => nodes.flatMap((peer) => (isBetween(node, peer) ? describeLink(node, peer) : []))),
+      evidence: nodes.flatMap((node) =>
+        nodes.flatMap((peer) => (isBetween(node, peer) ? describeLink(cluster, node, peer) : [])),
+      ),
       remedy: checkLinks(cluster, blamed, broken),
       faults: cluster.faults.filter((fault) => broken.some(([from, to]) => isOnLink(cluster, fault, from, to))),
     };

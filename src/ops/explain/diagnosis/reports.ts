@@ -24,13 +24,32 @@ export const isDiskStalled = ({ status }: ReportingNode): boolean => (status.dis
 /** `lost`: there is no connection. `cut`: there is one, but nothing arrives. */
 export type ObservedLinkState = 'ok' | 'lost' | 'cut' | 'unknown';
 
+/**
+ * Whether a node is a running member of etcd on this machine. The injected faults tell the state of the links between such
+ * members. Their own reports have no direction, and come from metrics that are read only every 15 s.
+ */
+const isLocalEtcdMember = ({ database, pid, state }: ObservedNode): boolean =>
+  database !== undefined && pid !== null && state === 'up';
+
+const isBlocked = (cluster: ClusterStatus, from: NodeId, to: NodeId): boolean =>
+  cluster.faults.length > 0 && faultsBlockingLink(cluster, from, to).length > 0;
+
+/** Whether a node has a connection to its peer. True if it does not report on that peer. */
+export function isConnected(cluster: ClusterStatus, id: NodeId, peer: NodeId): boolean {
+  const [node, other] = [id, peer].map((wanted) => cluster.nodes.find((each) => each.id === wanted));
+  if (node !== undefined && other !== undefined && isLocalEtcdMember(node) && isLocalEtcdMember(other))
+    return !isBlocked(cluster, id, peer) || !isBlocked(cluster, peer, id);
+  return node?.status?.links.find((link) => link.peer === peer)?.connected ?? true;
+}
+
 /** The state of the link from one running node to another. The sender knows its connection, the receiver what arrives. */
 export function observeLink(cluster: ClusterStatus, from: ObservedNode, to: ObservedNode): ObservedLinkState {
+  if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) return isBlocked(cluster, from.id, to.id) ? 'cut' : 'ok';
   const [sent, received] = [reportOn(from, to.id), reportOn(to, from.id)];
   if (sent?.connected === false) return 'lost';
   if (received?.silentMs !== undefined) return isPeerSilent(received) ? 'cut' : 'ok';
   // Simulated nodes, older releases and their recordings do not report what arrives.
-  if (cluster.faults.length > 0 && faultsBlockingLink(cluster, from.id, to.id).length > 0) return 'cut';
+  if (isBlocked(cluster, from.id, to.id)) return 'cut';
   return sent === undefined ? 'unknown' : 'ok';
 }
 
