@@ -4,7 +4,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/cli/testing/testing-library.ts';
-import { clusterFilePaths, readClusterConfig } from '../../src/ops/cluster/files/directory.ts';
+import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
+import { clusterFilePaths, listNodeFolders, readClusterConfig } from '../../src/ops/cluster/files/directory.ts';
 import { removeCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { commandLineOf, listProcesses } from '../../src/ops/cluster/processes/process-table.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
@@ -251,5 +252,32 @@ describe.skipIf(!isEtcdInstalled)(`the proxy of etcd${skippedWithoutEtcd}`, () =
     await cluster.heal();
     await cluster.fault('isolate n3');
     await untilLeaderless(cluster, 'n3');
+  });
+});
+
+describe.runIf(isEtcdInstalled && RUNS_FULL_SEARCHES)('member changes on local etcd', () => {
+  it('say how to add a member, and how to remove it before it has started', async () => {
+    const cluster = await testCluster({ engine: 'etcd', nodes: 1 });
+    const refusal = await cluster.run('member add').then(() => '', String);
+    const [line = 'no advice'] = /member add n2=127\.0\.0\.1:\d+/.exec(refusal) ?? [];
+    const added = (await cluster.run(line)).text;
+    expect(added).toMatch(/--listen-client-urls http:\/\/127\.0\.0\.1:\d+ .*Link faults are refused/s);
+    const [remove = 'no advice'] = /member remove [0-9a-f]+/.exec(added) ?? [];
+    await expect(cluster.run('member remove n2')).rejects.toThrow(remove);
+    await cluster.run(remove);
+  });
+
+  it('drop a removed member from the cluster and from its faults', async () => {
+    const cluster = await testCluster({ engine: 'etcd' });
+    const [, follower] = await rolesOf(cluster);
+    const left = ids(3).filter((id) => id !== follower);
+    await cluster.fault(`kill ${follower}`);
+    // etcd refuses a removal until its members have been connected for 5 s.
+    await until(() => cluster.run(`member remove ${follower}`).catch(() => null), 200);
+    expect((await readLedger(cluster.dir)).faults).toEqual([]);
+    expect((await readClusterConfig(cluster.dir))?.nodes.map(({ id }) => id)).toEqual(left);
+    await cluster.stop();
+    await cluster.start();
+    expect(await listNodeFolders(cluster.dir)).toEqual(left);
   });
 });

@@ -41,6 +41,8 @@ export interface LocalEtcdMemberController {
   readonly ownsNodes: boolean;
   /** Executes an action on the processes of local etcd members. Returns null if the action needs no process. */
   act(action: ClusterAction): Promise<ClusterActionResult> | null;
+  /** Stops a member that etcd has removed, and takes it out of the cluster's folder. Resolves with notes for the user. */
+  retire(node: NodeId): Promise<readonly string[]>;
   /** Starts the proxy between the members again if it is missing. Resolves with whether it was. */
   reviveProxy(): Promise<boolean>;
   poll(): Promise<ClusterStatus['faults']>;
@@ -153,8 +155,9 @@ export class EtcdDriver implements ClusterDriver {
     const { caller, local } = this.#options;
     const result = await (local?.act(action) ??
       runEtcdMaintenanceAction({ ...options, caller, observer: this.#observer }, action));
+    const notes = action.type === 'remove-member' ? ((await local?.retire(action.node)) ?? []) : [];
     await this.poll();
-    return result;
+    return notes.length === 0 ? result : { ...result, notes };
   }
 
   detach(): void {

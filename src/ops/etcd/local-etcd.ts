@@ -1,7 +1,7 @@
 /** Starts, opens and controls etcd clusters whose members run as processes on this machine. */
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { asNodeId } from '../../base/brand.ts';
+import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { LinkFaultAction } from '../../store/fault/link-faults.ts';
 import type { ProcessFaultAction } from '../../store/fault/process-faults.ts';
@@ -28,6 +28,7 @@ import { EtcdCaller } from './caller.ts';
 import type { EtcdMemberProcessFinder } from './cluster-observer.ts';
 import { EtcdDriver, type LocalEtcdMemberController } from './etcd-driver.ts';
 import type { EtcdMember } from './members.ts';
+import { retireMember } from './retire-member.ts';
 import { EtcdTransport, NO_CREDENTIALS } from './transport/transport.ts';
 import { findEtcdRefusal } from './unsupported-faults.ts';
 
@@ -117,8 +118,8 @@ export async function openLocalEtcdCluster(
         ? null
         : new LazyClusterCleanupGuard(() => spawnFaultCleanupGuard(dir, console, { stopNodes: ownsNodes }));
   const caller = new EtcdCaller(transportTo(file), listLocalMembers(file));
-  const local = new LocalEtcdMembers({ dir, file, caller, owner: console, guard: kept, ownsNodes });
   const own = new Set(file.nodes.map(({ id }) => id));
+  const local = new LocalEtcdMembers({ dir, file, own, caller, owner: console, guard: kept, ownsNodes });
   const findProcess: EtcdMemberProcessFinder = async (id) => (own.has(id) ? findNodeProcess(dir, id) : null);
   const driver = new EtcdDriver({ name: file.name, dir, caller, findProcess, local, watch });
   await driver.poll();
@@ -128,6 +129,8 @@ export async function openLocalEtcdCluster(
 interface LocalMembersOptions {
   readonly dir: string;
   readonly file: ClusterConfig;
+  /** The members of `file` that have not been removed. */
+  readonly own: Set<string>;
   readonly caller: EtcdCaller;
   readonly owner: string;
   readonly guard: ClusterCleanupGuard | null;
@@ -180,7 +183,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
 
   /** A member without a proxy would still reach a member that is cut off. */
   async #assertProxied(): Promise<void> {
-    const { dir, file, caller } = this.#options;
+    const { dir, file, own, caller } = this.#options;
     const direct = (await readEtcdMembers(dir))
       .filter((member) => member.pid !== null && !needsProxy(member))
       .map(({ id }) => id);
@@ -190,7 +193,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
         `Link faults need a proxy in front of each member, and an older release started ${direct.join(', ')} without one. Restart with: ${restart}`,
       );
     }
-    const ownUrls = listLocalMembers(file).flatMap(({ peerUrls }) => peerUrls);
+    const ownUrls = listLocalMembers(file).flatMap(({ id, peerUrls }) => (own.has(id) ? peerUrls : []));
     const foreign = caller.members.find(({ peerUrls }) => peerUrls.some((url) => !ownUrls.includes(url)));
     if (foreign === undefined) return;
     const remove = cliCommandForCluster(dir, `member remove ${foreign.id}`);
@@ -210,6 +213,14 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   async #stop(): Promise<ClusterActionResult> {
     const stopped = await stopAllNodes(this.#options.dir);
     return { text: stopped.length === 0 ? 'no member was running' : `stopped ${stopped.join(', ')}`, fault: null };
+  }
+
+  async retire(node: NodeId): Promise<readonly string[]> {
+    const { dir, own } = this.#options;
+    const movedTo = own.has(node) ? await retireMember(dir, node) : null;
+    if (movedTo === null) return [];
+    own.delete(node);
+    return [`Its data is kept in ${movedTo} until you delete it.`];
   }
 
   reviveProxy(): Promise<boolean> {

@@ -1,4 +1,5 @@
 /** Maintenance of an etcd cluster over the network: compaction, defragmentation, alarms, leadership and members. */
+import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
@@ -14,6 +15,7 @@ import {
   type MembershipChangeAction,
 } from '../cluster/driver.ts';
 import { formatHostAndPort } from '../cluster/files/machine-address.ts';
+import { findFreePorts } from '../cluster/files/ports.ts';
 import { listAlarms } from './alarms.ts';
 import { ETCD_DEADLINE_MS, type EtcdCaller, type EtcdCallOptions } from './caller.ts';
 import type { EtcdClusterObserver } from './cluster-observer.ts';
@@ -36,7 +38,7 @@ export interface MaintenanceContext extends ActionOptions {
 
 /** Throws a ClusterError or an RpcError that gives the reason. */
 export async function runEtcdMaintenanceAction(context: MaintenanceContext, action: ClusterAction): Promise<ClusterActionResult> {
-  if (isMembershipChangeAction(action)) return { text: await changeMembers(context, action), fault: null };
+  if (isMembershipChangeAction(action)) return { ...(await changeMembers(context, action)), fault: null };
   switch (action.type) {
     case 'transfer':
       return { text: await moveLeader(context, action.to), fault: null };
@@ -182,32 +184,36 @@ function memberNamed({ caller }: MaintenanceContext, node: NodeId): EtcdMember {
   return member;
 }
 
-async function changeMembers(context: MaintenanceContext, action: MembershipChangeAction): Promise<string> {
-  const text = await applyMemberChange(context, action).catch((error: unknown) => {
+type MemberChangeResult = Pick<ClusterActionResult, 'text' | 'notes'>;
+
+async function changeMembers(context: MaintenanceContext, action: MembershipChangeAction): Promise<MemberChangeResult> {
+  const result = await applyMemberChange(context, action).catch((error: unknown) => {
     if (error instanceof RpcError && error.kind === 'INVALID_PARAMS')
       throw new RpcError('MEMBERSHIP_REFUSED', { detail: error.message });
     throw error;
   });
   // The only endpoint may be the member that was removed.
   await context.observer.readMembers(LEADER_MS / 5).catch(() => undefined);
-  return text;
+  return result;
 }
 
-async function applyMemberChange(context: MaintenanceContext, action: MembershipChangeAction): Promise<string> {
+async function applyMemberChange(context: MaintenanceContext, action: MembershipChangeAction): Promise<MemberChangeResult> {
   switch (action.type) {
     case 'add-member':
       return addMember(context, action);
     case 'remove-member':
       await change(context, 'MemberRemove', { ID: fromHex(memberNamed(context, action.node).memberId) });
-      return `removed ${action.node}`;
+      return { text: `removed ${action.node}` };
     case 'promote-member':
       await change(context, 'MemberPromote', { ID: fromHex(memberNamed(context, action.node).memberId) });
-      return `${action.node} votes now`;
+      return { text: `${action.node} votes now` };
     case 'update-member': {
       const { memberId } = memberNamed(context, action.node);
+      if (action.address === null)
+        throw new ClusterError(`On etcd, give the new peer address: member update ${action.node}=HOST:2380`);
       const url = peerUrl(context, action.address);
       await change(context, 'MemberUpdate', { ID: fromHex(memberId), peerURLs: [url] });
-      return `${action.node} is expected at ${url}`;
+      return { text: `${action.node} is expected at ${url}` };
     }
   }
 }
@@ -216,17 +222,48 @@ async function applyMemberChange(context: MaintenanceContext, action: Membership
 async function addMember(
   context: MaintenanceContext,
   action: MembershipChangeAction & { readonly type: 'add-member' },
-): Promise<string> {
-  const url = peerUrl(context, action.address);
-  const { member } = await change(context, 'MemberAdd', { peerURLs: [url], isLearner: true });
+): Promise<MemberChangeResult> {
+  const { address } = action;
+  if (address === null) throw new ClusterError(await askForAddress(context, action.node));
+  const url = peerUrl(context, address);
   const name = action.node ?? 'NAME';
   const peers = context.caller.members.flatMap((each) => each.peerUrls.map((peer) => `${each.name || each.id}=${peer}`));
-  const start = `etcd --name ${name} --initial-cluster-state existing --initial-advertise-peer-urls ${url} --initial-cluster ${[...peers, `${name}=${url}`].join(',')}`;
-  return `added a learner (${toHex(member?.ID ?? 0)}). Start it with: ${start}; then: member promote ${name}`;
+  // etcd refuses to listen on a host name.
+  const canListen = isIP(address.host) !== 0 || address.host === 'localhost';
+  const start = [
+    `etcd --name ${name} --initial-cluster-state existing`,
+    `--listen-peer-urls ${canListen ? url : peerUrl(context, { ...address, host: '0.0.0.0' })}`,
+    ...(isLocal(context) ? [await localClientFlags(address.port)] : []),
+    `--initial-advertise-peer-urls ${url} --initial-cluster ${[...peers, `${name}=${url}`].join(',')}`,
+  ].join(' ');
+  const { member } = await change(context, 'MemberAdd', { peerURLs: [url], isLearner: true });
+  const id = toHex(member?.ID ?? 0);
+  return {
+    text: `added a learner (${id}). Start it with: ${start}; then: member promote ${name}`,
+    notes: [
+      `Until it has started, it is listed by its id. To take it out again: member remove ${id}`,
+      ...(isLocal(context) ? ['Link faults are refused while it is a member, because it has no proxy.'] : []),
+    ],
+  };
 }
 
-function peerUrl({ caller }: MaintenanceContext, address: { readonly host: string; readonly port: number } | null): string {
-  if (address === null) throw new ClusterError('The new member needs a peer address: member add NAME=HOST:2380');
+const isLocal = ({ observer }: MaintenanceContext): boolean => observer.store.status.dir !== null;
+
+/** Another etcd on this machine may use the default client port. */
+async function localClientFlags(peerPort: number): Promise<string> {
+  const url = `http://127.0.0.1:${(await findFreePorts(2)).find((port) => port !== peerPort)}`;
+  return `--listen-client-urls ${url} --advertise-client-urls ${url}`;
+}
+
+async function askForAddress(context: MaintenanceContext, node: NodeId | null): Promise<string> {
+  const last = Math.max(0, ...context.caller.members.map(({ id }) => Number(/^n(\d+)$/.exec(id)?.[1] ?? 0)));
+  const example = isLocal(context)
+    ? `${node ?? `n${last + 1}`}=127.0.0.1:${(await findFreePorts(1))[0]}`
+    : `${node ?? 'NAME'}=HOST:2380`;
+  return `On etcd, you start the new member yourself, so it needs a name and a peer address: member add ${example}`;
+}
+
+function peerUrl({ caller }: MaintenanceContext, address: { readonly host: string; readonly port: number }): string {
   const isSecure = caller.members.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
   return `${isSecure ? 'https' : 'http'}://${formatHostAndPort(address)}`;
 }

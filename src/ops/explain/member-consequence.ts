@@ -22,9 +22,11 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
   switch (action.type) {
     case 'add-member':
       if (status.nodes.some(({ id }) => id === name)) return harmless(`${name} is already a member`);
+      if (!doesClusterReportLogEntries(status)) {
+        const faults = status.dir === null ? '' : '; link faults are refused while it is a member';
+        return harmless(`${name} joins without a vote, until member promote gives it one${faults}`);
+      }
       if (action.staysLearner) return harmless(`${name} joins as a permanent learner, without a vote`);
-      if (!doesClusterReportLogEntries(status))
-        return harmless(`${name} joins without a vote, until member promote gives it one`);
       return harmless(`${name} joins without a vote until it has caught up; then ${countVoters(status, [...voters, NEW_NODE])}`);
     case 'promote-member':
       if (voters.includes(action.node)) return harmless(`${name} is already a voter`);

@@ -52,6 +52,7 @@ it('takes the state of its own processes from the system, and of a member that w
       capabilities: [],
       ownsNodes: false,
       act: () => null,
+      retire: async () => [],
       reviveProxy: async () => false,
       poll: async () => [],
       detach: () => {},

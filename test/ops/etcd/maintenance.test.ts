@@ -17,7 +17,11 @@ async function openPair(hangs: (member: number, request: FakeRequest) => boolean
       fakeEtcd({ member }, (request) =>
         hangs(member, request)
           ? null
-          : { 'cluster/member/list': { members: listed }, 'maintenance/status': STATUS }[request.path],
+          : {
+              'cluster/member/list': { members: listed },
+              'cluster/member/add': { member: { ID: 4 } },
+              'maintenance/status': STATUS,
+            }[request.path],
       ),
     ),
   );
@@ -79,4 +83,14 @@ it('stops waiting for a compaction at an interrupt', async () => {
 it('names the faults that work on etcd', async () => {
   const { driver } = await openPair(() => false);
   await expect(driver.act({ type: 'undo' })).rejects.toThrow(/faults of processes and links/);
+});
+
+it.each([
+  ['10.0.0.4', 'http://10.0.0.4:2380'],
+  ['host4', 'http://0.0.0.0:2380'],
+])('tells a new member at %s where to listen for its peers', async (host, url) => {
+  const { driver } = await openPair(() => false);
+  const address = { host, port: 2_380 };
+  const added = await driver.act({ type: 'add-member', node: null, address, out: null, staysLearner: false, force: false });
+  expect(added.text).toContain(` --listen-peer-urls ${url} `);
 });

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { assert, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
@@ -7,12 +7,13 @@ import { applyRecordingFrame, parseRecordingFrame } from '../../../src/ops/clust
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { describeConnectionFailure } from '../../../src/ops/etcd/transport/http-client.ts';
 import { findEtcdDatabaseProblems } from '../../../src/ops/explain/database-troubles.ts';
+import { isConnected, observeConnectivity, observeLink } from '../../../src/ops/explain/diagnosis/reports.ts';
 import { listFindings } from '../../../src/ops/explain/findings.ts';
 import { forecastFault } from '../../../src/ops/explain/forecast.ts';
 import { countLaggingEntries } from '../../../src/ops/explain/log-cells.ts';
 import { predictMemberChange } from '../../../src/ops/explain/member-consequence.ts';
 import { databaseOfMiB, statusesOfDatabases } from '../../support/fake-databases.ts';
-import { fakePeer, withNode } from '../../support/fake-picture.ts';
+import { fakeFault, fakePeer, withNode } from '../../support/fake-picture.ts';
 
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
 
@@ -76,4 +77,34 @@ it.each([
   const unseen = withNode(statusesOfDatabases(), 'n3', { state: 'down' }, null);
   const status = withNode(unseen, 'n1', {}, { peers: [fakePeer('n3', match)] });
   expect(status.nodes.map((node) => countLaggingEntries(node, status)).at(-1)).toBe(lag);
+});
+
+/** The metrics of all members date from an isolation of n3, which has ended. */
+function afterIsolation(pid: number | null, ...commands: readonly string[]): ClusterStatus {
+  const ids = [n1, n2, n3];
+  const status = ids.reduce((cluster, id) => {
+    const peers = ids.filter((peer) => peer !== id);
+    const links = peers.map((peer) => ({ peer, connected: id !== n3 && peer !== n3, rttMs: null, queuedBytes: 0 }));
+    return withNode(cluster, id, { pid }, { links });
+  }, statusesOfDatabases());
+  return { ...status, dir: pid === null ? null : '/lab', faults: commands.map((command, at) => fakeFault(at + 1, command)) };
+}
+
+it('takes the links between local members from the faults, and those of other members from their metrics', () => {
+  const status = afterIsolation(4_211, 'link n3 n1 --drop 1');
+  const [first, , third] = status.nodes;
+  assert(first !== undefined && third !== undefined);
+  expect([observeLink(status, third, first), observeLink(status, first, third)]).toEqual(['cut', 'ok']);
+  expect(findingsOf(status).map(({ text }) => text)).toContain('n1 gets no messages from n3.');
+  expect(observeConnectivity(afterIsolation(4_211)).cuts.size).toBe(0);
+  expect(observeConnectivity(afterIsolation(null)).cuts.size).toBe(4);
+  const connections = [status, afterIsolation(4_211, 'isolate n3'), afterIsolation(null)];
+  expect(connections.map((each) => isConnected(each, n1, n3))).toEqual([true, false, false]);
+});
+
+it('predicts that a learner can be promoted, and that it prevents link faults on a local cluster', () => {
+  const add = { type: 'add-member', node: asNodeId('n4'), address: null, out: null, staysLearner: true, force: false } as const;
+  const remote = statusesOfDatabases();
+  expect(predictMemberChange(remote, add).text).toBe('n4 joins without a vote, until member promote gives it one');
+  expect(predictMemberChange({ ...remote, dir: '/lab' }, add).text).toContain('link faults are refused');
 });

@@ -1,6 +1,6 @@
 /** The `member` command: lists the members of the running cluster, adds, removes, promotes and moves them. */
 
-import { asNodeId } from '../../../base/brand.ts';
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
@@ -65,9 +65,21 @@ function memberActionOf(context: CommandContext, args: Args): MembershipChangeAc
   if (name === null) throw new UsageError(`which node?`, { next: `member ${change} n2` });
   if (change === 'remove' && context.driver.hasFolderOf?.(name) === true)
     return { type: 'remove-member', node: asNodeId(name), force };
-  const node = parseSingleNodeId(name, nodeScope(context));
+  const node = parseMember(context, name, change);
   if (change === 'update') return { type: 'update-member', node, address, out, force };
   return { type: change === 'remove' ? 'remove-member' : 'promote-member', node, force };
+}
+
+/** etcd learns the name of a new member only when that member starts. */
+function parseMember(context: CommandContext, name: string, change: Change): NodeId {
+  try {
+    return parseSingleNodeId(name, nodeScope(context));
+  } catch (error) {
+    const unnamed = context.driver.status().nodes.filter(({ names }) => names?.[0] === '');
+    if (!(error instanceof UsageError) || unnamed.length === 0) throw error;
+    const lines = unnamed.map(({ id }) => `member ${change} ${id}${change === 'update' ? '=HOST:PORT' : ''}`);
+    throw new UsageError(error.message, { next: `a member that has not started has only an id: ${lines.join(', or ')}` });
+  }
 }
 
 function changeOf(args: Args): Change {
