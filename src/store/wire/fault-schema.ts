@@ -3,7 +3,13 @@ import { z } from 'zod';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOption } from '../fault/node-faults.ts';
-import { MAX_CLIENT_NAME_LENGTH, MAX_LINK_FAULT_RULES, MAX_LOST_REPLIES, MAX_NODE_FAULT_RULES } from '../fault/plan.ts';
+import {
+  MAX_CLIENT_FAULT_RULES,
+  MAX_CLIENT_NAME_LENGTH,
+  MAX_LINK_FAULT_RULES,
+  MAX_LOST_REPLIES,
+  MAX_NODE_FAULT_RULES,
+} from '../fault/plan.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
 import { nodeIdSchema, nonNegativeIntSchema } from './fields.ts';
 
@@ -30,9 +36,12 @@ export const linkFaultSchema = lazyValue(() =>
 export const clientFaultSchema = lazyValue(() => {
   const scope = {
     // It becomes part of a file name.
-    id: z.string().regex(/^[\w-]{1,40}$/),
+    id: z
+      .string()
+      .max(40)
+      .regex(/^[\w-]+$/),
     client: z.string().max(MAX_CLIENT_NAME_LENGTH).nullable(),
-    nodes: z.array(nodeIdSchema).max(64),
+    nodes: z.array(nodeIdSchema).max(32),
     until,
   };
   const direction = z.enum(['requests', 'replies']);
@@ -87,7 +96,7 @@ export const activeFaultRulesSchema = lazyValue(() =>
       links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES).default([]),
       disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
       clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
-      clients: z.array(clientFaultSchema()).max(MAX_LINK_FAULT_RULES).optional(),
+      clients: z.array(clientFaultSchema()).max(MAX_CLIENT_FAULT_RULES).optional(),
     })
     .describe(
       '`links` holds {from, to, drop, delayMs, duplicate, only?, until}: node ids or "*"; probabilities; [least, most] ms; a kind of message; ms since 1970 or null. ' +
