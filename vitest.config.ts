@@ -19,8 +19,11 @@ const NO_LEAKS = './test/support/no-leaks.ts';
 /** Node loads the source itself. Vite's module runner turns each use of an import into a getter call, which costs a quarter more. */
 const NATIVE_MODULES = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: ['--import', new URL('test/support/tsx-loader.ts', import.meta.url).href],
+  execArgv: ['--import', new URL('build/tsx-loader.ts', import.meta.url).href],
 };
+
+// `npm test` builds first and sets TEST_BUNDLES. Any other run may find an old build, so its processes start from the source.
+if (process.env['TEST_BUNDLES'] !== '1') process.env['RAFTKV_FROM_SOURCE'] = '1';
 
 /** These take minutes in a full search, or else much longer than their size suggests. */
 const SLOW_FILES = RUNS_FULL_SEARCHES

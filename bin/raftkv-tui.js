@@ -8,13 +8,23 @@ if (process.platform === 'win32')
 if (isNewEnough(process.versions.node)) {
   // React's development build is twice as slow and must be ruled out before React is loaded.
   process.env.NODE_ENV ??= 'production';
-  const entry = new URL('../dist/cli/main.js', import.meta.url);
-  // An import statement would read every export of the module, and one of those loads what no start needs.
-  if (!process.getBuiltinModule('node:fs').existsSync(entry))
-    fail('raftkv-tui is not built yet. In a clone, run `npm ci`; from a git URL, install it without --ignore-scripts.');
-  await import(entry.href);
+  await import((await findEntry()).href);
 } else {
   await runOnLocalNode();
+}
+
+async function findEntry() {
+  // An import statement would read every export of the module, and one of those loads what no start needs.
+  const { existsSync } = process.getBuiltinModule('node:fs');
+  const source = new URL('../src/cli/main.ts', import.meta.url);
+  if (process.env.RAFTKV_FROM_SOURCE === '1' && existsSync(source)) {
+    await import(new URL('../build/tsx-loader.ts', import.meta.url).href);
+    return source;
+  }
+  const built = new URL('../dist/cli/main.js', import.meta.url);
+  if (!existsSync(built))
+    fail('raftkv-tui is not built yet. In a clone, run `npm ci`; from a git URL, install it without --ignore-scripts.');
+  return built;
 }
 
 async function runOnLocalNode() {

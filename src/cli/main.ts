@@ -36,7 +36,8 @@ async function run(argv: readonly string[]): Promise<number> {
     enableCompileCache(CACHE_DIR);
     return exit(await (await import('./run-process.ts')).runProcess(argv));
   };
-  if (Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
+  const isSource = import.meta.url.endsWith('.ts');
+  if (isSource || Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
   return runFromBundle(argv, process.env['NODE_DISABLE_COMPILE_CACHE'] ? null : CACHE_DIR, runWholeProgram);
 }
 

@@ -8,6 +8,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
 import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
 import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { needsBuild } from '../support/needs-build.ts';
+
+needsBuild();
 
 const ROOT = join(import.meta.dirname, '../..');
 const run = promisify(execFile);

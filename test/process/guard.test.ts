@@ -13,13 +13,13 @@ import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();
-const DIST = pathToFileURL(resolve(import.meta.dirname, '../../dist/ops/cluster')).href;
+const SOURCE = pathToFileURL(resolve(import.meta.dirname, '../../src/ops/cluster')).href;
 
 /** A program that opens a cluster as a console does, sets two faults and waits for its end. */
 async function consoleProgram(opening: string): Promise<ChildProcess> {
   const script = `
-    const { startCluster } = await import('${DIST}/launch/lifecycle.js');
-    const { openLocalCluster } = await import('${DIST}/open-driver.js');
+    const { startCluster } = await import('${SOURCE}/launch/lifecycle.ts');
+    const { openLocalCluster } = await import('${SOURCE}/open-driver.ts');
     const home = ${JSON.stringify(home.path)};
     ${opening}
     await driver.act({ type: 'pause', nodes: ['n1'], forMs: null });

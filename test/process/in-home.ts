@@ -71,11 +71,13 @@ export function freshHome(): Home {
   return home;
 }
 
-/** Asks again every `pauseMs` until the answer is not null; the test's own time limit ends it. */
-export async function until<T>(ask: () => Promise<T | null> | T | null, pauseMs = 20): Promise<T> {
+type NotYet = null | undefined | false;
+
+/** Asks again every `pauseMs` while the answer is null, undefined or false. The test's own time limit ends it. */
+export async function until<T>(ask: () => Promise<T | NotYet> | T | NotYet, pauseMs = 20): Promise<T> {
   for (;;) {
     const answer = await ask();
-    if (answer !== null) return answer;
+    if (answer !== null && answer !== undefined && answer !== false) return answer;
     await sleep(pauseMs);
   }
 }

@@ -8,9 +8,12 @@ import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { readProgramVersion } from '../../src/base/text/program-version.ts';
 import { ROOT, readPage } from '../docs/pages.ts';
+import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
 import { expectExamples } from './run-examples.ts';
+
+needsBuild();
 
 const home = freshHome();
 const prefix = (): string => join(home.path, '.prefix');

@@ -1,13 +1,14 @@
 /** A node lives on when its log cannot be written. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { testCluster, until } from './in-home.ts';
 
-const PROGRAM = resolve(import.meta.dirname, '../../dist/cli/main.js');
+const PROGRAM = programFile();
 
 /** Runs n1 with `output` as standard output and error, until it answers; then asks it to stop. */
 async function exitCodeOf(output: number | 'pipe', spoil: (child: ChildProcess) => void = () => {}): Promise<number | null> {

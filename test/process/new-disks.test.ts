@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { RPC_ERRORS } from '../../src/base/errors.ts';
@@ -10,11 +9,12 @@ import { clusterFilePaths, writeNodeConfigs } from '../../src/ops/cluster/files/
 import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome, ids, leaderOf, testCluster, until } from './in-home.ts';
 
 const home = freshHome();
-const PROGRAM = join(import.meta.dirname, '../../dist/cli/main.js');
+const PROGRAM = programFile();
 const KEYS = 200;
 const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
 

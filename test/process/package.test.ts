@@ -9,7 +9,10 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { isEtcdInstalled } from '../support/etcd-under-test.ts';
+import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+
+needsBuild();
 
 const ROOT = join(import.meta.dirname, '../..');
 const run = promisify(execFile);

@@ -8,11 +8,12 @@ import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
+import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const PROGRAM = join(import.meta.dirname, '../../dist/cli/main.js');
+const PROGRAM = programFile();
 const KEYS = 120;
 
 /** Turns bits over in the middle of what a node's log holds. */

@@ -6,11 +6,12 @@ import { expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { searchCases } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();
-const PROGRAM = join(import.meta.dirname, '../../dist/cli/main.js');
+const PROGRAM = programFile();
 /** A disk that never opens what is in a node's store. */
 const NO_FILES = `
 const fs = require('node:fs');

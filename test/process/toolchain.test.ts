@@ -10,8 +10,11 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parseExamples } from '../docs/examples.ts';
 import { readPage } from '../docs/pages.ts';
+import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 import { sharedCluster } from './in-home.ts';
+
+needsBuild();
 
 const ROOT = join(import.meta.dirname, '../..');
 const INSTALL_MS = 300_000;

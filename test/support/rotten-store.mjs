@@ -4,7 +4,7 @@ import { registerHooks } from 'node:module';
 registerHooks({
   load: (url, context, nextLoad) => {
     const loaded = nextLoad(url, context);
-    if (!url.includes('/dist/chunks/')) return loaded;
+    if (!/\/(dist\/chunks|src\/store\/kv)\//.test(url)) return loaded;
     const place = 'this.#versions.put(key, value,';
     const parts = String(loaded.source).split(place);
     // The store lies in one chunk of many. Without it no node would diverge, and the test would say so.

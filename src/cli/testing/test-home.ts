@@ -3,13 +3,11 @@ import { accessSync } from 'node:fs';
 import { mkdtemp, realpath, rm } from 'node:fs/promises';
 import { devNull, tmpdir } from 'node:os';
 import { basename, join, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../base/cluster-error.ts';
-import { packageFileUrl } from '../../base/package-files.ts';
 import { GUARD_RELEASE } from '../../ops/cluster/faults/guard-messages.ts';
 import { listClusters, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
 import { commandLineOf, listProcesses, trySignal } from '../../ops/cluster/processes/process-table.ts';
-import { spawnDetachedProgram } from '../../ops/cluster/processes/program.ts';
+import { programFile, spawnDetachedProgram } from '../../ops/cluster/processes/program.ts';
 
 const PREFIX = 'raftkv-test-';
 
@@ -35,7 +33,7 @@ export async function createTestHome(): Promise<TestHome> {
 
 function findGuardFile(): string {
   try {
-    const file = fileURLToPath(packageFileUrl('dist/cli/testing/home-guard.js'));
+    const file = programFile('cli/testing/home-guard');
     accessSync(file);
     return file;
   } catch (cause) {

@@ -6,7 +6,7 @@ import { sep } from 'node:path';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
-import { isLibrary, packageFileUrl } from '../../../base/package-files.ts';
+import { isLibrary, packageFileUrl, threadModuleUrl } from '../../../base/package-files.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/ready-descriptor.ts';
 
 const LOG_FLAGS = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;
@@ -27,8 +27,14 @@ export interface DetachedCliOptions {
   readonly piped?: boolean;
 }
 
-/** The built entry file of raftkv-tui, also when this module runs from its TypeScript source. */
-export const programFile = (): string => fileURLToPath(packageFileUrl('dist/cli/main.js'));
+/**
+ * The entry file of one of this package's processes. It is the built one, also when this module runs from its source, as in a
+ * benchmark. Single tests set RAFTKV_FROM_SOURCE, because the build may be older than the code that they test.
+ */
+export function programFile(name = 'cli/main'): string {
+  const isFromSource = process.env['RAFTKV_FROM_SOURCE'] === '1';
+  return fileURLToPath(isFromSource ? threadModuleUrl(name) : packageFileUrl(`dist/${name}.js`));
+}
 
 /**
  * Starts `raftkv-tui ARGS` in its own session: signals of this terminal do not reach it, its output goes only to
