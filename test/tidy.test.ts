@@ -182,6 +182,20 @@ describe('the source', () => {
     expect([...inkElsewhere, ...engines]).toEqual([]);
   });
 
+  it('asks whether a cluster is etcd only where an engine is chosen', () => {
+    const choosers = [
+      /^ops\/etcd\//,
+      /^ops\/cluster\/(?:launch\/|files\/|faults\/local-faults|etcd-access)/,
+      /^ops\/terminal\/open-local/,
+      /^lab\/torture\/(?:own-cluster|report)/,
+      /^console\/launch\/(?:start|torture)\.ts/,
+      /^cli\/(?:dispatch|testing\/testing-library)/,
+    ];
+    const asks = /\bisEtcd\b|\bengine\b[\w?.]* [!=]== 'etcd'/g;
+    const isChooser = (path: string): boolean => choosers.some((each) => each.test(path));
+    expect(offences(({ path, code }) => (isChooser(path) ? [] : (code.match(asks) ?? [])))).toEqual([]);
+  });
+
   it(`has no file over ${MAX_LINES} lines`, () => {
     expect(offences(({ text }) => (text.split('\n').length > MAX_LINES ? [`${text.split('\n').length} lines`] : []))).toEqual([]);
   });

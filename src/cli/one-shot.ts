@@ -112,7 +112,7 @@ function askToConfirm(io: CliIo, lines: readonly string[], consequence: ActionCo
 /** Fails a command on keys at once when no node of the cluster runs, instead of waiting for its deadline. */
 function refuseStopped(driver: ClusterDriver): void {
   const { name, nodes, dir } = driver.status();
-  if (!driver.capabilities.has('process-faults') || nodes.some(({ state }) => state !== 'down')) return;
+  if (!driver.actionGroups?.includes('process-faults') || nodes.some(({ state }) => state !== 'down')) return;
   const start = dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start');
   throw new RpcError('NO_QUORUM', {
     detail: `No node of '${name}' runs; nothing was sent. Start it with: ${start}`,

@@ -31,8 +31,6 @@ export interface Backend {
   readonly call: Call;
   readonly watch: (query: WatchQuery, options: WatchOptions) => AsyncIterable<WatchEvent>;
   readonly hasTransactions: boolean;
-  /** etcd's keys are any bytes, and its lease ids are hexadecimal (lease-id.ts). */
-  readonly isEtcd?: boolean;
   /** Absent if the store has no sessions. */
   readonly retryUnknown?: (options: CallOptions) => Promise<RetriedWrite | null>;
 }

@@ -53,11 +53,6 @@ export class KvClient {
   }
 
   /** @internal */
-  get isEtcd(): boolean {
-    return this.#backend.isEtcd === true;
-  }
-
-  /** @internal */
   call<M extends RpcMethodName>(
     method: M,
     params: RpcMethodParamsInput<M>,

@@ -350,7 +350,7 @@ describe('sh', () => {
 
   it('does not announce a new member that is refused', async () => {
     const cluster = fakeCluster();
-    Object.assign(cluster, { capabilities: new Set([...cluster.capabilities, 'member-changes']) });
+    Object.assign(cluster, { actionGroups: [...(cluster.actionGroups ?? []), 'member-changes'] });
     cluster.act = () => Promise.reject(new RpcError('MEMBERSHIP_REFUSED', { detail: 'n9 was a member before.' }));
     const { err } = await cli(['member', 'add', 'n9'], { cluster });
     expect(err).toContain('n9 was a member before');

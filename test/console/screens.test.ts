@@ -227,7 +227,7 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
   it('appears above the checks, and on the status line of every other view', async () => {
     const driver = sceneDriver();
     driver.setChecks(fakeChecks());
-    driver.capabilities = new Set();
+    driver.setCapabilities([]);
     let show: (told: TortureRunState) => void = () => {};
     const torture: ConsoleOptions['torture'] = (tell) => {
       show = tell;

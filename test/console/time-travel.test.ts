@@ -10,7 +10,7 @@ import { NO_METRICS } from '../../src/console/state/metrics.ts';
 import { NO_PREDICTIONS } from '../../src/console/state/predictions.ts';
 import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { RecordedClusterDriver } from '../../src/ops/cluster/recording/past-driver.ts';
+import { recordedDriver } from '../../src/ops/cluster/recording/past-driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { loadClusterRecording } from '../../src/ops/cluster/recording/recording-file.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
@@ -245,7 +245,7 @@ describe('the past on the screen', () => {
       await bench.ended;
       const replay = await loadClusterRecording(file);
       const end = replay.span?.to ?? 0;
-      const past = new RecordedClusterDriver(replay.statusAt(replay.frameAt(end)), []);
+      const past = recordedDriver(replay.statusAt(replay.frameAt(end)), []);
       const again = new ConsoleBench(past, 120, 40, {
         replay: { recording: replay, metrics: NO_METRICS, predictions: NO_PREDICTIONS },
       });

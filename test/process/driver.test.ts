@@ -13,6 +13,7 @@ describe('the driver of local processes', () => {
       'transfer-leadership',
       'elections',
       'member-changes',
+      'refill',
       'stop-cluster',
       'detach',
     ],

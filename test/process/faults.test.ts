@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterEvent } from '../../src/ops/cluster/driver.ts';
+import { capabilitiesOf } from '../../src/ops/cluster/driver.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
@@ -152,7 +153,7 @@ describe('faults that end by themselves', () => {
     await line.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null });
     const console = await openLocalCluster('default', { home: cluster.home, watch: true });
     await console.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: null });
-    expect(console.ownsNodes).toBe(false);
+    expect(console.ownsNodes()).toBe(false);
     await console.close();
     await line.refresh(500);
     expect(line.status().faults.map(({ command }) => command)).toEqual(['kill n1']);
@@ -207,7 +208,7 @@ describe('a cluster known by its urls', () => {
     const driver = await connectByUrls([...urls, 'ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'));
     onTestFinished(() => driver.close());
     expect(driver.status()).toMatchObject({ name: 'default', dir: null });
-    expect([...driver.capabilities].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership']);
+    expect([...capabilitiesOf(driver)].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership']);
     const leader = await until(() => driver.status().leader);
     await driver.kv.put('a', '1');
     await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(/need the cluster's folder/);

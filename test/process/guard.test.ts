@@ -88,7 +88,7 @@ describe('the guard', () => {
     const { hold } = await startCluster({ home: home.path, count: 1, detach: false });
     if (hold === null) expect.fail('a start for a console has a guard');
     const driver = await openLocalCluster('default', { home: home.path, ...hold });
-    expect(driver.ownsNodes).toBe(true);
+    expect(driver.ownsNodes()).toBe(true);
     await driver.close();
     expect(await states()).toEqual(['down']);
     expect((await startCluster({ home: home.path, count: 1 })).launched).toEqual(['n1']);

@@ -142,7 +142,7 @@ describe('a power loss', () => {
     const cluster = await testCluster({ nodes: 1 });
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => driver.close());
-    expect(driver.capabilities.has('power-loss')).toBe(false);
+    expect(driver.actionGroups.includes('power-loss')).toBe(false);
     await expect(driver.act({ type: 'power-loss', nodes: ids(1), seed: null, forMs: null })).rejects.toThrow(/--operation-log/);
     expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up']);
   });

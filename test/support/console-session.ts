@@ -7,7 +7,6 @@ import type { EditorOutcome, Message } from '../../src/console/state/messages.ts
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
-import { driverWith } from '../../src/ops/cluster/driver-with.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
 import { ShellHistory } from '../../src/ops/shell/line-history.ts';
@@ -28,8 +27,8 @@ export class ConsoleSession {
   constructor(changes: Partial<State> = {}, driver?: ClusterDriver) {
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
     const gate = createWriteProtection({ isOpen: changes.writable !== false, pinned: null });
-    this.driver = withWriteGate(driver ?? driverWith(this.cluster, { kv }), gate);
-    this.cluster.capabilities = changes.capabilities ?? this.cluster.capabilities;
+    if (changes.capabilities !== undefined) this.cluster.setCapabilities(changes.capabilities);
+    this.driver = withWriteGate(driver ?? { ...this.cluster, kv }, gate);
     const nothing = (): void => {};
     const effects = new EffectRunner({
       driver: this.driver,

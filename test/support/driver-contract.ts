@@ -1,7 +1,9 @@
 /** What every ClusterDriver keeps, whatever stands behind it. The suite asks for capabilities, as the console and the commands do. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { ClusterAction, ClusterDriver, ClusterEvent, DriverCapability } from '../../src/ops/cluster/driver.ts';
+import { capabilitiesOf } from '../../src/ops/cluster/driver.ts';
 import { withNodeFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
 
 /** An open cluster of three nodes, and how its time passes. */
@@ -52,43 +54,46 @@ export function describeDriverContract(
   { capabilities, isWritable, showsLog = isWritable, ids = ['n1', 'n2', 'n3'], unknown = [] }: DriverContractOptions,
 ): void {
   let subject: DriverUnderTest;
+  let driver: ClusterDriver;
   beforeAll(async () => {
     subject = await open();
+    // Wrappers copy a driver, so the copy must keep the contract.
+    driver = { ...subject.driver };
   });
   afterAll(() => subject.close());
 
   const has = (capability: DriverCapability): boolean => capabilities.includes(capability);
-  const act = (action: ClusterAction) => subject.run(subject.driver.act(action));
+  const act = (action: ClusterAction) => subject.run(driver.act(action));
   const eventually = async (isSo: () => boolean): Promise<void> => {
     const isTold = async (): Promise<boolean> => {
-      await subject.driver.refresh(500);
+      await driver.refresh(500);
       return isSo();
     };
     expect(await subject.until(isTold, PATIENCE_MS)).toBe(true);
   };
-  const stateOf = (id: NodeId) => subject.driver.status().nodes.find((node) => node.id === id)?.state;
+  const stateOf = (id: NodeId) => driver.status().nodes.find((node) => node.id === id)?.state;
   const isWhole = (): boolean => {
-    const { faults, leader, nodes } = subject.driver.status();
+    const { faults, leader, nodes } = driver.status();
     const follows = nodes.every((node) =>
       unknown.includes(node.id) ? node.unknown !== undefined : node.state === 'up' && node.status?.leader === leader,
     );
     return faults.length === 0 && leader !== null && follows;
   };
   const follower = (): NodeId => {
-    const { leader, nodes } = subject.driver.status();
+    const { leader, nodes } = driver.status();
     return nodes.find(({ id }) => id !== leader)?.id ?? asNodeId('n1');
   };
 
   it('has the capabilities that it names, and a leader among its nodes', async () => {
-    expect([...subject.driver.capabilities].sort()).toEqual([...capabilities].sort());
+    expect([...capabilitiesOf(driver)].sort()).toEqual([...capabilities].sort());
     await eventually(isWhole);
-    const { leader, nodes, term } = subject.driver.status();
+    const { leader, nodes, term } = driver.status();
     expect(nodes.map(({ id }) => id)).toEqual(ids);
     expect(nodes.find(({ id }) => id === leader)?.status).toMatchObject({ role: 'leader', term });
   });
 
   it('writes and reads keys, or says why not', async () => {
-    const { kv } = subject.driver;
+    const { kv } = driver;
     if (!isWritable) {
       const writes: readonly Promise<unknown>[] = [kv.put('k', 'v'), kv.delete('k'), kv.cas('k', null, 'v')];
       for (const refused of writes) await expect(subject.run(refused)).rejects.toThrow(/past/);
@@ -102,7 +107,7 @@ export function describeDriverContract(
   });
 
   it.runIf(isWritable)('runs transactions, and deletes the keys of a lease with it', async () => {
-    const { kv } = subject.driver;
+    const { kv } = driver;
     const lease = await subject.run(kv.grantLease(60_000));
     const puts = [
       { put: 't/a', value: '1', lease },
@@ -133,19 +138,19 @@ export function describeDriverContract(
   });
 
   it('gives the rows of a log in order, no more than it is asked for', async () => {
-    const rows = await subject.run(subject.driver.logRows(asNodeId('n1'), asLogIndex(1), 2));
-    expect(rows.map(({ index }) => index)).toEqual(showsLog ? [1, 2] : []);
+    const rows = await subject.run(driver.logRows?.(asNodeId('n1'), asLogIndex(1), 2) ?? Promise.resolve(null));
+    expect(rows?.map(({ index }) => index)).toEqual(showsLog ? [1, 2] : undefined);
   });
 
   it('tells the past in the order in which it happened, and then each event once', async () => {
     const heard: ClusterEvent[] = [];
-    const stop = subject.driver.onEvent((event) => heard.push(event));
+    const stop = driver.onEvent((event) => heard.push(event));
     const past = heard.map(({ time }) => time);
     expect(past).toEqual(past.toSorted((a, b) => a - b));
     if (has('transfer-leadership')) {
       const to = follower();
       await act({ type: 'transfer', to });
-      await eventually(() => subject.driver.status().leader === to && isWhole());
+      await eventually(() => driver.status().leader === to && isWhole());
       expect(await subject.until(async () => heard.some(({ kind, node }) => kind === 'role' && node === to), PATIENCE_MS)).toBe(
         true,
       );
@@ -162,8 +167,8 @@ export function describeDriverContract(
       const action = actionOn(node);
       const { fault, text } = await act(action);
       expect(text).toContain(node);
-      await eventually(() => subject.driver.status().faults.length === 1);
-      const [active] = subject.driver.status().faults;
+      await eventually(() => driver.status().faults.length === 1);
+      const [active] = driver.status().faults;
       expect(active).toMatchObject({ id: fault, kind: action.type, nodes: [node], until: null });
       expect(active?.command).toMatch(new RegExp(`^${action.type} ${node}`));
       if (action.type === 'kill' || action.type === 'power-loss') await eventually(() => stateOf(node) === 'down');
@@ -174,14 +179,14 @@ export function describeDriverContract(
 
   it.runIf(has('defragmentation'))('compacts, defragments one node after the other, and keeps the keys', async () => {
     await eventually(isWhole);
-    const { kv } = subject.driver;
+    const { kv } = driver;
     for (let version = 1; version <= 20; version += 1) await subject.run(kv.put('grown', 'x'.repeat(10_000)));
     const { revision } = await subject.run(kv.put('grown', 'last'));
     await act({ type: 'compact', revision: null });
     await expect(subject.run(kv.get('grown', { revision: revision - 5 }))).rejects.toMatchObject({ kind: 'COMPACTED' });
     const nodes = ids.filter((id) => !unknown.includes(id)).map(asNodeId);
     const { text } = await act({ type: 'defragment', nodes });
-    const { leader } = subject.driver.status();
+    const { leader } = driver.status();
     // The leader comes last.
     const last = nodes.find((id) => id === leader) ?? nodes.at(-1);
     expect(text.indexOf(`${last} `)).toBe(Math.max(...nodes.map((id) => text.indexOf(`${id} `))));
@@ -191,7 +196,7 @@ export function describeDriverContract(
 
   it.runIf(has('link-faults'))('undo heals the newest fault alone', async () => {
     const node = follower();
-    const [first, second] = subject.driver
+    const [first, second] = driver
       .status()
       .nodes.map(({ id }) => id)
       .filter((id) => id !== node);
@@ -200,8 +205,8 @@ export function describeDriverContract(
     const { fault } = await act({ ...delay, from: first, to: second });
     await act({ ...delay, from: second, to: first });
     await act({ type: 'undo' });
-    await eventually(() => subject.driver.status().faults.length === 1);
-    expect(subject.driver.status().faults[0]?.id).toBe(fault);
+    await eventually(() => driver.status().faults.length === 1);
+    expect(driver.status().faults[0]?.id).toBe(fault);
     await act({ type: 'heal', fault: null });
     await eventually(isWhole);
     await expect(act({ type: 'undo' })).rejects.toThrow(/./);
@@ -210,9 +215,9 @@ export function describeDriverContract(
   it.each(ACTIONS.filter(([capability]) => !has(capability)))(
     'refuses what needs %s, says why, and changes nothing',
     async (_, actionOn) => {
-      const before = subject.driver.status();
+      const before = driver.status();
       await expect(act(actionOn(follower()))).rejects.toThrow(/\w+ \w+/);
-      const { faults, nodes } = subject.driver.status();
+      const { faults, nodes } = driver.status();
       expect(faults).toEqual(before.faults);
       expect(nodes.map(({ state }) => state)).toEqual(before.nodes.map(({ state }) => state));
     },

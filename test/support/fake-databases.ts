@@ -1,12 +1,12 @@
 /** A cluster whose nodes keep their data in files with a quota, and show no entries of their logs: as an attached console sees etcd. */
 import { asLogIndex, asNodeId, asRevision, asTerm } from '../../src/base/brand.ts';
-import type { ClusterStatus, EtcdDatabaseSize, ObservedNode } from '../../src/ops/cluster/driver.ts';
+import type { ClusterStatus, DatabaseSize, ObservedNode } from '../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../src/store/replica/status.ts';
 import { fakeClusterStatus, fakeIds, fakePeer, withNode } from './fake-picture.ts';
 
 const MIB = 1_024 * 1_024;
 
-export const databaseOfMiB = (used: number, allocated: number, quota: number | null): EtcdDatabaseSize => ({
+export const databaseOfMiB = (used: number, allocated: number, quota: number | null): DatabaseSize => ({
   usedBytes: used * MIB,
   allocatedBytes: allocated * MIB,
   quotaBytes: quota === null ? null : quota * MIB,

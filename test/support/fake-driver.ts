@@ -1,14 +1,19 @@
 /** A cluster without a cluster: a picture that a test sets, events it emits, a store in memory, and a list of what was asked. */
+
 import type { NodeId } from '../../src/base/brand.ts';
 import type {
+  ActionGroup,
   ClusterAction,
   ClusterActionResult,
   ClusterDriver,
   ClusterEvent,
   ClusterStatus,
+  Dialect,
   DriverCapability,
+  DriverChecks,
   SafetyChecks,
 } from '../../src/ops/cluster/driver.ts';
+import { ETCD_FAULT_LIMITS } from '../../src/ops/etcd/unsupported-faults.ts';
 import type { LogRow } from '../../src/store/replica/status.ts';
 import { FakeKv } from './fake-kv.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault } from './fake-picture.ts';
@@ -30,9 +35,33 @@ export const EVERY_CAPABILITY: ReadonlySet<DriverCapability> = new Set([
   'member-changes',
 ]);
 
+const isActionGroup = (name: DriverCapability): name is ActionGroup =>
+  !['stream-links', 'confirmed-changes', 'virtual-time', 'detach'].includes(name);
+
+/** The parts of a driver that give it these capabilities, except for a debugger. */
+export function partsFor(
+  capabilities: Iterable<DriverCapability>,
+  detach: () => void = () => {},
+): Required<Pick<ClusterDriver, 'actionGroups' | 'faultLimits' | 'confirmsChanges' | 'detach'>> {
+  const names = [...capabilities];
+  return {
+    actionGroups: names.filter(isActionGroup),
+    faultLimits: names.includes('stream-links') ? ETCD_FAULT_LIMITS : undefined,
+    confirmsChanges: names.includes('confirmed-changes'),
+    detach: names.includes('detach') ? detach : undefined,
+  };
+}
+
 export class FakeDriver implements ClusterDriver {
-  capabilities: ReadonlySet<DriverCapability> = ALL_CAPABILITIES;
-  ownsNodes = true;
+  dialect: Dialect = {};
+  readonly checks: DriverChecks = {
+    status: () => this.#checks,
+    onChange: (listener) => {
+      this.#checksListeners.add(listener);
+      return () => this.#checksListeners.delete(listener);
+    },
+  };
+  isOwner = true;
   readonly kv: FakeKv = new FakeKv();
   /** Every action asked for, in order. */
   readonly acted: ClusterAction[] = [];
@@ -43,6 +72,7 @@ export class FakeDriver implements ClusterDriver {
   onAct: ((action: ClusterAction) => Promise<ClusterActionResult>) | null = null;
   /** What `logRows` answers. */
   rows: readonly LogRow[] = [];
+  rowsOf: (node: NodeId) => readonly LogRow[] = () => this.rows;
   #status: ClusterStatus;
   #listeners = new Set<() => void>();
   #eventListeners = new Set<(event: ClusterEvent) => void>();
@@ -53,11 +83,21 @@ export class FakeDriver implements ClusterDriver {
 
   constructor(status: ClusterStatus = fakeClusterStatus()) {
     this.#status = status;
+    this.setCapabilities(ALL_CAPABILITIES);
   }
 
-  status(): ClusterStatus {
-    return this.#status;
+  /** Call it before the driver is copied or shown. */
+  setCapabilities(capabilities: Iterable<DriverCapability>): void {
+    const detach = (): void => {
+      this.calls.push('detach');
+      this.isOwner = false;
+    };
+    Object.assign(this, partsFor(capabilities, detach));
   }
+
+  readonly ownsNodes = (): boolean => this.isOwner;
+
+  status = (): ClusterStatus => this.#status;
 
   /** Replaces the picture and tells everyone at once. */
   setClusterStatus(status: ClusterStatus): void {
@@ -79,60 +119,45 @@ export class FakeDriver implements ClusterDriver {
     for (const listener of [...this.#eventListeners]) listener(whole);
   }
 
-  async refresh(): Promise<void> {
+  refresh = async (): Promise<void> => {
     this.calls.push('refresh');
-  }
+  };
 
-  onStatus(listener: () => void): () => void {
+  onStatus = (listener: () => void): (() => void) => {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
-  }
+  };
 
-  onEvent(listener: (event: ClusterEvent) => void): () => void {
+  onEvent = (listener: (event: ClusterEvent) => void): (() => void) => {
     this.#eventListeners.add(listener);
     return () => this.#eventListeners.delete(listener);
-  }
+  };
 
   /** How many still listen: zero after a console has gone. */
   get listeners(): number {
     return this.#listeners.size + this.#eventListeners.size + this.#checksListeners.size;
   }
 
-  checks(): SafetyChecks | null {
-    return this.#checks;
-  }
-
-  noteAcknowledged(): void {}
-
-  onChecks(listener: () => void): () => void {
-    this.#checksListeners.add(listener);
-    return () => this.#checksListeners.delete(listener);
-  }
-
-  /** Replaces the verdicts and tells everyone at once. */
+  /** Replaces the verdicts and notifies the listeners. */
   setChecks(checks: SafetyChecks): void {
     this.#checks = checks;
     for (const listener of [...this.#checksListeners]) listener();
   }
 
-  async logRows(_node: NodeId, from: number, limit: number): Promise<readonly LogRow[]> {
-    return this.rows.filter((row) => row.index >= from).slice(0, Math.min(limit, 256));
-  }
+  logRows = async (node: NodeId, from: number, limit: number): Promise<readonly LogRow[]> =>
+    this.rowsOf(node)
+      .filter((row) => row.index >= from)
+      .slice(0, Math.min(limit, 256));
 
-  async act(action: ClusterAction): Promise<ClusterActionResult> {
+  act = async (action: ClusterAction): Promise<ClusterActionResult> => {
     this.acted.push(action);
     if (this.onAct !== null) return this.onAct(action);
     return this.#imitate(action);
-  }
+  };
 
-  detach(): void {
-    this.calls.push('detach');
-    this.ownsNodes = false;
-  }
-
-  async close(): Promise<void> {
+  close = async (): Promise<void> => {
     this.calls.push('close');
-  }
+  };
 
   #imitate(action: ClusterAction): ClusterActionResult {
     switch (action.type) {

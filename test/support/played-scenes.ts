@@ -71,7 +71,7 @@ export async function playScene(name: keyof typeof SCENES, size: Size): Promise<
   const logs = [MAJORITY_TERMS, MINORITY_TERMS].map((terms) =>
     fakeRows(terms).map((row) => ({ ...row, text: `put k${(row.index % 6) + 1} "${row.index}"` })),
   );
-  cluster.logRows = async (node, from, limit) => logs[Number(node >= 'n4')]?.slice(from - 1, from - 1 + limit) ?? [];
+  cluster.rowsOf = (node) => logs[Number(node >= 'n4')] ?? [];
   if (name !== 'idle') store.put({ key: 'user:42', value: '{"name":"Ann"}' });
   let seq = 0;
   for (const [second, frame, ...told] of SCENES[name] as readonly Frame[]) {

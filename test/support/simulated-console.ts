@@ -4,7 +4,6 @@ import type { Size } from '../../src/console/drawing/layout.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import { MEAN_ROUND_TRIP_MS, VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { driverWith } from '../../src/ops/cluster/driver-with.ts';
 import { RaftEventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import { ConsoleSession } from './console-session.ts';
 import { fakeChecks } from './fake-checks.ts';
@@ -31,14 +30,15 @@ export class SimulatedConsole {
       if (text) for (const listener of this.#listeners) listener({ ...event, ...text });
     });
     this.env = env;
-    this.driver = driverWith(env.driver, {
+    this.driver = {
+      ...env.driver,
       status: () => asRealNodesReport(env),
       onEvent: (listener) => {
         for (const event of this.#events) listener(event);
         this.#listeners.add(listener);
         return () => this.#listeners.delete(listener);
       },
-    });
+    };
     this.driver.onEvent((event) => this.#events.push(event));
     this.session = new ConsoleSession({ size, wall: 0 }, this.driver);
   }

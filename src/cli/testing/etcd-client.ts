@@ -60,7 +60,6 @@ class EtcdTestClient extends KvClient {
       watch: (query, options) => kv.watch(query, { ...options, signal: untilClosed(options.signal) }),
       retryUnknown: () => refuse('retryUnknown', 'etcd has no sessions. Repeat the write in a way that is safe to run twice'),
       hasTransactions: true,
-      isEtcd: true,
     });
     this.#transport = transport;
     this.#closed = closed;

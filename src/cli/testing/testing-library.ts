@@ -135,7 +135,7 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
     });
     const driver = await openAnyLocalCluster(NAME, { home, watch: false });
     closers.push(() => driver.close());
-    await untilCaughtUp(driver);
+    await untilCaughtUp(driver, engine);
     return new RunningCluster(driver, closers, { home, dir, file, engine, token: await readAccessToken(dir, 'client') });
   } catch (error) {
     await closeAll(closers);
@@ -228,7 +228,7 @@ class RunningCluster implements TestCluster {
     await this.#driver.refresh(REFRESH_MS);
     // A node whose disk failed has exited by itself.
     for (const { id, state } of this.#driver.status().nodes) if (state === 'down') await this.fault(`restart ${id}`);
-    await untilCaughtUp(this.#driver);
+    await untilCaughtUp(this.#driver, this.#engine);
   }
 
   async leader(): Promise<string> {
@@ -251,7 +251,7 @@ class RunningCluster implements TestCluster {
     this.#closed.signal.throwIfAborted();
     const { problems } = await launch({ home: this.home, name: NAME, ...(this.#engine && { engine: this.#engine }) });
     if (problems.length > 0) throw new ClusterError(problems.map(({ node, reason }) => `${node}: ${reason}`).join('\n'));
-    await untilCaughtUp(this.#driver);
+    await untilCaughtUp(this.#driver, this.#engine);
   }
 
   close(): Promise<void> {
@@ -280,13 +280,13 @@ checkCalls(RunningCluster.prototype, {
   close: withoutArguments('await close()'),
 });
 
-function untilCaughtUp(driver: ClusterDriver): Promise<void> {
+function untilCaughtUp(driver: ClusterDriver, engine: LocalClusterEngine | null): Promise<void> {
   let index = 0;
   return until(driver, async () => {
     index ||= highestNodeCommitIndex(driver.status());
     const obstacle = findNodeBehind(driver.status(), Math.max(1, index));
     // A member of etcd that has installed a snapshot reports its old applied index until it applies another entry.
-    if (driver.kv.isEtcd && obstacle !== null && findNodeBehind(driver.status(), 0) === null)
+    if (engine !== null && obstacle !== null && findNodeBehind(driver.status(), 0) === null)
       await driver.kv.transaction(EMPTY_WRITE, { deadlineMs: READ_MS }).catch(() => null);
     return obstacle;
   });

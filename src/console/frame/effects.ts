@@ -6,7 +6,7 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterAction, ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
+import { recordedDriver } from '../../ops/cluster/recording/past-driver.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
 import type { CommandContext, CommandResult, ConsoleControls } from '../../ops/commands/command.ts';
 import { runTypedLine } from '../../ops/commands/debug-commands.ts';
@@ -199,8 +199,7 @@ export class EffectRunner {
   #context(marked: readonly NodeId[], cursor: NodeId | null): CommandContext {
     const { moment, status, events, lastFailure, ...state } = this.#deps.state();
     const { driver: present } = this.#deps;
-    const driver =
-      moment === null ? present : new RecordedClusterDriver(status, events.items, clientAt(state, moment, present.kv));
+    const driver = moment === null ? present : recordedDriver(status, events.items, clientAt(state, moment, present.kv));
     const reason = readOnlyReason({ ...state, moment });
     return {
       driver,
@@ -235,7 +234,12 @@ export class EffectRunner {
     batcher.flush();
     finish(
       markAsPast(result, spec, moment),
-      changes ? redactCommand(nameChange(line, action), this.#deps.driver.kv.isEtcd && spec?.group === 'keys and values') : null,
+      changes
+        ? redactCommand(
+            nameChange(line, action),
+            this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values',
+          )
+        : null,
     );
   }
 
@@ -283,7 +287,7 @@ function defer(run: () => void): void {
   queueMicrotask(run);
 }
 
-/** The event list is recorded, so it omits the value of a command that is secret, and all values on etcd. */
+/** The event list is recorded, so it omits the value of a command that is secret, and all values if the driver asks for that. */
 function redactCommand(line: string, hidesValues: boolean): string {
   const words = line.trim().split(/\s+/);
   const isSecret =

@@ -101,15 +101,15 @@ export function startFeed(
     return isActive() || !isUnderSteadyLoad(store.state) || ageMs >= 1.5 * STEADY_MS;
   };
   const flush = (): void => {
-    const now = timers.now();
+    const [now, ownsNodes] = [timers.now(), driver.ownsNodes?.() === true];
     const { events, dropped } = waiting.take();
-    const [status, checks, wall] = [driver.status(), driver.checks(), timers.wall()];
+    const [status, checks, wall] = [driver.status(), driver.checks?.status() ?? null, timers.wall()];
     const isDrawn = isWorthDrawing(status, now - drawnAt);
     flushedAt = now;
     flushed = status;
     hasChanged = false;
     record(status, events, now, wall, checks);
-    const message = { type: 'data', status, ownsNodes: driver.ownsNodes, checks, events, dropped, now, wall } as const;
+    const message = { type: 'data', status, ownsNodes, checks, events, dropped, now, wall } as const;
     if (isDrawn) {
       drawnAt = now;
       store.dispatch(message);
@@ -140,10 +140,10 @@ export function startFeed(
     activeUntil = Math.max(activeUntil, timers.now() - ageMs + ACTIVE_MS);
     soon();
   };
-  const stops = [driver.onStatus(observe), driver.onChecks(soon), driver.onEvent(take), clock.stop];
+  const stops = [driver.onStatus?.(observe), driver.checks?.onChange?.(soon), driver.onEvent(take), clock.stop];
   flush();
   return () => {
-    for (const stop of stops) stop();
+    for (const stop of stops) stop?.();
     next.cancel();
   };
 }

@@ -2,7 +2,6 @@
 
 import { z } from 'zod';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { driverWith } from '../../ops/cluster/driver-with.ts';
 import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -47,11 +46,11 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
   await new Promise<void>((resolve) => {
     const settle = (): void => {
       clearTimeout(timer);
-      stop();
+      stop?.();
       resolve();
     };
     const timer = setTimeout(settle, FIRST_STATUS_MS);
-    const stop = driver.onStatus(() => {
+    const stop = driver.onStatus?.(() => {
       if (hasStatus(driver)) settle();
     });
     if (hasStatus(driver)) settle();
@@ -98,7 +97,7 @@ async function showWithLessons(invocation: CliCommandInvocation, driver: Cluster
   const scenarios = new ConsoleScenarioPlayer(driver);
   const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
   // Adds the scenario's texts to the cluster's events, so that the console lists both.
-  const shown = driverWith(driver, { onEvent: scenarios.narrator.eventsOf(driver) });
+  const shown = { ...driver, onEvent: scenarios.narrator.eventsOf(driver) };
   try {
     return await runFullScreenConsole(invocation, shown, { lessons, narration: scenarios.narrator.narration, ...more });
   } finally {

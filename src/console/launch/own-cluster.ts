@@ -3,7 +3,6 @@
 import { UsageError } from '../../base/usage-error.ts';
 import type { ScenarioEnvironment } from '../../lab/scenario/environment.ts';
 import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { driverWith } from '../../ops/cluster/driver-with.ts';
 
 /** Throws a UsageError unless the cluster is on this machine and healthy. `next` says how to get a cluster that is. */
 export function assertPlayable({ dir, nodes, faults }: ClusterStatus, what: 'lesson' | 'scenario', next: string): void {
@@ -20,7 +19,4 @@ export async function environmentOf(driver: ClusterDriver, signal: AbortSignal):
 }
 
 /** The nodes cannot outlive the console, because their folder is deleted when it closes. */
-export function withoutDetach(driver: ClusterDriver, replaced: Partial<ClusterDriver> = {}): ClusterDriver {
-  const capabilities = new Set([...driver.capabilities].filter((each) => each !== 'detach'));
-  return driverWith(driver, { ...replaced, capabilities });
-}
+export const withoutDetach = (driver: ClusterDriver): ClusterDriver => ({ ...driver, detach: undefined });

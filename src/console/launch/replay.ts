@@ -2,7 +2,7 @@
 
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
-import { RecordedClusterDriver } from '../../ops/cluster/recording/past-driver.ts';
+import { recordedDriver } from '../../ops/cluster/recording/past-driver.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
@@ -26,7 +26,7 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
     return 0;
   }
   const end = recording.span?.to ?? 0;
-  const driver = new RecordedClusterDriver(recording.statusAt(recording.frameAt(end)), events);
+  const driver = recordedDriver(recording.statusAt(recording.frameAt(end)), events);
   return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, predictions } });
 }
 

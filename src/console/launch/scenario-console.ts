@@ -28,7 +28,7 @@ export async function runScenarioInConsole(
   io.err.write(`starting ${formatCountWithNoun(script.shape.nodes, 'node')}\n`);
   const env = await open(script.shape);
   const narrator = new ScenarioNarrator(speed, leaving.signal);
-  const driver = withoutDetach(env.driver, { onEvent: narrator.eventsOf(env.driver) });
+  const driver = { ...withoutDetach(env.driver), onEvent: narrator.eventsOf(env.driver) };
   try {
     const playing = runScenarioScript(script, () => Promise.resolve(env), { audience: narrator.audience, keepsEnv: true });
     playing.then(

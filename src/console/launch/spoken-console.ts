@@ -36,7 +36,7 @@ export async function runScreenReaderConsole(
 export class ScreenReaderAnnouncer {
   readonly #driver: ClusterDriver;
   readonly #say: (text: string) => void;
-  readonly #stops: (() => void)[] = [];
+  readonly #stops: ((() => void) | undefined)[] = [];
   readonly #predictions: PredictionAnnouncer;
   #pending: ClusterEvent[] = [];
   #lastSpoken = '';
@@ -58,7 +58,7 @@ export class ScreenReaderAnnouncer {
         if (!past && isAnnounced(event)) this.#pending.push(event);
         this.#settle();
       }),
-      this.#driver.onStatus(() => this.#poll()),
+      this.#driver.onStatus?.(() => this.#poll()),
       () => this.#predictions.stop(),
     );
     past = false;
@@ -72,7 +72,7 @@ export class ScreenReaderAnnouncer {
 
   stop(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
-    for (const stop of this.#stops) stop();
+    for (const stop of this.#stops) stop?.();
   }
 
   #settle(): void {

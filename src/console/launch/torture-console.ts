@@ -4,7 +4,6 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../lab/torture/progress.ts';
 import { TORTURE_VERDICT_TEXTS, type TortureReport } from '../../lab/torture/report.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { driverWith } from '../../ops/cluster/driver-with.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { runFullScreenConsole } from './open-console.ts';
 
@@ -43,9 +42,8 @@ export async function runTortureInConsole(
   let left = 0;
   try {
     // The console's commands are disabled: only the torture run may change the cluster.
-    left = await runFullScreenConsole(invocation, driverWith(driver, { capabilities: new Set() }), {
-      torture: reporter.show,
-    });
+    const shown = { ...driver, actionGroups: [], faultLimits: undefined, confirmsChanges: false, detach: undefined };
+    left = await runFullScreenConsole(invocation, shown, { torture: reporter.show });
   } finally {
     if (!isOver) invocation.io.err.write('ending the run: healing all faults and checking the results\n');
     leaving.abort();

@@ -17,7 +17,7 @@ export interface Loading {
 export const NOT_LOADED: Loading = { loading: null, loadedAt: null };
 export const READ_DEADLINE_MS = 1_500;
 
-/** How often shown data are read again. A cluster that is polled, such as etcd, is asked less often. */
+/** How often shown data are read again. A cluster that is polled is asked less often. */
 export const reloadMs = ({ status }: State): number => (status.polling === undefined ? 1_000 : 5_000);
 
 export const isStoreNewer = ({ status }: State, revision: number): boolean =>
@@ -34,7 +34,7 @@ export function load<T>(state: State, into: Slot<Loading>, task: Task<T>): State
 
 export interface ReadFailure {
   readonly problem: string;
-  /** The user's roles in etcd do not cover the keys. */
+  /** The user's roles do not cover the keys. */
   readonly isDenied: boolean;
 }
 

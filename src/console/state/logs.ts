@@ -1,6 +1,6 @@
 /** Log entries that the statuses do not contain. */
 
-import { asLogIndex, type NodeId } from '../../base/brand.ts';
+import { asLogIndex, type LogIndex, type NodeId } from '../../base/brand.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
@@ -102,7 +102,7 @@ function loadHistory(state: State): State {
     name: 'terms',
     run: ({ driver }) => {
       const read = async (index: number): Promise<EntryId | null> =>
-        (await driver.logRows(leader.id, asLogIndex(index), 1).catch(() => []))[0] ?? null;
+        (await readRows(driver, leader.id, asLogIndex(index), 1))[0] ?? null;
       return findTermStarts(read, [led.compactedIndex + 1, led.commitIndex], entries);
     },
     done: (later, found) => history.set(later, { entries: found, term: newest }),
@@ -128,14 +128,17 @@ function conflictRanges(cluster: ClusterStatus): readonly LogRange[] {
   });
 }
 
+async function readRows(driver: ClusterDriver, node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
+  return driver.logRows?.(node, from, limit).catch(() => []) ?? [];
+}
+
 async function readRanges(driver: ClusterDriver, ranges: readonly LogRange[]): Promise<LogEntries['loaded']> {
   const pages = await Promise.all(
     ranges.map(async ({ node, first, count }) => {
       const compacted = driver.status().nodes.find(({ id }) => id === node)?.status?.compactedIndex ?? 0;
       const from = asLogIndex(Math.max(first, compacted + 1));
       // If a node does not answer, its entries stay unknown.
-      const rows =
-        from >= first + count ? [] : await driver.logRows(node, from, Math.min(first + count - from, MAX_ROWS)).catch(() => []);
+      const rows = from >= first + count ? [] : await readRows(driver, node, from, Math.min(first + count - from, MAX_ROWS));
       return { node, rows };
     }),
   );

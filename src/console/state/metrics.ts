@@ -23,7 +23,7 @@ export interface MetricsSample {
   /** 99th percentile of recent fsync times in milliseconds, on the running node where it is highest. */
   readonly fsyncMs: number;
   /** 99th percentile of the event loop delay in milliseconds, on the running node where it is highest. */
-  /** Null for etcd, which has no event loop. */
+  /** Null if the nodes have no event loop. */
   readonly loopMs: number | null;
   readonly memoryBytes: number;
   /** Calls of etcd's API at all nodes; absent if none serves it. */

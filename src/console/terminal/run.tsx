@@ -4,6 +4,7 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { capabilitiesOf } from '../../ops/cluster/driver.ts';
 import { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { saveClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/job-control.ts';
@@ -104,8 +105,8 @@ class Session {
     const start = createState(PANES, {
       size: { columns: stdout.columns, rows: stdout.rows },
       status: driver.status(),
-      capabilities: driver.capabilities,
-      ownsNodes: driver.ownsNodes,
+      capabilities: capabilitiesOf(driver),
+      ownsNodes: driver.ownsNodes?.() === true,
       pinned: driver.gate?.pinned ?? null,
       replay: this.#replay,
       writable: options.writable !== false && options.torture === undefined,
@@ -300,7 +301,7 @@ class Session {
   #quit(detach: boolean): void {
     const { state } = this.#store;
     const { status, events } = state.live ?? { status: state.status, events: state.events.items };
-    const owned = this.#driver.ownsNodes;
+    const owned = this.#driver.ownsNodes?.() === true;
     const flag = status.name === 'default' ? '' : ` --cluster ${status.name}`;
     const own = status.faults.filter(({ id }) =>
       events.some(({ seq, kind, fault }) => seq < 0 && kind === 'command' && fault === id),
@@ -312,7 +313,7 @@ class Session {
     ];
     const ends = own.length > 0 && (detach || !owned) && !state.replay && state.debug === null;
     const ended = `The faults of this console end with it: ${own.map(({ label }) => escapeForTerminal(label)).join('; ')}.`;
-    if (detach) this.#driver.detach();
+    if (detach) this.#driver.detach?.();
     this.#end({ exitCode: 0, reason: [...(ends ? [ended] : []), ...(detach && owned ? running : [])].join('\n') });
   }
 

@@ -3,12 +3,12 @@ import { asWallClockTime, type LogIndex, type NodeId } from '../../base/brand.ts
 import { ClusterError } from '../../base/cluster-error.ts';
 import { KvClient } from '../../client/kv-client.ts';
 import {
+  type ActionGroup,
   type ClusterAction,
   type ClusterActionResult,
   type ClusterDriver,
   type ClusterEvent,
   type ClusterStatus,
-  type DriverCapability,
   isMembershipChangeAction,
   type KeyStorageUsageByPrefix,
   type MessageFeed,
@@ -24,8 +24,8 @@ const NO_TRAFFIC = { checked: 0, waiting: 0, leftOut: 0, unknown: 0, lastAt: nul
 
 export class DebugDriver implements ClusterDriver {
   readonly debugger: DebugSession;
-  readonly capabilities: ReadonlySet<DriverCapability>;
-  readonly ownsNodes = false;
+  readonly actionGroups: readonly ActionGroup[];
+  readonly checks = { status: (): SafetyChecks => this.#checkResults() };
   readonly kv = new KvClient({
     call: (method, params, options) => this.#env.peek(options.node ?? null)(method, params, options),
     watch: () => {
@@ -36,14 +36,14 @@ export class DebugDriver implements ClusterDriver {
 
   constructor(session: DebugSession) {
     this.debugger = session;
-    this.capabilities = new Set([...this.#env.driver.capabilities, 'virtual-time']);
+    this.actionGroups = this.#env.driver.actionGroups;
   }
 
   get #env(): VirtualEnvironment {
     return this.debugger.timeline.run.env;
   }
 
-  status(): ClusterStatus {
+  readonly status = (): ClusterStatus => {
     const status = this.#env.driver.status();
     const linksOf = (id: NodeId): MemberStatus['links'] =>
       status.nodes
@@ -55,28 +55,22 @@ export class DebugDriver implements ClusterDriver {
       return { ...node, status: known && { ...known, links: linksOf(node.id) } };
     });
     return { ...status, nodes };
-  }
+  };
 
-  followMessages(onChange: () => void): MessageFeed {
-    return { read: () => this.debugger.timeline.run.log.trace, setDetailed: () => {}, stop: this.debugger.onChange(onChange) };
-  }
+  readonly followMessages = (onChange: () => void): MessageFeed => ({
+    read: () => this.debugger.timeline.run.log.trace,
+    setDetailed: () => {},
+    stop: this.debugger.onChange(onChange),
+  });
 
   /** Only past events: `followMessages` reports every change, and a step back takes events away. */
-  onEvent(listener: (event: ClusterEvent) => void): () => void {
+  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) => {
     for (const event of this.debugger.timeline.run.events) listener(event);
     return () => {};
-  }
-
-  onStatus(): () => void {
-    return () => {};
-  }
-
-  onChecks(): () => void {
-    return () => {};
-  }
+  };
 
   /** The simulator's monitor checks after every turn of every node. */
-  checks(): SafetyChecks {
+  #checkResults(): SafetyChecks {
     const { violation, env } = this.debugger.timeline.run;
     const promises = CLUSTER_INVARIANTS.map((invariant) => {
       const checked = env.invariants.checked(invariant.id);
@@ -89,18 +83,16 @@ export class DebugDriver implements ClusterDriver {
     return { promises, coverage, traffic: { verdict: 'none', ...NO_TRAFFIC } };
   }
 
-  async logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
+  readonly logRows = async (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> => {
     const { driver } = this.#env;
     return driver
       .readLog(node, from, limit)
       .map((row) => ({ ...row, time: asWallClockTime(Math.floor(driver.appendedAt(row))) }));
-  }
+  };
 
-  async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
-    return this.#env.driver.usageThrough(this.kv, prefix);
-  }
+  readonly usage = async (prefix: string): Promise<KeyStorageUsageByPrefix> => this.#env.driver.usageThrough(this.kv, prefix);
 
-  async act(action: ClusterAction): Promise<ClusterActionResult> {
+  readonly act = async (action: ClusterAction): Promise<ClusterActionResult> => {
     const line = formatAction(action);
     const result = await (isMembershipChangeAction(action)
       ? this.debugger.send(line, new AbortController().signal, () => {})
@@ -108,15 +100,9 @@ export class DebugDriver implements ClusterDriver {
     const json = result?.json;
     if (typeof json !== 'object' || json === null || !('done' in json)) throw new ClusterError(result?.lines.join(' ') ?? line);
     return { text: String(json.done), fault: 'fault' in json && typeof json.fault === 'number' ? json.fault : null };
-  }
+  };
 
-  async refresh(): Promise<void> {}
+  readonly refresh = async (): Promise<void> => {};
 
-  noteAcknowledged(): void {}
-
-  detach(): void {}
-
-  close(): Promise<void> {
-    return this.debugger.close();
-  }
+  readonly close = (): Promise<void> => this.debugger.close();
 }

@@ -5,7 +5,6 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { driverWith } from '../../ops/cluster/driver-with.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 
@@ -47,7 +46,8 @@ export class Cast {
       return this.#renames ? rename(data, this.#parts) : data;
     };
     return {
-      driver: driverWith(driver, {
+      driver: {
+        ...driver,
         status: () => {
           const { dir, name, ...rest } = driver.status();
           const status = toParts(rest);
@@ -55,13 +55,13 @@ export class Cast {
         },
         onEvent: (listener) => driver.onEvent((event) => listener(toParts(event))),
         hasFolderOf: (node) => driver.hasFolderOf?.(this.toNodes(node)) === true,
-        logRows: (node, from, limit) => driver.logRows(this.toNodes(node), from, limit),
+        logRows: async (node, from, limit) => driver.logRows?.(this.toNodes(node), from, limit) ?? [],
         act: async (action) => toParts(await driver.act(this.#toAction(action))),
         kv: driver.kv.wrap(
           (call) => (method, params, options) =>
             call(method, params, options.node === undefined ? options : { ...options, node: this.toNodes(options.node) }),
         ),
-      }),
+      },
       // Virtual nodes have the names of their parts.
       ...(env.virtual === undefined ? {} : { virtual: env.virtual }),
       at: (node) => env.at(this.toNodes(node)),

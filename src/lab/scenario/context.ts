@@ -70,7 +70,7 @@ export class ScenarioContext {
     const rows: LogRow[] = [];
     try {
       for (let from = logIndexAfter(this.#before); ; ) {
-        const page = await this.env.driver.logRows(node, from, PAGE_ROWS);
+        const page = (await this.env.driver.logRows?.(node, from, PAGE_ROWS)) ?? [];
         rows.push(...page);
         const last = page.at(-1);
         if (last === undefined || page.length < PAGE_ROWS) break;

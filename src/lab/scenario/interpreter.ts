@@ -4,7 +4,6 @@ import type { NodeId } from '../../base/brand.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
-import { driverWith } from '../../ops/cluster/driver-with.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
 import { injectedFaultId } from '../../ops/commands/command.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
@@ -207,7 +206,7 @@ export class ScenarioInterpreter {
       sequences[writes] ??= ++this.#sequence;
       return call(method, Object.assign({ session: this.#session, sequence: sequences[writes++] }, params), options);
     });
-    return this.#begin(filled, sequences, driverWith(this.#env.driver, { kv }));
+    return this.#begin(filled, sequences, { ...this.#env.driver, kv });
   }
 
   #begin(line: string, sequences: number[] | null, driver: ClusterDriver): RunningCommand {

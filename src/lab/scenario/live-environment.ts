@@ -6,7 +6,6 @@ import { LIMITS } from '../../base/limits.ts';
 import type { Call } from '../../client/call.ts';
 import { dialNode } from '../../client/dial.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { driverWith } from '../../ops/cluster/driver-with.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { ScenarioEnvironment } from './environment.ts';
@@ -28,7 +27,7 @@ export class LiveEnvironment implements ScenarioEnvironment {
   #lookedAt = 0;
 
   constructor(options: LiveEnvironmentOptions) {
-    this.driver = driverWith(options.driver, { status: () => this.#currentStatus() });
+    this.driver = { ...options.driver, status: () => this.#currentStatus() };
     this.#options = options;
   }
 

@@ -1,24 +1,28 @@
 /** A simulated cluster behind the contract of real ones, so that every command works on it. */
+
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { MembershipRpcMethod } from '../../client/admin-results.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { type ActionHandlers, groupsOf, runHandler } from '../../ops/cluster/action-handlers.ts';
 import type {
+  ActionGroup,
   ClusterAction,
   ClusterActionResult,
   ClusterDriver,
   ClusterEvent,
   ClusterEventKind,
   ClusterStatus,
-  DriverCapability,
   KeyStorageUsageByPrefix,
+  MembershipChangeAction,
   ObservedNode,
+  RepairAction,
 } from '../../ops/cluster/driver.ts';
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
 import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
-import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
@@ -29,15 +33,10 @@ import type { SimNode } from '../sim/machine/node.ts';
 import { VirtualFaultHost } from './virtual-fault-host.ts';
 import { VIRTUAL_CLUSTER, virtualStatus } from './virtual-server.ts';
 
-const CAPABILITIES: readonly DriverCapability[] = [
-  'process-faults',
-  'link-faults',
-  'node-faults',
-  'power-loss',
-  'transfer-leadership',
-  'elections',
-  'member-changes',
-];
+const REFUSALS: Partial<Record<ClusterAction['type'], string>> = {
+  refill: 'A simulated node has no data folder, so it cannot be refilled.',
+  stop: 'A simulated cluster stops when its scenario ends.',
+};
 const CHANGE_TIMEOUT_MS = 5_000;
 const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
   role: 'role',
@@ -51,9 +50,17 @@ const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
 };
 
 export class SimulatedClusterDriver implements ClusterDriver {
-  readonly capabilities: ReadonlySet<DriverCapability> = new Set(CAPABILITIES);
   readonly kv: KvClient;
-  readonly ownsNodes = true;
+  readonly #handlers: ActionHandlers = {
+    'process-faults': (action) => this.#runFault(action),
+    'link-faults': (action) => this.#runFault(action),
+    'node-faults': (action) => this.#runFault(action),
+    'power-loss': (action) => this.#runFault(action),
+    'transfer-leadership': ({ to }) => this.#transfer(to),
+    elections: ({ node }) => this.#campaign(node),
+    'member-changes': (action) => this.#changeMembers(action),
+  };
+  readonly actionGroups: readonly ActionGroup[] = groupsOf(this.#handlers);
   readonly #cluster: SimCluster;
   readonly #host: VirtualFaultHost;
   readonly #faults: FaultController;
@@ -75,7 +82,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
     this.#faults = new FaultController(this.#host, 'scenario');
   }
 
-  status(): ClusterStatus {
+  readonly status = (): ClusterStatus => {
     const nodes = [...this.#cluster.nodes.values()].map((node) => this.#viewOf(node));
     const leaders = nodes.filter(({ state, status }) => state === 'up' && status?.role === 'leader');
     const newest = Math.max(...nodes.map(({ status }) => status?.term ?? 0));
@@ -91,7 +98,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
       term: asTerm(newest),
       faults: this.#host.ledger.faults.map(toActiveFault),
     };
-  }
+  };
 
   observe({ id, replica }: SimNode, { role, term, lastIndex }: RaftStatus): void {
     if (replica !== null) this.#replicas.set(id, replica);
@@ -140,19 +147,14 @@ export class SimulatedClusterDriver implements ClusterDriver {
       : lastIndex;
   }
 
-  refresh(): Promise<void> {
-    return Promise.resolve();
-  }
+  readonly refresh = async (): Promise<void> => {};
 
-  /** Never calls a listener for changes of the simulated cluster's status: `status()` always returns the current one. */
-  onStatus(): () => void {
-    return () => {};
-  }
+  readonly ownsNodes = (): boolean => true;
 
-  onEvent(listener: (event: ClusterEvent) => void): () => void {
+  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) => {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
-  }
+  };
 
   emit(node: NodeId, raft: RaftEvent, time: number): void {
     this.#seq += 1;
@@ -169,20 +171,8 @@ export class SimulatedClusterDriver implements ClusterDriver {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** Returns null, since the simulator itself checks all Raft invariants after every step, and throws on a violation. */
-  checks(): null {
-    return null;
-  }
-
-  onChecks(): () => void {
-    return () => {};
-  }
-
-  noteAcknowledged(): void {}
-
-  async logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
-    return this.readLog(node, from, limit);
-  }
+  readonly logRows = async (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> =>
+    this.readLog(node, from, limit);
 
   /** For a node that does not run, the entries on its disk. */
   readLog(id: NodeId, from: LogIndex, limit: number): readonly LogRow[] {
@@ -193,9 +183,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return replica.entries(from, limit).flatMap((entry) => (entry.index <= last ? formatRaftLogRow(entry) : []));
   }
 
-  usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
-    return this.usageThrough(this.kv, prefix);
-  }
+  readonly usage = (prefix: string): Promise<KeyStorageUsageByPrefix> => this.usageThrough(this.kv, prefix);
 
   async usageThrough(kv: KvClient, prefix: string): Promise<KeyStorageUsageByPrefix> {
     const { since, ...usage } = await kv.call('kv.usage', { prefix });
@@ -204,34 +192,28 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return { ...usage, since: since === null || now === undefined ? null : this.#host.now() - (now - since) };
   }
 
-  detach(): void {}
+  readonly close = async (): Promise<void> => {};
 
-  close(): Promise<void> {
-    return Promise.resolve();
+  readonly act = async (action: ClusterAction): Promise<ClusterActionResult> => {
+    const result = runHandler(this.#handlers, action);
+    if (result === undefined) throw new Error(REFUSALS[action.type] ?? `${action.type} does not work on simulated nodes.`);
+    return result;
+  };
+
+  #runFault(action: FaultAction | RepairAction): Promise<ClusterActionResult> | ClusterActionResult {
+    if (isLastingFaultAction(action)) return this.#inject(action);
+    if (action.type === 'rot') return this.#faults.rot(action);
+    if (action.type === 'stall') return this.#stall(action.nodes, action.stallMs);
+    return this.#faults.repair(action);
   }
 
-  async act(action: ClusterAction): Promise<ClusterActionResult> {
-    if (isLastingFaultAction(action)) return this.#inject(action);
+  #campaign(node: NodeId): ClusterActionResult {
+    this.#cluster.nodes.get(node)?.replica?.campaign();
+    return { text: `asked ${node} to start an election`, fault: null };
+  }
+
+  async #changeMembers(action: MembershipChangeAction): Promise<ClusterActionResult> {
     switch (action.type) {
-      case 'stall':
-        return this.#stall(action.nodes, action.stallMs);
-      case 'restart':
-        return this.#faults.restart(action.nodes);
-      case 'resume':
-        return this.#faults.resume(action.nodes);
-      case 'heal':
-        return this.#faults.heal(action.fault);
-      case 'undo':
-        return this.#faults.undo();
-      case 'transfer':
-        return this.#transfer(action.to);
-      case 'campaign':
-        this.#cluster.nodes.get(action.node)?.replica?.campaign();
-        return { text: `asked ${action.node} to start an election`, fault: null };
-      case 'rot':
-        return this.#faults.rot(action);
-      case 'refill':
-        throw new Error('A simulated node has no data folder, so it cannot be refilled.');
       case 'add-member':
         return this.#addMember(action.node ?? this.#cluster.unusedNodeId, action.staysLearner, action.force);
       case 'remove-member':
@@ -243,12 +225,6 @@ export class SimulatedClusterDriver implements ClusterDriver {
         return { text: `${action.node} has a vote`, fault: null };
       case 'update-member':
         throw new Error('Simulated nodes have no addresses.');
-      case 'compact':
-      case 'defragment':
-      case 'disarm':
-        throw new Error('A simulated node has no database file.');
-      case 'stop':
-        throw new Error('A simulated cluster stops when its scenario ends.');
       default:
         return assertUnreachable(action);
     }

@@ -28,7 +28,7 @@ export class TortureClusterObserver {
     this.#term = term;
     const startedAt = Date.now();
     this.#stop = [
-      driver.onStatus(() => this.#poll()),
+      driver.onStatus?.(() => this.#poll()) ?? (() => {}),
       driver.onEvent((event) => {
         if (event.time >= startedAt) this.#onEvent(event);
       }),
@@ -36,12 +36,12 @@ export class TortureClusterObserver {
   }
 
   get invariants(): readonly InvariantCheckResult[] {
-    return this.#driver.checks()?.promises ?? [];
+    return this.#driver.checks?.status()?.promises ?? [];
   }
 
   /** Invariants that the cluster has violated, including violations found in the responses to the driver's own calls. */
   get violations(): readonly string[] {
-    const checks = this.#driver.checks();
+    const checks = this.#driver.checks?.status() ?? null;
     if (checks === null) return [];
     const { promises, traffic } = checks;
     const violations = promises.filter(({ state }) => state === 'broken').map(({ id, detail }) => `${id}: ${detail}`);

@@ -103,7 +103,7 @@ export class TortureRunner {
     try {
       await this.#checkLongLived('the start');
       for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
-        await this.#runEpoch({ ...planned, holdMs: planned.holdMs + (this.#isEtcd ? ETCD_ELECTION_MS : 0) });
+        await this.#runEpoch({ ...planned, holdMs: planned.holdMs + (this.#hasStoreTimeouts ? 0 : ETCD_ELECTION_MS) });
         const isLast = this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
         // The torture test ends early if an invariant was violated or the cluster did not recover: further epochs would show
         // nothing new.
@@ -129,9 +129,9 @@ export class TortureRunner {
     return this.#parts.driver.status().nodes.map(({ id }) => id);
   }
 
-  /** The checks of leases and of the diagnosis assume this store's timeouts, so they are left out on etcd. */
-  get #isEtcd(): boolean {
-    return this.#parts.options.engine === 'etcd';
+  /** The checks of leases and of the diagnosis assume this store's timeouts, so they are left out on another engine. */
+  get #hasStoreTimeouts(): boolean {
+    return this.#parts.options.engine === undefined;
   }
 
   get #isOver(): boolean {
@@ -162,12 +162,12 @@ export class TortureRunner {
       random,
       perSecond: options.perSecond,
       epoch: planned.number,
-      skipsLeases: this.#isEtcd,
+      skipsLeases: !this.#hasStoreTimeouts,
       // etcd's API does not report the log entry of a write.
-      onWritten: (written) => written.index > 0 && this.#parts.driver.noteAcknowledged(written),
+      onWritten: (written) => written.index > 0 && this.#parts.driver.checks?.acknowledged?.(written),
     });
     const stopWork = this.#longLived?.work();
-    if (!this.#isEtcd) this.#diagnosis.start();
+    if (this.#hasStoreTimeouts) this.#diagnosis.start();
     try {
       const rateBefore = await this.#waitForRate();
       this.#enter('fault');
@@ -182,7 +182,7 @@ export class TortureRunner {
       await this.#checkDiagnosis(planned.number);
       this.#enter('reading');
       await Promise.all([load.stop(), stopWork?.()]);
-      if (!this.#isEtcd) this.#leasesEndBy = performance.now() + MAX_LEASE_EXPIRY_MS;
+      if (this.#hasStoreTimeouts) this.#leasesEndBy = performance.now() + MAX_LEASE_EXPIRY_MS;
       await this.#settle(planned.number);
       this.#settled.push(...load.leasedKeys.map((key) => ({ key, allowed: [null] })));
       await this.#checkLongLived(`epoch ${planned.number}`);
@@ -201,7 +201,7 @@ export class TortureRunner {
   async #checkDiagnosis(epoch: number): Promise<void> {
     const diagnosis = this.#diagnosis;
     diagnosis.stop();
-    if (this.#isEtcd || this.#isOver || this.#isViolated) return;
+    if (!this.#hasStoreTimeouts || this.#isOver || this.#isViolated) return;
     if (diagnosis.missed > 0) this.#failed.push(`epoch ${epoch}: puts failed for 3 s, and no finding was an error`);
     await poll(() => diagnosis.problems().length === 0, { timeoutMs: RECOVERY_MS, signal: this.#parts.signal });
     const [left] = this.#aborted ? [] : diagnosis.problems();
@@ -384,7 +384,7 @@ export class TortureRunner {
     const unequal = await poll(
       async () => {
         await driver.refresh(REFRESH_MS);
-        return this.#isEtcd ? findDataMismatches(driver, this.#parts.signal) : findStateHashMismatches(driver.status());
+        return driver.compareData ? findDataMismatches(driver, this.#parts.signal) : findStateHashMismatches(driver.status());
       },
       { timeoutMs: RECOVERY_MS, signal: this.#parts.signal },
     );

@@ -2,6 +2,7 @@
  * `backup FILE`: writes all keys at one revision, page by page. `backup --verify FILE`: checks that a backup is
  * complete and undamaged.
  */
+
 import { asRevision, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -20,9 +21,6 @@ import { ProgressBar } from '../terminal/progress.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
-
-const ETCD_NOTE =
-  'Load this file into etcd with import FILE. To keep revisions and users too, use snapshot save FILE and restore it with etcdutl.';
 
 const NO_QUORUM_ADVICE = 'Without a quorum, backup FILE --from NODE saves what one node has.';
 const STALE_NOTE = 'POSSIBLY STALE: it was read from one node without a quorum, and may lack acknowledged writes';
@@ -47,11 +45,12 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
   try {
     const from = flags.from === null ? null : findSource(driver, flags.from);
     const target = await openExportTarget(path, io.out, interrupt.signal);
-    const made = await writeBackup(invocation, { kv: driver.kv, target, revision, from, signal: interrupt.signal });
+    const { kv, dialect, snapshots } = driver;
+    const made = await writeBackup(invocation, { kv, dialect, snapshots, target, revision, from, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;
     const summary = `saved ${describeBackup(made, `${toOutput ? '' : ` to ${path}`} in ${formatElapsedTime(seconds * 1_000)}`)}`;
     const json = { file: path, ...toJson(made), ...(from !== null && { from }), seconds };
-    const notes = driver.kv.isEtcd ? [ETCD_NOTE] : staleNotes(made);
+    const notes = snapshots === undefined ? staleNotes(made) : [snapshots.backupNote];
     if (!toOutput) await printLinesOrJson(io, globals, [summary, ...notes], json);
     else if (!globals.quiet) io.err.write(`${[summary, ...staleNotes(made)].join('\n')}\n`);
     return 0;
@@ -62,7 +61,10 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
 }
 
 function findSource(driver: ClusterDriver, name: string): NodeId {
-  if (driver.kv.isEtcd) throw new UsageError('--from is not available for etcd', { next: 'snapshot save FILE reads one member' });
+  if (driver.snapshots !== undefined)
+    throw new UsageError(`--from is not available for ${driver.snapshots.engineName}`, {
+      next: 'snapshot save FILE reads one member',
+    });
   const ids = driver.status().nodes.map(({ id }) => id);
   const found = ids.find((id) => id === name);
   if (found === undefined) throw new UsageError(`there is no node ${name}`, { next: `name one of ${ids.join(', ')}` });
@@ -115,6 +117,8 @@ async function verify({ io, globals }: CliCommandInvocation, path: string): Prom
 
 interface BackupWork {
   readonly kv: KvClient;
+  readonly dialect: ClusterDriver['dialect'];
+  readonly snapshots: ClusterDriver['snapshots'];
   readonly target: ExportTarget;
   /** The store revision to back up; null for the newest. */
   readonly revision: number | null;
@@ -137,7 +141,7 @@ async function writeBackup({ io, globals, args }: CliCommandInvocation, work: Ba
       const result = target.restart === null ? 'the backup is incomplete' : 'no backup was made';
       throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
     }
-    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && !work.kv.isEtcd) {
+    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && work.snapshots === undefined) {
       const advice = work.from === null ? NO_QUORUM_ADVICE : '--from needs a node that runs and has data.';
       throw new RpcError(error.kind, { ...error.data, detail: `${error.message.replace(/\.$/, '')}. ${advice}` });
     }
@@ -160,18 +164,18 @@ async function readQuota({ kv, from, signal }: BackupWork): Promise<number | und
 }
 
 async function writePages(work: BackupWork, pages: Pages, progress: ProgressBar): Promise<BackupSummary> {
-  const { kv, target } = work;
+  const { dialect, target } = work;
   const mayBeStale = work.from !== null;
   const quotaBytes = await readQuota(work);
   const time = asWallClockTime(Date.now());
   let encoder: BackupEncoder | null = null;
   let at = 0;
   let keys = 0;
-  /** The id in the backup of each lease. etcd's ids do not fit, so they are numbered. */
+  /** The id in the backup of each lease. Hexadecimal ids do not fit, so they are numbered. */
   const leaseIds = new Map<number, number>();
   const withSavedLease = (each: KeyValue): KeyValue => {
     if (each.lease === undefined) return each;
-    const lease = leaseIds.get(each.lease) ?? (kv.isEtcd ? leaseIds.size + 1 : each.lease);
+    const lease = leaseIds.get(each.lease) ?? (dialect?.hasHexLeaseIds ? leaseIds.size + 1 : each.lease);
     leaseIds.set(each.lease, lease);
     return lease === each.lease ? each : { ...each, lease };
   };

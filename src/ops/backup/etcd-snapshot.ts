@@ -26,10 +26,10 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
   const progress = new ProgressBar(io.err, globals.quiet);
   const startedAt = performance.now();
   try {
-    if (driver.snapshot === undefined)
+    if (driver.snapshots === undefined)
       throw new UsageError('snapshot save is for etcd', { next: `raftkv-tui backup ${file} saves all keys of this store` });
     const target = await openExportTarget(path, io.out, interrupt.signal);
-    const { node, bytes, mayBeStale } = await write(driver.snapshot(interrupt.signal), target, progress);
+    const { node, bytes, mayBeStale } = await write(driver.snapshots.stream(interrupt.signal), target, progress);
     const elapsedMs = performance.now() - startedAt;
     const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatElapsedTime(elapsedMs)}`;
     const lines = [`${summary} to ${path}`, `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`];

@@ -1,6 +1,6 @@
 /**
- * The interface through which the console and the commands use a cluster. They check a driver's capabilities, never
- * which database engine it runs.
+ * The interface through which the console and the commands use a cluster. `ClusterDriver`, at the end of this file, has a small
+ * required core and optional parts. Callers check whether a part is present, never which engine the cluster runs.
  */
 
 import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
@@ -15,33 +15,10 @@ import type { ClusterSettings, LogRow, MemberStatus } from '../../store/replica/
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
 
-/** `power-loss` needs nodes that log their disk operations. */
-export type DriverCapability =
-  | 'process-faults'
-  | 'link-faults'
-  | 'client-faults'
-  | 'node-faults'
-  | 'power-loss'
-  /** Links are streams of bytes: they can be cut or delayed, but single messages cannot be dropped or duplicated. */
-  | 'stream-links'
-  | 'transfer-leadership'
-  | 'elections'
-  | 'member-changes'
-  /** The engine deletes old revisions on command. Defragmentation, a separate command, frees their space. */
-  | 'compaction'
-  | 'defragmentation'
-  | 'alarms'
-  /** A typed change of keys, members, the leader or the databases shows its effect first and waits for a yes. */
-  | 'confirmed-changes'
-  /** The user owns the cluster's time, through `debugger`. */
-  | 'virtual-time'
-  | 'stop-cluster'
-  | 'detach';
-
 export type NodeProcessState = 'up' | 'down' | 'paused';
 
 /** `allocatedBytes` is the size on disk, which includes deleted data until the file is defragmented. */
-export interface EtcdDatabaseSize {
+export interface DatabaseSize {
   readonly usedBytes: number;
   readonly allocatedBytes: number;
   /** Maximum size of the node's database in bytes, beyond which writes are refused; null if unknown. */
@@ -105,7 +82,7 @@ export interface ObservedNode {
   /** When the newest data from the node arrived, as `performance.now()`; null if there never was any. */
   readonly seenAt: number | null;
   /** Size of the node's database file; absent if the database engine has none. */
-  readonly database?: EtcdDatabaseSize | undefined;
+  readonly database?: DatabaseSize | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
   /** Why the node does not respond, as a clause of a sentence. Not set if its process shows the reason. */
   readonly silence?: string | undefined;
@@ -233,13 +210,16 @@ export interface ClusterEvent {
   readonly raft?: RaftEvent;
 }
 
-export type ClusterAction =
-  | FaultAction
+export type RepairAction =
   | { readonly type: 'restart' | 'resume'; readonly nodes: readonly NodeId[] }
   /** Heals the active fault with the id `fault`, or all active faults with null. */
   | { readonly type: 'heal'; readonly fault: number | null }
   /** Heals the newest active fault, or restores its previous setting if it is a changed link fault. */
-  | { readonly type: 'undo' }
+  | { readonly type: 'undo' };
+
+export type ClusterAction =
+  | FaultAction
+  | RepairAction
   | { readonly type: 'transfer'; readonly to: NodeId }
   | { readonly type: 'campaign'; readonly node: NodeId }
   /** Replaces a node's data: moves the old data folder aside and lets the leader fill the node again. */
@@ -279,6 +259,20 @@ export type MembershipChangeAction =
 export function isMembershipChangeAction(action: ClusterAction): action is MembershipChangeAction {
   return action.type.endsWith('-member');
 }
+
+/** The groups of actions that a driver may have a handler for, each with the actions that its handler takes. */
+export interface ActionGroups extends Record<FaultGroup, FaultAction | RepairAction> {
+  'transfer-leadership': Extract<ClusterAction, { type: 'transfer' }>;
+  elections: Extract<ClusterAction, { type: 'campaign' }>;
+  'member-changes': MembershipChangeAction;
+  refill: Extract<ClusterAction, { type: 'refill' }>;
+  compaction: Extract<ClusterAction, { type: 'compact' }>;
+  defragmentation: Extract<ClusterAction, { type: 'defragment' }>;
+  alarms: Extract<ClusterAction, { type: 'disarm' }>;
+  'stop-cluster': Extract<ClusterAction, { type: 'stop' }>;
+}
+type FaultGroup = 'process-faults' | 'link-faults' | 'client-faults' | 'node-faults' | 'power-loss';
+export type ActionGroup = keyof ActionGroups;
 
 /** For actions that may take minutes. Others ignore them. */
 export interface ActionOptions {
@@ -343,47 +337,101 @@ export interface MessageFeed {
   stop(): void;
 }
 
-export interface ClusterDriver {
-  /** Present only with the capability `virtual-time`. */
-  readonly debugger?: ClusterDebugger;
-  /** Starts to collect the Raft messages between the nodes. Absent if the database engine has no trace. */
-  followMessages?(onChange: () => void): MessageFeed;
-  /** Write protection of this driver; absent if changes are always allowed. */
-  readonly gate?: WriteProtection;
-  readonly capabilities: ReadonlySet<DriverCapability>;
-  readonly kv: KvClient;
-  /** True while this program owns the cluster's nodes: it launched them and will stop them when the driver closes. */
-  readonly ownsNodes: boolean;
-  status(): ClusterStatus;
-  /** Asks every node for its status once and resolves when all have answered or `timeoutMs` has passed. */
-  refresh(timeoutMs: number): Promise<void>;
-  /** Calls `listener` after changes, at most once per event-loop turn. Returns a function that unsubscribes. */
-  onStatus(listener: () => void): () => void;
-  /** Calls `listener` with each past event of the cluster in order, then with each new one. */
-  onEvent(listener: (event: ClusterEvent) => void): () => void;
-  /** Reads at most 256 rows of one node's log, starting at index `from`. */
-  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]>;
-  /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. Absent if no node can be asked. */
-  usage?(prefix: string, options?: UsageOptions): Promise<KeyStorageUsageByPrefix>;
-  /** Asks each node for its clients. Absent if the nodes keep no list of them. */
-  clients?(): Promise<ClientList>;
-  /** Asks each node that answers for its credentials, with the admin token. */
-  audit?(timeoutMs: number): Promise<ClusterAudit>;
-  /** Compares the data of the running nodes, and puts the result into the status. Absent if the nodes do this themselves. */
-  compareData?(signal: AbortSignal): Promise<void>;
-  /** Streams the engine's own snapshot file. Absent for this store, which has backups. */
-  snapshot?(signal: AbortSignal): AsyncIterable<SnapshotPart>;
-  /** Latest results of the checks of Raft's invariants and of linearizability; null if this driver checks nothing. */
-  checks(): SafetyChecks | null;
+export interface DriverChecks {
+  /** The latest results of the checks of Raft's invariants and of linearizability; null while there are none. */
+  status(): SafetyChecks | null;
   /** Calls `listener` when a check has a new verdict, not when only its counters grow. */
-  onChecks(listener: () => void): () => void;
+  onChange?(listener: () => void): () => void;
   /** Reports a write that was acknowledged to another client, so that it is checked like the driver's own. */
-  noteAcknowledged(written: Written): void;
-  /** Whether the operator's folder knows this node. After an interrupted `member remove`, the cluster does not. */
-  hasFolderOf?(node: string): boolean;
-  act(action: ClusterAction, options?: ActionOptions): Promise<ClusterActionResult>;
-  /** Makes the driver leave the nodes running when it closes, even if this program launched them. */
-  detach(): void;
+  acknowledged?(written: Written): void;
+}
+
+/** The faults that an engine cannot have. Both functions return the reason, or null if the fault works. */
+export interface FaultLimits {
+  /** Links can be cut or delayed, but single messages cannot be dropped or duplicated. */
+  readonly hasStreamLinks: boolean;
+  explainKind(name: string): string | null;
+  explainAction(action: ClusterAction): string | null;
+}
+
+/** How an engine's data and names differ from this store's. */
+export interface Dialect {
+  /** See client/lease-id.ts. */
+  readonly hasHexLeaseIds?: boolean;
+  /** A key is any sequence of bytes, and this store's limits on sizes do not apply. */
+  readonly hasByteKeys?: boolean;
+  /** A member may have any name, such as that of its host. */
+  readonly hasFreeMemberNames?: boolean;
+  /** The values of typed commands stay out of events and recordings. */
+  readonly hidesValues?: boolean;
+}
+
+/** For an engine that has its own snapshot file. `backup` cannot read a single node of it. */
+export interface EngineSnapshots {
+  readonly engineName: string;
+  /** Tells the user of `backup` how to load the file, and what a snapshot would add. */
+  readonly backupNote: string;
+  stream(signal: AbortSignal): AsyncIterable<SnapshotPart>;
+}
+
+/**
+ * A driver is a record: all members are own properties, and its functions do not need `this`. So `{ ...driver, kv }` is a driver
+ * with one member replaced. A class that implements it uses arrow functions.
+ */
+export interface ClusterDriver {
+  readonly kv: KvClient;
+  readonly status: () => ClusterStatus;
+  /** Asks every node for its status once and resolves when all have answered or `timeoutMs` has passed. */
+  readonly refresh: (timeoutMs: number) => Promise<void>;
+  /** Calls `listener` with each past event of the cluster in order, then with each new one. */
+  readonly onEvent: (listener: (event: ClusterEvent) => void) => () => void;
+  /** Rejects with the reason if the action is in none of `actionGroups`. */
+  readonly act: (action: ClusterAction, options?: ActionOptions) => Promise<ClusterActionResult>;
   /** Heals the faults that this driver injected, stops the nodes if it owns them, and closes all connections. */
-  close(): Promise<void>;
+  readonly close: () => Promise<void>;
+
+  /** The groups that `act` has a handler for. */
+  readonly actionGroups?: readonly ActionGroup[];
+  readonly faultLimits?: FaultLimits | undefined;
+  /** A typed change of keys, members, the leader or the databases shows its effect first and waits for a yes. */
+  readonly confirmsChanges?: boolean;
+  /** Absent if changes are always allowed. */
+  readonly gate?: WriteProtection;
+  readonly dialect?: Dialect;
+  /** Calls `listener` after changes, at most once per event-loop turn. Returns a function that unsubscribes. */
+  readonly onStatus?: (listener: () => void) => () => void;
+  readonly checks?: DriverChecks | undefined;
+  /** Reads at most 256 rows of one node's log, starting at index `from`. */
+  readonly logRows?: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
+  /** Starts to collect the Raft messages between the nodes. */
+  readonly followMessages?: (onChange: () => void) => MessageFeed;
+  /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. */
+  readonly usage?: (prefix: string, options?: UsageOptions) => Promise<KeyStorageUsageByPrefix>;
+  readonly clients?: () => Promise<ClientList>;
+  /** Asks each node that answers for its credentials, with the admin token. */
+  readonly audit?: (timeoutMs: number) => Promise<ClusterAudit>;
+  /** Compares the data of the running nodes, and puts the result into the status. Absent if the nodes do this themselves. */
+  readonly compareData?: (signal: AbortSignal) => Promise<void>;
+  readonly snapshots?: EngineSnapshots;
+  /** Whether the operator's folder knows this node. After an interrupted `member remove`, the cluster does not. */
+  readonly hasFolderOf?: (node: string) => boolean;
+  /** Whether this program launched the nodes, and will stop them when the driver closes. */
+  readonly ownsNodes?: () => boolean;
+  /** Makes the driver leave the nodes running when it closes. */
+  readonly detach?: (() => void) | undefined;
+  /** Present if the user controls the cluster's time. */
+  readonly debugger?: ClusterDebugger;
+}
+
+/** The name of a part that a command or a key may need. */
+export type DriverCapability = ActionGroup | 'stream-links' | 'confirmed-changes' | 'virtual-time' | 'detach';
+
+/** Names the parts that a driver has, for code that holds only data: the console's state and the list of commands. */
+export function capabilitiesOf(driver: ClusterDriver): ReadonlySet<DriverCapability> {
+  const names = new Set<DriverCapability>(driver.actionGroups);
+  if (driver.faultLimits?.hasStreamLinks) names.add('stream-links');
+  if (driver.confirmsChanges) names.add('confirmed-changes');
+  if (driver.debugger) names.add('virtual-time');
+  if (driver.detach) names.add('detach');
+  return names;
 }

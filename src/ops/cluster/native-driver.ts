@@ -1,29 +1,29 @@
 /** The driver through which the console and the commands control a cluster of real node processes. */
 
 import { existsSync } from 'node:fs';
-import { assertUnreachable } from '../../base/assert.ts';
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { ClusterClient } from '../../client/client.ts';
-import type { KvClient, Written } from '../../client/kv-client.ts';
-import { isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { LogRow } from '../../store/replica/status.ts';
+import { type ActionHandlers, groupsOf, runHandler } from './action-handlers.ts';
 import { listClients, readUsage } from './callers.ts';
-import {
-  type ClientList,
-  type ClusterAction,
-  type ClusterActionResult,
-  type ClusterAudit,
-  type ClusterDriver,
-  type ClusterEvent,
-  type ClusterStatus,
-  type DriverCapability,
-  isMembershipChangeAction,
-  type KeyStorageUsageByPrefix,
-  type MessageFeed,
-  type ObservedNode,
-  type SafetyChecks,
+import type {
+  ActionGroup,
+  ClientList,
+  ClusterAction,
+  ClusterActionResult,
+  ClusterAudit,
+  ClusterDriver,
+  ClusterEvent,
+  ClusterStatus,
+  DriverChecks,
+  KeyStorageUsageByPrefix,
+  MessageFeed,
+  ObservedNode,
+  RepairAction,
 } from './driver.ts';
 import type { FaultController } from './faults/fault-controller.ts';
 import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
@@ -69,27 +69,16 @@ export interface NativeDriverOptions {
   readonly ownsNodes: boolean;
 }
 
-const LOCAL: readonly DriverCapability[] = [
-  'process-faults',
-  'link-faults',
-  'client-faults',
-  'node-faults',
-  'transfer-leadership',
-  'elections',
-  'member-changes',
-  'stop-cluster',
-  'detach',
-];
-
-/** Capabilities of a cluster driver that has an admin token but only the URLs of the nodes, not their folder. */
-const REMOTE: readonly DriverCapability[] = ['transfer-leadership', 'elections', 'member-changes'];
-
+const NO_FOLDER = "Faults and process control need the cluster's folder, but only its URLs were given.";
 const NO_DATABASE_FILE =
   'This store keeps its data in memory: there is no database file to compact, to defragment or to fill up.';
 
 export class NativeDriver implements ClusterDriver {
-  readonly capabilities: ReadonlySet<DriverCapability>;
   readonly kv: KvClient;
+  readonly actionGroups: readonly ActionGroup[];
+  readonly checks: DriverChecks | undefined;
+  readonly detach: (() => void) | undefined;
+  readonly #handlers: ActionHandlers;
   readonly #client: ClusterClient;
   readonly #checks: LiveClusterChecks;
   readonly #statuses: ClusterStatusStore;
@@ -105,11 +94,14 @@ export class NativeDriver implements ClusterDriver {
   constructor({ start, client, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
     this.#client = client;
     this.#checks = new LiveClusterChecks({
-      logRows: (node, from, limit) => this.logRows(node, from, limit),
+      logRows: this.logRows,
       onBreach: (text) => this.#watch.breach(text),
     });
     this.kv = watch ? this.#checks.watched(client) : client;
-    this.capabilities = new Set(local !== null ? capabilitiesOf(local.file) : remote === null ? [] : REMOTE);
+    this.checks = watch ? this.#checks : undefined;
+    this.detach = local === null ? undefined : () => this.#detach(local);
+    this.#handlers = local === null ? this.#remoteHandlers(remote) : this.#localHandlers(local);
+    this.actionGroups = groupsOf(this.#handlers);
     this.#local = local;
     this.#remote = remote;
     this.#watches = watch;
@@ -123,13 +115,9 @@ export class NativeDriver implements ClusterDriver {
     if (watch) this.#watch.start();
   }
 
-  get ownsNodes(): boolean {
-    return this.#ownsNodes;
-  }
+  readonly ownsNodes = (): boolean => this.#ownsNodes;
 
-  status(): ClusterStatus {
-    return this.#statuses.status;
-  }
+  readonly status = (): ClusterStatus => this.#statuses.status;
 
   /** Reads the process states and the active faults on this machine. Sends no request to a node. */
   poll(): Promise<void> {
@@ -137,7 +125,7 @@ export class NativeDriver implements ClusterDriver {
   }
 
   /** Requests the status of all nodes. Never rejects: a node that does not respond keeps its old status. */
-  async refresh(timeoutMs: number): Promise<void> {
+  readonly refresh = async (timeoutMs: number): Promise<void> => {
     await this.#watch.poll();
     await this.#pollAll(timeoutMs);
     // On a slow machine, the first call spends its time on loading code and connecting.
@@ -146,7 +134,7 @@ export class NativeDriver implements ClusterDriver {
     const { leader } = this.#statuses.status;
     const status = this.#statuses.status.nodes.find(({ id }) => id === leader)?.status ?? null;
     if (status !== null && (await this.#members.onStatus(status))) await this.#pollAll(timeoutMs);
-  }
+  };
 
   async #pollAll(timeoutMs: number, isWanted: (node: ObservedNode) => boolean = () => true): Promise<void> {
     const sentAt = performance.now();
@@ -162,126 +150,94 @@ export class NativeDriver implements ClusterDriver {
     );
   }
 
-  async audit(timeoutMs: number): Promise<ClusterAudit> {
+  readonly audit = async (timeoutMs: number): Promise<ClusterAudit> => {
     const { auditCluster } = await import('./audit.ts');
     return auditCluster(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this.#statuses.status, timeoutMs);
-  }
+  };
 
-  onStatus(listener: () => void): () => void {
-    return this.#statuses.onChange(listener);
-  }
+  readonly onStatus = (listener: () => void): (() => void) => this.#statuses.onChange(listener);
 
-  onEvent(listener: (event: ClusterEvent) => void): () => void {
-    return this.#watch.onEvent(listener);
-  }
+  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) => this.#watch.onEvent(listener);
 
-  followMessages(onChange: () => void): MessageFeed {
-    return new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
-  }
+  readonly followMessages = (onChange: () => void): MessageFeed =>
+    new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
 
-  checks(): SafetyChecks | null {
-    return this.#watches ? this.#checks.status() : null;
-  }
+  readonly logRows = (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> =>
+    this.#client.logRows(node, from, limit, { retry: false });
 
-  onChecks(listener: () => void): () => void {
-    return this.#checks.onChange(listener);
-  }
-
-  noteAcknowledged(written: Written): void {
-    if (this.#watches) this.#checks.acknowledged(written);
-  }
-
-  logRows(node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> {
-    return this.#client.logRows(node, from, limit, { retry: false });
-  }
-
-  async usage(prefix: string): Promise<KeyStorageUsageByPrefix> {
+  readonly usage = async (prefix: string): Promise<KeyStorageUsageByPrefix> => {
     const leader = await this.#findLeader();
     return readUsage(this.#client, this.status(), leader, prefix);
-  }
+  };
 
-  clients(): Promise<ClientList> {
-    return listClients(this.#client, this.status());
-  }
+  readonly clients = (): Promise<ClientList> => listClients(this.#client, this.status());
 
   /** Rejects with a ClusterError, or with an RpcError from a node. */
-  async act(action: ClusterAction): Promise<ClusterActionResult> {
-    const local = this.#local;
+  readonly act = async (action: ClusterAction): Promise<ClusterActionResult> => {
     const known = new Set(this.#statuses.status.nodes.map(({ id }) => id));
     const stranger = nodesNamed(action).find((node) => !known.has(node));
     const mayBeGone = action.type === 'remove-member' && this.hasFolderOf(action.node);
     if (stranger !== undefined && !mayBeGone) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
-    const result = await (local === null ? this.#actRemotely(action) : this.#actLocally(local, action));
+    const result = await (runHandler(this.#handlers, action) ?? this.#refuse(action));
     await this.#watch.poll();
     return result;
-  }
+  };
 
-  hasFolderOf(node: string): boolean {
+  readonly hasFolderOf = (node: string): boolean => {
     const dir = this.#remote?.operatorDir ?? null;
     return dir !== null && existsSync(operatorFolderPaths.config(dir, node));
-  }
+  };
 
-  detach(): void {
-    this.#ownsNodes = false;
-    this.#local?.guard?.keepNodes();
-  }
-
-  close(): Promise<void> {
+  readonly close = (): Promise<void> => {
     this.#closing ??= this.#close();
     return this.#closing;
+  };
+
+  #detach(local: LocalDriverOptions): void {
+    this.#ownsNodes = false;
+    local.guard?.keepNodes();
   }
 
-  #actLocally(local: LocalDriverOptions, action: ClusterAction): Promise<ClusterActionResult> {
+  #localHandlers(local: LocalDriverOptions): ActionHandlers {
+    const faults = (action: FaultAction | RepairAction): Promise<ClusterActionResult> => this.#runFault(local, action);
+    return {
+      'process-faults': faults,
+      'link-faults': faults,
+      'client-faults': faults,
+      'node-faults': faults,
+      ...(local.file.options.operationLog === true && { 'power-loss': faults }),
+      'transfer-leadership': ({ to }) => this.#transfer(local.admin, to),
+      elections: ({ node }) => this.#campaign(local.admin, node),
+      'member-changes': (action) => changeLocalClusterMembers(local, action),
+      refill: ({ node }) =>
+        refillNodeFromLeader({ ...local, file: this.#members.file ?? local.file, client: this.#client }, node),
+      'stop-cluster': () => stop(local),
+    };
+  }
+
+  /** These actions need only an admin token, not the folder of the nodes. */
+  #remoteHandlers(remote: RemoteDriverOptions | null): ActionHandlers {
+    if (remote === null) return {};
+    const nodes = (): readonly ObservedNode[] => this.#statuses.status.nodes;
+    return {
+      'transfer-leadership': ({ to }) => this.#transfer(remote.admin, to).catch(askForAdminToken),
+      elections: ({ node }) => this.#campaign(remote.admin, node).catch(askForAdminToken),
+      'member-changes': (action) => changeRemoteClusterMembers({ ...remote, nodes }, action).catch(askForAdminToken),
+    };
+  }
+
+  async #refuse(action: ClusterAction): Promise<ClusterActionResult> {
+    if (this.#local === null) throw new ClusterError(NO_FOLDER);
+    // The fault controller refuses this one, and names the node that has no operation log.
+    if (action.type === 'power-loss') return this.#setFault(this.#local, action);
+    throw new ClusterError(NO_DATABASE_FILE);
+  }
+
+  #runFault(local: LocalDriverOptions, action: FaultAction | RepairAction): Promise<ClusterActionResult> {
     if (isLastingFaultAction(action)) return this.#setFault(local, action);
-    switch (action.type) {
-      case 'rot':
-        return this.#rot(local, action);
-      case 'stall':
-        return this.#stall(local, action.nodes, action.stallMs);
-      case 'restart':
-        return local.faults.restart(action.nodes);
-      case 'resume':
-        return local.faults.resume(action.nodes);
-      case 'heal':
-        return local.faults.heal(action.fault);
-      case 'undo':
-        return local.faults.undo();
-      case 'transfer':
-        return this.#transfer(local.admin, action.to);
-      case 'campaign':
-        return this.#campaign(local.admin, action.node);
-      case 'refill':
-        return refillNodeFromLeader({ ...local, file: this.#members.file ?? local.file, client: this.#client }, action.node);
-      case 'add-member':
-      case 'remove-member':
-      case 'promote-member':
-      case 'update-member':
-        return changeLocalClusterMembers(local, action);
-      case 'compact':
-      case 'defragment':
-      case 'disarm':
-        throw new ClusterError(NO_DATABASE_FILE);
-      case 'stop':
-        return stop(local);
-      default:
-        return assertUnreachable(action);
-    }
-  }
-
-  /** Executes the actions that need only an admin token: leadership transfers, elections and member changes. */
-  async #actRemotely(action: ClusterAction): Promise<ClusterActionResult> {
-    const remote = this.#remote;
-    if (remote === null || (action.type !== 'transfer' && action.type !== 'campaign' && !isMembershipChangeAction(action)))
-      throw new ClusterError("Faults and process control need the cluster's folder, but only its URLs were given.");
-    try {
-      if (action.type === 'transfer') return await this.#transfer(remote.admin, action.to);
-      if (action.type === 'campaign') return await this.#campaign(remote.admin, action.node);
-      return await changeRemoteClusterMembers({ ...remote, nodes: () => this.#statuses.status.nodes }, action);
-    } catch (error) {
-      if (error instanceof RpcError && error.kind === 'FORBIDDEN' && error.data.reason === undefined)
-        throw new ClusterError('This needs the admin token: give --token-file admin.token.');
-      throw error;
-    }
+    if (action.type === 'rot') return this.#rot(local, action);
+    if (action.type === 'stall') return this.#stall(local, action.nodes, action.stallMs);
+    return local.faults.repair(action);
   }
 
   async #setFault(local: LocalDriverOptions, action: LastingFaultAction): Promise<ClusterActionResult> {
@@ -368,8 +324,10 @@ export class NativeDriver implements ClusterDriver {
   }
 }
 
-function capabilitiesOf({ options }: ClusterConfig): readonly DriverCapability[] {
-  return options.operationLog === true ? [...LOCAL, 'power-loss'] : LOCAL;
+function askForAdminToken(error: unknown): never {
+  if (error instanceof RpcError && error.kind === 'FORBIDDEN' && error.data.reason === undefined)
+    throw new ClusterError('This needs the admin token: give --token-file admin.token.');
+  throw error;
 }
 
 async function stop(local: LocalDriverOptions): Promise<ClusterActionResult> {

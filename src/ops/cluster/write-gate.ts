@@ -3,7 +3,6 @@ import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isReadOnly } from '../../client/call.ts';
 import type { ClusterDriver, WriteProtection } from './driver.ts';
-import { driverWith } from './driver-with.ts';
 
 const READ_ONLY = 'Read-only: nothing was sent.';
 
@@ -50,5 +49,5 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
     },
     { retryUnknown: gated((options) => driver.kv.retryUnknown(options)) },
   );
-  return driverWith(driver, { kv, gate, act: gated((...args) => driver.act(...args)) });
+  return { ...driver, kv, gate, act: gated(driver.act) };
 }

@@ -19,7 +19,6 @@ import {
 } from '../cluster/driver.ts';
 import { cutCommandOf } from '../cluster/faults/active-fault.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
-import { findEtcdRefusal } from '../etcd/unsupported-faults.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, type Effect, effectOf } from './command.ts';
@@ -51,8 +50,8 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     if (effect !== 'reads' && readOnlyReason !== undefined) throw new ClusterError(readOnlyReason);
     if (effect !== 'reads') assertWritable(driver.gate);
     if (action !== null) assertForced(driver, action);
-    const unsupported = action !== null && driver.capabilities.has('stream-links') ? findEtcdRefusal(action) : null;
-    if (unsupported !== null) throw new ClusterError(`${unsupported}.`);
+    const unsupported = action && driver.faultLimits?.explainAction(action);
+    if (unsupported) throw new ClusterError(`${unsupported}.`);
   } catch (error) {
     return { ...fixedResult(commandResultFromError(error, false)), spec, effect };
   }
@@ -70,7 +69,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
   const question: PreparedCommand['question'] = async (where) => {
     if (consequence !== null && consequence.level > 0) return consequence;
     const isFinal = effect === 'irreversible' && where === 'prompt';
-    const confirmsAll = effect !== 'reads' && driver.capabilities.has('confirmed-changes') && spec.group !== 'faults';
+    const confirmsAll = effect !== 'reads' && driver.confirmsChanges && spec.group !== 'faults';
     if (!isFinal && !confirmsAll) return null;
     const text = consequence?.text ?? (await preview());
     if (refusal !== null) return null;
@@ -102,8 +101,8 @@ export function fixedResult(result: CommandResult): PreparedCommand {
 function assertForced(driver: ClusterDriver, action: ClusterAction): void {
   if (!isMembershipChangeAction(action) || action.force) return;
   const status = driver.status();
-  const seesAll = driver.capabilities.has('process-faults') && status.leader !== null;
-  if (!seesAll && !driver.capabilities.has('confirmed-changes')) return;
+  const seesAll = driver.actionGroups?.includes('process-faults') && status.leader !== null;
+  if (!seesAll && !driver.confirmsChanges) return;
   const { stopsWrites, text } = predictMemberChange(status, action);
   if (stopsWrites) throw new RpcError('MEMBERSHIP_REFUSED', { detail: `${text}: refused without --force. Nothing was sent.` });
 }

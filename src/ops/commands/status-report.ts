@@ -4,7 +4,7 @@ import { alignTextColumns } from '../../base/text/columns.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
 import { isServing } from '../explain/connectivity.ts';
-import { isEtcd } from '../explain/diagnosis/remedies.ts';
+import { foreignEngineOf } from '../explain/diagnosis/foreign-engine.ts';
 import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
 import { isAdvice } from '../explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
@@ -72,7 +72,7 @@ function roleWord({ silence, state, status, unknown }: ObservedNode, isLocal: bo
 /** Exit code of `status`: 4 if the cluster does not serve although it was not stopped on purpose; 1 if it shows only a part of etcd. */
 export function clusterStatusExitCode(status: ClusterStatus): 0 | 1 | 4 {
   if (!isStopped(status) && listProblems(status).some(isOutage)) return 4;
-  return isEtcd(status) && status.nodes.some(({ unknown }) => unknown !== undefined) ? 1 : 0;
+  return foreignEngineOf(status) !== null && status.nodes.some(({ unknown }) => unknown !== undefined) ? 1 : 0;
 }
 
 const isStopped = ({ nodes }: ClusterStatus): boolean => nodes.every((node) => node.isStopped === true);

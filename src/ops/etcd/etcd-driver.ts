@@ -3,18 +3,20 @@
 import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import type { LogRow } from '../../store/replica/status.ts';
+import { type ActionHandlers, groupsOf, runHandler } from '../cluster/action-handlers.ts';
 import type {
+  ActionGroup,
   ActionOptions,
   ClusterAction,
   ClusterActionResult,
   ClusterDriver,
   ClusterEvent,
   ClusterStatus,
-  DriverCapability,
+  Dialect,
+  DriverChecks,
+  EngineSnapshots,
+  FaultLimits,
   KeyStorageUsageByPrefix,
-  SafetyChecks,
-  SnapshotPart,
   UsageOptions,
 } from '../cluster/driver.ts';
 import { LiveClusterChecks } from '../cluster/watch/live-checks.ts';
@@ -22,25 +24,18 @@ import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-
 import { compareMembers } from './compare-members.ts';
 import { etcdClient } from './keys/etcd-kv.ts';
 import { measureEtcdKeyTreeLevel, readEtcdKeyTreeLevel } from './keys/key-tree.ts';
-import { runEtcdMaintenanceAction } from './maintenance.ts';
+import { maintenanceHandlers } from './maintenance.ts';
 import { streamSnapshot } from './snapshot.ts';
+import { ETCD_FAULT_LIMITS } from './unsupported-faults.ts';
 
-const REMOTE: readonly DriverCapability[] = [
-  'transfer-leadership',
-  'member-changes',
-  'compaction',
-  'defragmentation',
-  'alarms',
-  'confirmed-changes',
-];
-
+const BACKUP_NOTE =
+  'Load this file into etcd with import FILE. To keep revisions and users too, use snapshot save FILE and restore it with etcdutl.';
+const FAULT_ADVICE = 'On etcd, only faults of processes and links work, and only on members started by start --engine etcd.';
 const POLL_MS = 500;
 
 export interface LocalEtcdMemberController {
-  readonly capabilities: readonly DriverCapability[];
+  readonly handlers: ActionHandlers;
   readonly ownsNodes: boolean;
-  /** Executes an action on the processes of local etcd members. Returns null if the action needs no process. */
-  act(action: ClusterAction): Promise<ClusterActionResult> | null;
   /** Stops a member that etcd has removed, and takes it out of the cluster's folder. Resolves with notes for the user. */
   retire(node: NodeId): Promise<readonly string[]>;
   /** Starts the proxy between the members again if it is missing. Resolves with whether it was. */
@@ -56,26 +51,43 @@ export interface EtcdDriverOptions extends EtcdClusterObserverOptions {
 }
 
 export class EtcdDriver implements ClusterDriver {
-  readonly capabilities: ReadonlySet<DriverCapability>;
   readonly kv: KvClient;
+  readonly actionGroups: readonly ActionGroup[];
+  readonly faultLimits: FaultLimits | undefined;
+  readonly confirmsChanges = true;
+  readonly dialect: Dialect = { hasHexLeaseIds: true, hasByteKeys: true, hasFreeMemberNames: true, hidesValues: true };
+  readonly checks: DriverChecks | undefined;
+  readonly snapshots: EngineSnapshots;
+  readonly detach: (() => void) | undefined;
+  readonly #handlers: ActionHandlers;
   readonly #options: EtcdDriverOptions;
   readonly #observer: EtcdClusterObserver;
-  readonly #checks: LiveClusterChecks | null;
+  readonly #checks: LiveClusterChecks | undefined;
   #polling: NodeJS.Timeout | undefined;
   #closing: Promise<void> | null = null;
 
   constructor(options: EtcdDriverOptions) {
+    const { caller, local, watch } = options;
     this.#options = options;
-    this.capabilities = new Set([...REMOTE, ...(options.local?.capabilities ?? [])]);
     this.#observer = new EtcdClusterObserver(options);
+    this.#handlers = { ...maintenanceHandlers({ caller, observer: this.#observer }), ...local?.handlers };
+    this.actionGroups = groupsOf(this.#handlers);
+    this.faultLimits = local === null ? undefined : ETCD_FAULT_LIMITS;
+    this.detach = local === null ? undefined : () => local.detach();
+    this.snapshots = { engineName: 'etcd', backupNote: BACKUP_NOTE, stream: (signal) => streamSnapshot(caller, signal) };
     const onBreach = (text: string): void =>
       this.#observer.emit({ node: null, kind: 'note', severity: 'error', text, fault: null });
-    this.#checks = options.watch ? new LiveClusterChecks({ logRows: () => this.logRows(), onBreach }) : null;
-    const kv = etcdClient(options.caller);
-    this.kv = this.#checks?.watched(kv, false) ?? kv;
-    if (options.watch) this.#observer.start();
-    if (options.watch && options.local !== null)
-      this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
+    // etcd shows no log, so only the linearizability of this program's calls is checked.
+    const checks = watch ? new LiveClusterChecks({ logRows: async () => [], onBreach }) : undefined;
+    this.#checks = checks;
+    this.checks = checks && {
+      status: () => ({ ...checks.status(), promises: [] }),
+      onChange: (listener) => checks.onChange(listener),
+    };
+    const kv = etcdClient(caller);
+    this.kv = checks?.watched(kv, false) ?? kv;
+    if (watch) this.#observer.start();
+    if (watch && local !== null) this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
   }
 
   /** Reads the process states and the active faults of the etcd members on this machine. Sends no request to a member. */
@@ -95,37 +107,23 @@ export class EtcdDriver implements ClusterDriver {
     for (const { id, process } of found) if (process !== null) store.updateNode(id, process);
   }
 
-  get ownsNodes(): boolean {
-    return this.#options.local?.ownsNodes ?? false;
-  }
+  readonly ownsNodes = (): boolean => this.#options.local?.ownsNodes ?? false;
 
-  status(): ClusterStatus {
-    return this.#observer.store.status;
-  }
+  readonly status = (): ClusterStatus => this.#observer.store.status;
 
-  async refresh(timeoutMs: number): Promise<void> {
+  readonly refresh = async (timeoutMs: number): Promise<void> => {
     await this.poll();
     await this.#observer.refresh(timeoutMs);
-  }
+  };
 
-  onStatus(listener: () => void): () => void {
-    return this.#observer.store.onChange(listener);
-  }
+  readonly onStatus = (listener: () => void): (() => void) => this.#observer.store.onChange(listener);
 
-  onEvent(listener: (event: ClusterEvent) => void): () => void {
-    return this.#observer.onEvent(listener);
-  }
+  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) => this.#observer.onEvent(listener);
 
-  /** Returns no log entries, since etcd gives no access to them. */
-  async logRows(): Promise<readonly LogRow[]> {
-    return [];
-  }
+  readonly usage = (prefix: string, { needsBytes, signal }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> =>
+    needsBytes === true ? measureEtcdKeyTreeLevel(this.kv, prefix, signal) : readEtcdKeyTreeLevel(this.kv, prefix);
 
-  usage(prefix: string, { needsBytes, signal }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> {
-    return needsBytes === true ? measureEtcdKeyTreeLevel(this.kv, prefix, signal) : readEtcdKeyTreeLevel(this.kv, prefix);
-  }
-
-  async compareData(signal: AbortSignal): Promise<void> {
+  readonly compareData = async (signal: AbortSignal): Promise<void> => {
     const { store } = this.#observer;
     const { caller } = this.#options;
     // etcd's learners serve neither hashes nor linearizable reads.
@@ -133,41 +131,23 @@ export class EtcdDriver implements ClusterDriver {
     const down = voters.filter((id) => store.node(id)?.state !== 'up');
     const silent = new Map(down.map((id) => [id, `${id} cannot be asked (${this.#observer.describeSilence(id)})`]));
     store.updateDatabases({ comparison: await compareMembers(caller, voters, silent, signal) });
-  }
+  };
 
-  snapshot(signal: AbortSignal): AsyncIterable<SnapshotPart> {
-    return streamSnapshot(this.#options.caller, signal);
-  }
-
-  /** etcd shows no log, so only the linearizability of this program's calls is checked. */
-  checks(): SafetyChecks | null {
-    return this.#checks === null ? null : { ...this.#checks.status(), promises: [] };
-  }
-
-  onChecks(listener: () => void): () => void {
-    return this.#checks?.onChange(listener) ?? (() => {});
-  }
-
-  noteAcknowledged(): void {}
-
-  async act(action: ClusterAction, options: ActionOptions = {}): Promise<ClusterActionResult> {
+  readonly act = async (action: ClusterAction, options: ActionOptions = {}): Promise<ClusterActionResult> => {
     this.#refuseStrangers(action);
-    const { caller, local } = this.#options;
-    const result = await (local?.act(action) ??
-      runEtcdMaintenanceAction({ ...options, caller, observer: this.#observer }, action));
-    const notes = action.type === 'remove-member' ? ((await local?.retire(action.node)) ?? []) : [];
+    const refusal = this.faultLimits?.explainAction(action) ?? null;
+    if (refusal !== null) throw new ClusterError(`${refusal}.`);
+    const result = await runHandler(this.#handlers, action, options);
+    if (result === undefined) throw new ClusterError(`${action.type} is not available for this cluster. ${FAULT_ADVICE}`);
+    const notes = action.type === 'remove-member' ? ((await this.#options.local?.retire(action.node)) ?? []) : [];
     await this.poll();
     return notes.length === 0 ? result : { ...result, notes };
-  }
+  };
 
-  detach(): void {
-    this.#options.local?.detach();
-  }
-
-  close(): Promise<void> {
+  readonly close = (): Promise<void> => {
     this.#closing ??= this.#close();
     return this.#closing;
-  }
+  };
 
   #refuseStrangers(action: ClusterAction): void {
     const named: readonly NodeId[] =

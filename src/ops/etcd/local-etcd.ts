@@ -1,11 +1,13 @@
 /** Starts, opens and controls etcd clusters whose members run as processes on this machine. */
+
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { assert } from '../../base/assert.ts';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
-import type { LinkFaultAction } from '../../store/fault/link-faults.ts';
-import type { ProcessFaultAction } from '../../store/fault/process-faults.ts';
-import type { ClusterAction, ClusterActionResult, DriverCapability } from '../cluster/driver.ts';
+import { type FaultAction, isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import type { ActionHandlers } from '../cluster/action-handlers.ts';
+import type { ClusterActionResult, RepairAction } from '../cluster/driver.ts';
 import type { FaultController } from '../cluster/faults/fault-controller.ts';
 import {
   type ClusterCleanupGuard,
@@ -30,15 +32,7 @@ import { EtcdDriver, type LocalEtcdMemberController } from './etcd-driver.ts';
 import type { EtcdMember } from './members.ts';
 import { retireMember } from './retire-member.ts';
 import { EtcdTransport, NO_CREDENTIALS } from './transport/transport.ts';
-import { findEtcdRefusal } from './unsupported-faults.ts';
 
-const PROCESS_CAPABILITIES: readonly DriverCapability[] = [
-  'process-faults',
-  'link-faults',
-  'stream-links',
-  'stop-cluster',
-  'detach',
-];
 const START_MS = 30_000;
 const POLL_MS = 50;
 const STATUS_MS = 500;
@@ -138,7 +132,11 @@ interface LocalMembersOptions {
 }
 
 class LocalEtcdMembers implements LocalEtcdMemberController {
-  readonly capabilities = PROCESS_CAPABILITIES;
+  readonly handlers: ActionHandlers = {
+    'process-faults': (action) => this.#runFault(action),
+    'link-faults': (action) => this.#assertProxied().then(() => this.#runFault(action)),
+    'stop-cluster': () => this.#stop(),
+  };
   readonly #options: LocalMembersOptions;
   readonly #faults: FaultController;
   #ownsNodes: boolean;
@@ -153,32 +151,6 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
 
   get ownsNodes(): boolean {
     return this.#ownsNodes;
-  }
-
-  act(action: ClusterAction): Promise<ClusterActionResult> | null {
-    const refusal = findEtcdRefusal(action);
-    if (refusal !== null) return Promise.reject(new ClusterError(`${refusal}.`));
-    switch (action.type) {
-      case 'kill':
-      case 'pause':
-        return this.#setFault({ ...action, type: action.type });
-      case 'isolate':
-      case 'partition':
-      case 'link':
-        return this.#assertProxied().then(() => this.#setFault(action));
-      case 'restart':
-        return this.#faults.restart(action.nodes);
-      case 'resume':
-        return this.#faults.resume(action.nodes);
-      case 'heal':
-        return this.#faults.heal(action.fault);
-      case 'undo':
-        return this.#faults.undo();
-      case 'stop':
-        return this.#stop();
-      default:
-        return null;
-    }
   }
 
   /** A member without a proxy would still reach a member that is cut off. */
@@ -202,7 +174,9 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
     );
   }
 
-  async #setFault(action: ProcessFaultAction | LinkFaultAction): Promise<ClusterActionResult> {
+  async #runFault(action: FaultAction | RepairAction): Promise<ClusterActionResult> {
+    assert(action.type !== 'rot' && action.type !== 'stall', 'the driver refuses the faults that etcd cannot have');
+    if (!isLastingFaultAction(action)) return this.#faults.repair(action);
     const { dir, guard } = this.#options;
     await guard?.stand();
     const result = await this.#faults.set(action);

@@ -1,4 +1,5 @@
 /** Maintenance of an etcd cluster over the network: compaction, defragmentation, alarms, leadership and members. */
+
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/brand.ts';
@@ -7,13 +8,8 @@ import { RpcError } from '../../base/errors.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { ClientCallDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
-import {
-  type ActionOptions,
-  type ClusterAction,
-  type ClusterActionResult,
-  isMembershipChangeAction,
-  type MembershipChangeAction,
-} from '../cluster/driver.ts';
+import type { ActionHandlers } from '../cluster/action-handlers.ts';
+import type { ActionOptions, ClusterActionResult, MembershipChangeAction } from '../cluster/driver.ts';
 import { formatHostAndPort } from '../cluster/files/machine-address.ts';
 import { findFreePorts } from '../cluster/files/ports.ts';
 import { listAlarms } from './alarms.ts';
@@ -36,23 +32,16 @@ export interface MaintenanceContext extends ActionOptions {
   readonly observer: EtcdClusterObserver;
 }
 
-/** Throws a ClusterError or an RpcError that gives the reason. */
-export async function runEtcdMaintenanceAction(context: MaintenanceContext, action: ClusterAction): Promise<ClusterActionResult> {
-  if (isMembershipChangeAction(action)) return { ...(await changeMembers(context, action)), fault: null };
-  switch (action.type) {
-    case 'transfer':
-      return { text: await moveLeader(context, action.to), fault: null };
-    case 'compact':
-      return { text: await compact(context, action.revision), fault: null };
-    case 'defragment':
-      return { text: await defragment(context, action.nodes), fault: null };
-    case 'disarm':
-      return { text: await disarm(context), fault: null };
-    default:
-      throw new ClusterError(
-        `${action.type} is not available for this cluster. On etcd, only faults of processes and links work, and only on members started by start --engine etcd.`,
-      );
-  }
+/** Each handler throws a ClusterError or an RpcError that gives the reason. */
+export function maintenanceHandlers(cluster: MaintenanceContext): ActionHandlers {
+  const done = (text: string): ClusterActionResult => ({ text, fault: null });
+  return {
+    'transfer-leadership': ({ to }, options) => moveLeader({ ...cluster, ...options }, to).then(done),
+    'member-changes': async (action, options) => ({ ...(await changeMembers({ ...cluster, ...options }, action)), fault: null }),
+    compaction: ({ revision }, options) => compact({ ...cluster, ...options }, revision).then(done),
+    defragmentation: ({ nodes }, options) => defragment({ ...cluster, ...options }, nodes).then(done),
+    alarms: (_, options) => disarm({ ...cluster, ...options }).then(done),
+  };
 }
 
 function change<M extends MethodName>(

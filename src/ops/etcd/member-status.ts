@@ -6,7 +6,7 @@ import type { StatusResponse } from '../../store/etcd-proto/generated/messages.t
 import type { PeerReplicationMode, PeerReplicationStatus, RaftRole } from '../../store/raft/messages.ts';
 import type { PeerConnectionStatus } from '../../store/replica/ports.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
-import type { EtcdDatabaseSize } from '../cluster/driver.ts';
+import type { DatabaseSize } from '../cluster/driver.ts';
 import type { EtcdMember } from './members.ts';
 import { type EtcdMetrics, estimateHistogramQuantileMs, subtractHistogram } from './metrics-page.ts';
 import type { EtcdRaftStatus } from './raft-page.ts';
@@ -172,7 +172,7 @@ function syncOf({ earlierMetrics, metrics }: EtcdMemberNewestReplies): MemberSta
   return { p50Ms: p50Ms ?? 0, p99Ms: p99Ms ?? 0, maxMs: maxMs ?? 0, count: judged.count };
 }
 
-export function getEtcdMemberDatabaseSize({ metrics, status }: EtcdMemberNewestReplies): EtcdDatabaseSize | undefined {
+export function getEtcdMemberDatabaseSize({ metrics, status }: EtcdMemberNewestReplies): DatabaseSize | undefined {
   // The status has the quota from etcd 3.6 on. A value of 0 or less means that there is none, or that it is not reported.
   const quotaBytes = [Number(status?.dbSizeQuota), Number(metrics?.quotaBytes)].find((bytes) => bytes > 0) ?? null;
   if (status !== null) return { usedBytes: Number(status.dbSizeInUse), allocatedBytes: Number(status.dbSize), quotaBytes };

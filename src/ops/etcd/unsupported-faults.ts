@@ -1,5 +1,5 @@
 /** The faults that do not work on local members of etcd, and why. */
-import type { ClusterAction } from '../cluster/driver.ts';
+import type { ClusterAction, FaultLimits } from '../cluster/driver.ts';
 
 const CLIENTS = "this store's nodes inject it into their own client connections, and etcd has no such switch";
 
@@ -15,18 +15,22 @@ const FAULT_REASONS: Readonly<Record<string, string>> = {
 
 const STREAMS = 'the proxy between the members forwards whole streams, and does not see single messages. Try cut or --delay';
 
-/** Null if the fault of this name works on etcd. */
-export function explainFaultOnEtcd(name: string): string | null {
+function explainFaultOnEtcd(name: string): string | null {
   const reason = FAULT_REASONS[name];
   return reason === undefined ? null : `${name} does not work on etcd: ${reason}`;
 }
 
-export const explainLinkOptionOnEtcd = (option: string): string => `${option} does not work on etcd: ${STREAMS}`;
+const explainLinkOptionOnEtcd = (option: string): string => `${option} does not work on etcd: ${STREAMS}`;
 
-/** Null if the action is not a fault, or works on etcd. */
-export function findEtcdRefusal(action: ClusterAction): string | null {
+function findEtcdRefusal(action: ClusterAction): string | null {
   if (action.type !== 'link') return explainFaultOnEtcd(action.type);
   if (action.drop > 0 && action.drop < 1) return explainLinkOptionOnEtcd('--drop below 100%');
   if (action.duplicate > 0) return explainLinkOptionOnEtcd('--duplicate');
   return action.only === undefined ? null : explainLinkOptionOnEtcd('--only');
 }
+
+export const ETCD_FAULT_LIMITS: FaultLimits = {
+  hasStreamLinks: true,
+  explainKind: explainFaultOnEtcd,
+  explainAction: findEtcdRefusal,
+};

@@ -4,6 +4,7 @@ import { type CommandLineWord, splitCommandLine } from '../../base/text/command-
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
+import { capabilitiesOf } from '../cluster/driver.ts';
 import { type CommandParamSpec, type CommandSpec, type CommandSurface, OUTPUT_FORMATS } from '../commands/command.ts';
 import { listFlags, type ValueKind } from '../commands/flag.ts';
 import { NODE_SELECTOR_KEYWORDS, PARTITION_LAYOUT_KEYWORDS } from '../commands/node-set.ts';
@@ -46,7 +47,7 @@ export async function completeCommandLine(
   driver: ClusterDriver,
   surface: CommandSurface = 'shell',
 ): Promise<CommandLineCompletion> {
-  const specs = listAvailableCommands(surface, driver.capabilities);
+  const specs = listAvailableCommands(surface, capabilitiesOf(driver));
   const place = positionOf(line.slice(0, cursor), specs);
   if (place === null) return { from: cursor, to: cursor, candidates: [] };
   const candidates = await candidatesAt(place, specs, driver);

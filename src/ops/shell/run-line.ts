@@ -2,6 +2,7 @@
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { capabilitiesOf } from '../cluster/driver.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
 import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
@@ -17,7 +18,6 @@ import {
   rejectCliOnlyCommand,
   unknownCommandError,
 } from '../commands/registry.ts';
-import { explainFaultOnEtcd } from '../etcd/unsupported-faults.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
@@ -37,7 +37,7 @@ export function parseShellLineToCommand(
     const words = splitCommandLine(line);
     const [first] = words;
     if (first === undefined || first.text.startsWith('#')) return fixedCommand({ lines: [], json: null, exit: 0 });
-    const specs = listAvailableCommands(surface, context.driver.capabilities);
+    const specs = listAvailableCommands(surface, capabilitiesOf(context.driver));
     if (first.text === 'help' || first.text === '?') return fixedCommand(helpResult(words, specs));
     const typed = extractOutputFormatFlag(words, context);
     format = typed.format;
@@ -110,8 +110,8 @@ function unavailableError(
   if (spec !== null && wall !== undefined && readOnlyReason !== undefined) return new UsageError(readOnlyReason);
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
-  const onEtcd = spec !== null && driver.capabilities.has('stream-links') ? explainFaultOnEtcd(spec.name) : null;
-  if (onEtcd !== null) return new UsageError(onEtcd);
+  const limit = spec && driver.faultLimits?.explainKind(spec.name);
+  if (limit) return new UsageError(limit);
   if (spec !== null)
     return new UsageError(`${spec.name} does not work on this cluster: it lacks ${spec.needs}`, { column: start });
   const line = words
@@ -123,7 +123,7 @@ function unavailableError(
     line,
     dir === null ? `with the flags that select this cluster: raftkv-tui ${line}` : cliCommandForCluster(dir, line),
   );
-  return unknownCommandError(text, listAvailableCommands(surface, driver.capabilities), start, REDIS_ETCD_COMMAND_NAMES);
+  return unknownCommandError(text, listAvailableCommands(surface, capabilitiesOf(driver)), start, REDIS_ETCD_COMMAND_NAMES);
 }
 
 function helpResult(words: readonly CommandLineWord[], specs: readonly CommandSpec[]): CommandResult {

@@ -82,12 +82,12 @@ export class InteractiveShell {
     const { input } = this.#io;
     const onEnd = (): void => this.#ended.resolve(0);
     const onSignal = (): void => this.#ended.resolve(143);
-    const stopWatching = this.#driver.onStatus(() => this.#onStatus());
+    const stopWatching = this.#driver.onStatus?.(() => this.#onStatus());
     const stopListening = listenForTerminalKeys(input, (key) => this.#press(key));
     input.once('end', onEnd);
     process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
     this.#setRawMode(true);
-    const ends = this.#driver.ownsNodes ? 'stops the nodes' : 'heals the faults that were set here';
+    const ends = this.#driver.ownsNodes?.() ? 'stops the nodes' : 'heals the faults that were set here';
     this.#write(`${styleDimText(`help lists all commands. Ctrl-D quits and ${ends}.`, this.#color)}\n`);
     this.#open = true;
     this.#flushPending();
@@ -96,7 +96,7 @@ export class InteractiveShell {
       return await this.#ended.promise;
     } finally {
       this.#open = false;
-      stopWatching();
+      stopWatching?.();
       this.#running?.abort();
       stopListening();
       input.off('end', onEnd);

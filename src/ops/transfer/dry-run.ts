@@ -1,4 +1,5 @@
 /** `import --dry-run`: compares the whole file with the store. It changes neither keys nor checkpoints. */
+
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { parseKubernetesObjectName } from '../../base/text/kubernetes-object.ts';
@@ -6,6 +7,7 @@ import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import { encodeWireValue } from '../../client/values.ts';
+import type { ClusterDriver } from '../cluster/driver.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress.ts';
@@ -42,7 +44,7 @@ class Comparison {
 
 export async function dryRun(
   invocation: CliCommandInvocation<'import'>,
-  kv: KvClient,
+  { kv, dialect }: ClusterDriver,
   { reader, tally, start }: { readonly reader: ImportReader; readonly tally: Tally; readonly start: ImportPosition },
   signal: AbortSignal,
 ): Promise<number> {
@@ -50,7 +52,7 @@ export async function dryRun(
   const progress = new ProgressBar(io.err, globals.quiet);
   const comparison = new Comparison();
   try {
-    for await (const records of groups(reader.items(false, kv), tally, flags.inFlight)) {
+    for await (const records of groups(reader.items(false, dialect), tally, flags.inFlight)) {
       if (signal.aborted) break;
       await comparison.add(records, kv, { deadlineMs: flags.deadline, signal });
       progress.update({ done: 0, total: null, count: tally.read, noun: 'records' });

@@ -1,9 +1,10 @@
 /** Chooses the decoder and the parser for an import file, from its beginning and the flags. */
+
 import { detectEncoding, type TextEncoding } from '../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { KvClient } from '../../client/kv-client.ts';
 import { findKeyProblem } from '../../store/kv/key-order.ts';
+import type { Dialect } from '../cluster/driver.ts';
 import type { ProgramFlags } from '../commands/program-commands.ts';
 import { identifyBinary, isBackup } from './formats/binary.ts';
 import { DecodeError, decode, findInvalidUtf8 } from './formats/decode.ts';
@@ -39,7 +40,7 @@ export interface ImportReader {
   /** Whether 0.1.0, whose checkpoints have no settings, can have read the file in this way. */
   readonly isPlain: boolean;
   /** After a warning, the only item is a problem. A resumed import has already written those rows, and continues. */
-  items(isResumed: boolean, target: Pick<KvClient, 'isEtcd'>): Batches;
+  items(isResumed: boolean, dialect: Dialect | undefined): Batches;
 }
 
 export function readOptions(flags: ProgramFlags['import']): ReadOptions {
@@ -92,8 +93,8 @@ export async function openReader(path: string, source: ImportByteSource, options
     encoding,
     settings: JSON.stringify([format, encoding, raw, columns, separator, ...extra]),
     isPlain: ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
-    items: (isResumed, { isEtcd }) =>
-      warning === null || isResumed ? finish(parser.batches, prefix, isEtcd) : [[stopAt(warning)]],
+    items: (isResumed, { hasByteKeys = false } = {}) =>
+      warning === null || isResumed ? finish(parser.batches, prefix, hasByteKeys) : [[stopAt(warning)]],
   };
 }
 
@@ -173,12 +174,12 @@ async function* withLineFeeds(pieces: AsyncIterable<string>): AsyncGenerator<str
   }
 }
 
-/** Adds the prefix, admits what only etcd can store, and turns a DecodeError into the last item. */
-async function* finish(batches: Batches, prefix: string, isEtcd: boolean): AsyncGenerator<readonly Item[]> {
+/** Adds the prefix, admits records beyond this store's limits if the target takes them, and turns a DecodeError into the last item. */
+async function* finish(batches: Batches, prefix: string, hasByteKeys: boolean): AsyncGenerator<readonly Item[]> {
   try {
     for await (const read of batches) {
-      const batch = isEtcd ? read.map(forEtcd) : read;
-      yield prefix === '' ? batch : batch.map((item) => withPrefix(item, prefix, isEtcd));
+      const batch = hasByteKeys ? read.map(admitBeyondLimits) : read;
+      yield prefix === '' ? batch : batch.map((item) => withPrefix(item, prefix, hasByteKeys));
     }
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
@@ -186,13 +187,13 @@ async function* finish(batches: Batches, prefix: string, isEtcd: boolean): Async
   }
 }
 
-function forEtcd(item: Item): Item {
+function admitBeyondLimits(item: Item): Item {
   return item.type === 'problem' && item.forEtcd !== undefined ? { ...item.forEtcd, line: item.line, end: item.end } : item;
 }
 
-function withPrefix(item: Item, prefix: string, isEtcd: boolean): Item {
+function withPrefix(item: Item, prefix: string, hasByteKeys: boolean): Item {
   if (item.type !== 'record') return item;
   const { key, line, end } = item;
-  const refusal = isEtcd ? null : findKeyProblem(prefix + key);
+  const refusal = hasByteKeys ? null : findKeyProblem(prefix + key);
   return refusal === null ? { ...item, key: prefix + key } : { ...problem(`with the prefix, ${refusal.detail}`, key), line, end };
 }

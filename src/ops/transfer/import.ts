@@ -1,7 +1,5 @@
-/** `import FILE`: reads records from a file, writes them to the cluster, saves a checkpoint and prints a summary. */
 import { join } from 'node:path';
 import { escapeForTerminal } from '../../base/safe.ts';
-import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -35,13 +33,13 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     const tally = new Tally(flags.skipBad, (line) => io.err.write(`${escapeForTerminal(line)}\n`));
     const checkpoint = checkpointOf(invocation, source, driver);
     const resume = await loadImportResumeState(driver.kv, flags.restart ? null : checkpoint, reader);
-    if (flags.dryRun) return await dryRun(invocation, driver.kv, { reader, tally, start: resume.start }, interrupt.signal);
+    if (flags.dryRun) return await dryRun(invocation, driver, { reader, tally, start: resume.start }, interrupt.signal);
     if (flags.restart && checkpoint !== null) removeImportCheckpoint(checkpoint);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;
     const importer = new KeyValueImporter(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });
     const startedAt = performance.now();
-    await copy(invocation, { kv: driver.kv, source, reader, tally, resume, checkpoint }, importer);
+    await copy(invocation, { driver, source, reader, tally, resume, checkpoint }, importer);
     const elapsedMs = performance.now() - startedAt;
     return await printImportSummary(invocation, { importer, tally, reader, start, canResume: checkpoint !== null, elapsedMs });
   } finally {
@@ -63,7 +61,7 @@ function checkpointOf(
 }
 
 interface ImportJob {
-  readonly kv: KvClient;
+  readonly driver: ClusterDriver;
   readonly source: ImportByteSource;
   readonly reader: ImportReader;
   readonly tally: Tally;
@@ -91,7 +89,7 @@ async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Impor
     if (isDone || item.type === 'note' || isStopped()) return;
     return item.type === 'record' ? importer.put(item) : importer.skip(item);
   };
-  for await (const batch of reader.items(start.records > 0, work.kv)) {
+  for await (const batch of reader.items(start.records > 0, work.driver.dialect)) {
     for (const item of batch) if (!isStopped()) await take(item);
     if (isStopped()) break;
     const done = importer.position.offset;

@@ -5,7 +5,7 @@ import { fakeClusterStatus, fakeFault } from '../../support/fake-picture.ts';
 
 it('names the faults that end with the console, and not those of others', async () => {
   const driver = new FakeDriver(fakeClusterStatus(5));
-  driver.ownsNodes = false;
+  driver.isOwner = false;
   driver.act = async () => {
     driver.setClusterStatus({ ...driver.status(), faults: [fakeFault(1, 'kill n5'), fakeFault(2, 'isolate n2')] });
     return { text: 'isolated n2', fault: 2 };

@@ -6,7 +6,7 @@ import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 it('keeps an alarm in sight, and puts the remedy of the chosen finding on the prompt', async () => {
   const full = withNode(fakeClusterStatus(5), 'n1', {}, { fullDisk: { dir: '/data' } });
   const driver = new FakeDriver(withNode(full, 'n4', { state: 'down' }));
-  driver.ownsNodes = false;
+  driver.isOwner = false;
   const bench = new ConsoleBench(driver, 80, 24);
   await bench.output.until(has('PROBLEMS 2', 'Writes are refused: the disk of n1 is full'));
   await bench.type('!', has('Reads and deletes continue.', 'use this fix'));

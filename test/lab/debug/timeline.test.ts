@@ -149,14 +149,14 @@ describe('a timeline', () => {
   it('stops at a violated invariant, and steps back from it', async () => {
     const timeline = await Timeline.open('cluster 3 led by n1');
     const driver = new DebugDriver(new DebugSession(timeline));
-    expect(driver.checks().promises.find(({ id }) => id === 'election-safety')?.state).toBe('holds');
+    expect(driver.checks.status().promises.find(({ id }) => id === 'election-safety')?.state).toBe('holds');
     // The monitor is told that n2 leads too.
     const { invariants } = timeline.run.env;
     const observe = invariants.observe.bind(invariants);
     invariants.observe = (seen, status) => observe(seen, seen.id === 'n2' ? { ...status, role: 'leader' } : status);
     await timeline.until(() => timeline.run.violation !== null, 200);
     expect(timeline.run.violation).toBeInstanceOf(InvariantViolation);
-    expect(driver.checks().promises.filter(({ state }) => state === 'broken')).toMatchObject([{ id: 'election-safety' }]);
+    expect(driver.checks.status().promises.filter(({ state }) => state === 'broken')).toMatchObject([{ id: 'election-safety' }]);
     await expect(timeline.forward()).rejects.toBeInstanceOf(UsageError);
     await backTo(timeline, 0);
     expect(driver.debugger.status().violation).toBeNull();

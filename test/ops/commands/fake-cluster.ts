@@ -1,4 +1,5 @@
 /** A cluster in memory for tests of commands: an ordered map, a scripted picture, and a list of the actions asked for. */
+
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
 import { KvClient } from '../../../src/client/kv-client.ts';
@@ -13,9 +14,12 @@ import type {
 import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
 import type { CommandContext } from '../../../src/ops/commands/command.ts';
 import type { KeyValue } from '../../../src/store/kv/commands.ts';
+import { partsFor } from '../../support/fake-driver.ts';
 import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 
 export interface FakeCluster extends ClusterDriver {
+  status: ClusterDriver['status'];
+  act: ClusterDriver['act'];
   readonly kv: KvClient;
   readonly actions: ClusterAction[];
   readonly store: Map<string, KeyValue>;
@@ -72,8 +76,7 @@ export function fakeCluster(
     store,
     failWith: null,
     closed: false,
-    capabilities: new Set(capabilities),
-    ownsNodes: false,
+    ...partsFor(capabilities),
     kv: new KvClient(
       fakeBackend(new FakeStore(store), () => {
         const error = cluster.failWith;
@@ -83,17 +86,11 @@ export function fakeCluster(
     ),
     status: () => status,
     refresh: async () => {},
-    onStatus: () => () => {},
     onEvent: () => () => {},
-    logRows: async () => [],
-    checks: () => null,
-    onChecks: () => () => {},
-    noteAcknowledged: () => {},
     act: async (action) => {
       actions.push(action);
       return { text: `did ${action.type}`, fault: 'forMs' in action ? 1 : null };
     },
-    detach: () => {},
     close: async () => {
       cluster.closed = true;
     },

@@ -49,9 +49,8 @@ it('takes the state of its own processes from the system, and of a member that w
   ];
   const local: LocalEtcdMemberController = {
     ...{
-      capabilities: [],
+      handlers: {},
       ownsNodes: false,
-      act: () => null,
       retire: async () => [],
       reviveProxy: async () => false,
       poll: async () => [],
@@ -183,7 +182,7 @@ it('refuses a snapshot whose checksum is wrong or missing', async () => {
   const { driver } = await openWith(await closedPort(), ({ path }) => (path === 'maintenance/snapshot' ? lines() : undefined));
   const save = async (): Promise<readonly Buffer[]> => {
     const saved: Buffer[] = [];
-    for await (const { bytes } of driver.snapshot?.(new AbortController().signal) ?? []) saved.push(bytes);
+    for await (const { bytes } of driver.snapshots.stream(new AbortController().signal)) saved.push(bytes);
     return saved;
   };
   expect(await save()).toEqual(parts);

@@ -1,7 +1,7 @@
 /** Draws the database size of each node as a bar: space in use, free space in the file, and the rest of the quota. */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import type { EtcdDatabaseSize, ObservedNode, StatusPollingLoad } from '../../../ops/cluster/driver.ts';
+import type { DatabaseSize, ObservedNode, StatusPollingLoad } from '../../../ops/cluster/driver.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Span, type Style, span, textRow } from '../../drawing/rows.ts';
 import { type Column, type Columns, column, DIM, rightColumn, table } from '../../drawing/table.ts';
@@ -10,14 +10,14 @@ import type { State } from '../../state/state.ts';
 import { nodeLabel } from '../../widgets/nodes.ts';
 
 const BAR_CELLS = 20;
-/** Share of its quota from which an etcd database is drawn as a warning; from `FULL` on, it is drawn as an error. */
+/** Share of its quota from which a database is drawn as a warning; from `FULL` on, it is drawn as an error. */
 const NEAR = 0.8;
 const FULL = 0.95;
 
 export function renderDatabases(state: State, width: number, glyphs: Glyphs): readonly Row[] {
   const { nodes, polling } = state.status;
   const title = panelTitle('DATABASES', width, glyphs, requestsRemark(polling));
-  const size = (name: string, keep: number, field: keyof EtcdDatabaseSize): Column<ObservedNode> =>
+  const size = (name: string, keep: number, field: keyof DatabaseSize): Column<ObservedNode> =>
     rightColumn(name, keep, ({ database, state }) =>
       textRow(database?.[field] == null ? '-' : formatByteSize(database[field]), state === 'up' ? 'plain' : 'dim'),
     );

@@ -193,7 +193,7 @@ function raftChoices({ status, capabilities }: MenuState, node: NodeId): readonl
   ];
 }
 
-/** Frees storage on the nodes of an etcd cluster, the most effective way first. */
+/** Frees storage on nodes with a database file, the most effective way first. */
 const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): readonly Choice[] => [
   actionChoice('c', 'compact', 'compact', { type: 'compact', revision: null }),
   actionChoice('v', 'defragment', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),

@@ -30,7 +30,7 @@ export type PageResult =
   | { readonly ok: true; readonly result: RangeResult; readonly stale: boolean; readonly searched?: SearchProgress }
   | { readonly ok: false; readonly failure: ReadFailure };
 
-/** etcd counts all remaining keys for each page, so a long search would load it heavily. */
+/** An engine may count all remaining keys for each page, so a long search would load it heavily. */
 const MAX_SEARCHED_KEYS = { own: 1_000_000, polled: 20_000 };
 
 function queryOf({ prefix, kind, key, limit }: PageRequest): Partial<RangeQuery> {

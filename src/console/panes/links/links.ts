@@ -47,7 +47,7 @@ const delayBy =
   (state: State): State =>
     editLink(state, ({ delayMs }) => ({ delayMs: shifted(delayMs, direction) }));
 
-const NO_LOSS = 'On etcd, a link can be cut or delayed, but cannot lose single messages.';
+const NO_LOSS = 'In this cluster, a link can be cut or delayed, but cannot lose single messages.';
 
 const EDITS = ['link-slower', 'link-quicker', 'link-loss', 'link-reset'];
 

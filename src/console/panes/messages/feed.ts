@@ -32,7 +32,8 @@ export function startTraceFeed(driver: ClusterDriver, store: Sink, timers: Timer
     if (status !== undefined) {
       const events: ClusterEvent[] = [];
       driver.onEvent((event) => events.push(event))();
-      const data = { status: driver.status(), checks: driver.checks(), ownsNodes: false, events: [], dropped: 0, ...stamp };
+      const checks = driver.checks?.status() ?? null;
+      const data = { status: driver.status(), checks, ownsNodes: false, events: [], dropped: 0, ...stamp };
       store.dispatch({ type: 'trace', trace, debug: { status, events } }, { type: 'data', ...data });
     } else if (store.state.view === 'messages') store.dispatch({ type: 'trace', trace }, { type: 'clock', ...stamp });
     else store.take({ type: 'trace', trace });

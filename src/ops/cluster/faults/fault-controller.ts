@@ -20,7 +20,7 @@ import {
   NO_ACTIVE_FAULT_RULES,
 } from '../../../store/fault/plan.ts';
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
-import type { ClusterActionResult, NodeProcessState } from '../driver.ts';
+import type { ClusterActionResult, NodeProcessState, RepairAction } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS } from './active-fault.ts';
 import {
   addFaultToLedger,
@@ -90,6 +90,11 @@ export class FaultController {
           return this.#setRules(ledger, action);
       }
     });
+  }
+
+  repair(action: RepairAction): Promise<ClusterActionResult> {
+    if (action.type === 'heal') return this.heal(action.fault);
+    return action.type === 'undo' ? this.undo() : this[action.type](action.nodes);
   }
 
   /** Starts nodes that are down, and restarts the others. Ends their kill, power-loss and pause faults. */

@@ -9,7 +9,7 @@ import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type {
   ClusterEvent,
   ClusterStatus,
-  EtcdDatabaseSize,
+  DatabaseSize,
   EtcdMemberAlarm,
   NodeProcessState,
   ObservedNode,
@@ -51,7 +51,7 @@ export interface RecordedNodeChange {
   /** The fields of the node's status that changed since the previous frame of the recording; null if its status is unknown. */
   readonly status?: object | null | undefined;
   /** Present if it changed since the previous frame. Null: the node has no database file, or none is known. */
-  readonly database?: EtcdDatabaseSize | null | undefined;
+  readonly database?: DatabaseSize | null | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
   readonly silence?: string | null | undefined;
   readonly unknown?: string | null | undefined;

@@ -4,7 +4,7 @@ import type { KvClient } from '../../../client/kv-client.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
-import type { SafetyChecks } from '../driver.ts';
+import type { DriverChecks, SafetyChecks } from '../driver.ts';
 import { CheckWorker } from './check-worker.ts';
 import { LiveInvariantMonitor } from './live-invariants.ts';
 import { recordCalls } from './record-calls.ts';
@@ -16,7 +16,7 @@ export interface LiveClusterChecksOptions {
   readonly onBreach: (text: string) => void;
 }
 
-export class LiveClusterChecks {
+export class LiveClusterChecks implements DriverChecks {
   readonly #invariants: LiveInvariantMonitor;
   readonly #checker = new CheckWorker();
   readonly #traffic: LinearizabilityMonitor;

@@ -25,7 +25,7 @@ interface Subscription {
 
 export class TraceWatch implements MessageFeed {
   readonly #admin: Pick<ClusterClient, 'trace'>;
-  readonly #cluster: Pick<ClusterDriver, 'status' | 'onStatus'>;
+  readonly #cluster: Required<Pick<ClusterDriver, 'status' | 'onStatus'>>;
   readonly #onChange: () => void;
   readonly #log = new MessageLog();
   readonly #nodes = new Map<NodeId, Subscription>();
@@ -33,7 +33,11 @@ export class TraceWatch implements MessageFeed {
   #isDetailed = false;
   #stopped = false;
 
-  constructor(admin: Pick<ClusterClient, 'trace'>, cluster: Pick<ClusterDriver, 'status' | 'onStatus'>, onChange: () => void) {
+  constructor(
+    admin: Pick<ClusterClient, 'trace'>,
+    cluster: Required<Pick<ClusterDriver, 'status' | 'onStatus'>>,
+    onChange: () => void,
+  ) {
     this.#admin = admin;
     this.#cluster = cluster;
     this.#onChange = onChange;

@@ -6,7 +6,7 @@ import { alignTextColumns } from '../../../base/text/columns.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import type { ClusterStatus, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
+import type { ClusterStatus, Dialect, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
 import { isServing, listVoters } from '../../explain/connectivity.ts';
 import { countTolerated, formatTolerated, observeMargin } from '../../explain/diagnosis/margin.ts';
@@ -55,7 +55,7 @@ export const MEMBER_COMMAND = defineCommand({
 function memberActionOf(context: CommandContext, args: Args): MembershipChangeAction | null {
   const change = changeOf(args);
   if (change === 'ls') return null;
-  const [name, address] = parseNode(args.values.get('node') ?? null, change, context.driver.kv.isEtcd);
+  const [name, address] = parseNode(args.values.get('node') ?? null, change, context.driver.dialect);
   const force = args.flags.force;
   const out = args.flags.out;
   if (change === 'add') {
@@ -93,14 +93,13 @@ function changeOf(args: Args): Change {
 
 const isChange = (text: string): text is Change => CHANGES.some((change) => change === text);
 
-function parseNode(text: string | null, change: Change, isEtcd: boolean): readonly [string | null, NewMemberAddress] {
+function parseNode(text: string | null, change: Change, dialect: Dialect = {}): readonly [string | null, NewMemberAddress] {
   if (text === null || !text.includes('=')) return [text, null];
   if (change !== 'add' && change !== 'update')
     throw new UsageError(`member ${change} needs no address`, { next: `member ${change} ${text.split('=')[0]}` });
-  // A member of etcd may have any name, such as that of its host.
-  const etcdName = isEtcd ? /^\w[\w.-]*(?==)/.exec(text)?.[0] : undefined;
-  const [machine] = parseMachineAddresses([etcdName === undefined ? text : `NAME${text.slice(etcdName.length)}`]);
-  return machine === undefined ? [null, null] : [etcdName ?? machine.id, { host: machine.host, port: machine.port }];
+  const freeName = dialect.hasFreeMemberNames ? /^\w[\w.-]*(?==)/.exec(text)?.[0] : undefined;
+  const [machine] = parseMachineAddresses([freeName === undefined ? text : `NAME${text.slice(freeName.length)}`]);
+  return machine === undefined ? [null, null] : [freeName ?? machine.id, { host: machine.host, port: machine.port }];
 }
 
 async function listMembers(driver: CommandContext['driver']): Promise<CommandResult> {

@@ -44,7 +44,7 @@ export const REFILL_NODE_COMMAND = defineCommand({
       own === null ? [`${node} is not running: what only ${node} has cannot be shown.`] : ownLines(node, leader, own);
     const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null };
     const needsFolder = nodes.some((each) => each.id === node && isOutdated(each));
-    if (!driver.capabilities.has('process-faults')) return manualSteps(node, report, json, needsFolder);
+    if (!driver.actionGroups?.includes('process-faults')) return manualSteps(node, report, json, needsFolder);
     return fill(context, node, report, json, args.flags.yes);
   },
 });

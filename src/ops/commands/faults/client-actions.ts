@@ -61,7 +61,7 @@ export function parseLoseReply(
 }
 
 function parseScope(context: CommandContext, clients: string, nodes: string): Pick<LoseReplyFaultAction, 'client' | 'nodes'> {
-  if (!context.driver.capabilities.has('client-faults'))
+  if (!context.driver.actionGroups?.includes('client-faults'))
     throw new UsageError(NO_CLIENT_FAULTS, { next: 'try it on a cluster of raftkv-tui start' });
   const end = parseClientEnd(clients);
   if (end === null || end.client === '' || (end.client?.length ?? 0) > MAX_CLIENT_NAME_LENGTH)

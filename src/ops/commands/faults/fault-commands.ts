@@ -352,7 +352,7 @@ function parseLinkEnd(context: CommandContext, text: string): NodeId {
     nodes = parseNodeSet(text, nodeScope(context));
   } catch (error) {
     const mayBeClient =
-      context.driver.capabilities.has('client-faults') && !NODE_SELECTOR_KEYWORDS.has(text) && /^[\w.@-]+$/.test(text);
+      context.driver.actionGroups?.includes('client-faults') && !NODE_SELECTOR_KEYWORDS.has(text) && /^[\w.@-]+$/.test(text);
     if (!(error instanceof UsageError) || !mayBeClient) throw error;
     throw new UsageError(error.message, { next: `${error.next} (for an application, write client:${text})` });
   }

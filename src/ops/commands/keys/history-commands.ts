@@ -198,10 +198,10 @@ const compact = defineCommand({
   effect: 'irreversible',
   preview: async ({ driver }, args) =>
     predictEtcdDatabaseAction(driver.status(), { type: 'compact', revision: compactionRevision(args) }).text,
-  // Engines with the `compaction` capability (etcd) compact through a cluster action, which also reports how much space
-  // defragmenting would free.
+  // An engine with a database file compacts through a cluster action, which also reports how much space defragmenting
+  // would free.
   action: ({ driver }, args) =>
-    driver.capabilities.has('compaction') ? { type: 'compact', revision: compactionRevision(args) } : null,
+    driver.actionGroups?.includes('compaction') ? { type: 'compact', revision: compactionRevision(args) } : null,
   run: async (context, args) => {
     const started = performance.now();
     const store = requireTransactionalStore(context);

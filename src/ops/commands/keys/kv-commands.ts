@@ -83,7 +83,8 @@ async function putWithLease(
   const options = callOptions(context, args);
   const { ttl: ttlMs } = args.flags;
   // As in etcdctl, 0 means no lease.
-  const id = args.flags.lease === null || args.flags.lease === '0' ? null : parseLeaseId(args.flags.lease, context.driver.kv);
+  const id =
+    args.flags.lease === null || args.flags.lease === '0' ? null : parseLeaseId(args.flags.lease, context.driver.dialect);
   if (ttlMs === null) {
     if (id === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
     return { written: await requireTransactionalStore(context).put(key, value, { ...options, lease: id }), lease: { id, ttlMs } };

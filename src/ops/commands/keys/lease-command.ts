@@ -64,7 +64,7 @@ export const LEASE_COMMAND = defineCommand({
   effect: (args) => EFFECTS[leaseActionOf(args)],
   preview: async (context, args) => {
     if (leaseActionOf(args) !== 'revoke') return null;
-    const id = parseLeaseId(getRequiredArgument(args, 'lease'), context.driver.kv);
+    const id = parseLeaseId(getRequiredArgument(args, 'lease'), context.driver.dialect);
     const { keyCount, keys = [] } = await requireTransactionalStore(context).leaseTimeToLive(id, {
       ...callOptions(context, args),
       keys: true,
@@ -86,7 +86,7 @@ export const LEASE_COMMAND = defineCommand({
       });
     }
     if (action === 'grant') return grantLease(store, parseTimeToLive(operand), context, args);
-    const id = parseLeaseId(operand, store);
+    const id = parseLeaseId(operand, context.driver.dialect);
     if (action === 'revoke') return revokeLease(store, id, context, args);
     return action === 'ttl' ? showLease(store, id, context, args) : keepLeaseAlive(store, id, context, args);
   },

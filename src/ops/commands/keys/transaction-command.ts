@@ -38,12 +38,12 @@ export const TRANSACTION_COMMAND = defineCommand({
     const texts = await Promise.all(
       deletedRanges(args.rest).map((range) => previewRangeDelete(context, range, callOptions(context, args))),
     );
-    const singles = context.driver.capabilities.has('confirmed-changes') ? describeSingleChanges(args.rest) : [];
+    const singles = context.driver.confirmsChanges ? describeSingleChanges(args.rest) : [];
     return [...texts, ...singles].join(', ') || null;
   },
   run: async (context, args) => {
     const started = performance.now();
-    const request = parseTransactionStatements(args.rest, context.driver.kv);
+    const request = parseTransactionStatements(args.rest, context.driver.dialect);
     const store = requireTransactionalStore(context);
     const { results, revision, succeeded } = await store.transaction(request, callOptions(context, args));
     const steps = (succeeded ? request.success : request.failure) ?? [];
@@ -60,7 +60,7 @@ export const TRANSACTION_COMMAND = defineCommand({
 
 /** What either branch may do to single keys. */
 function describeSingleChanges(statements: readonly string[]): readonly string[] {
-  const { success = [], failure = [] } = parseTransactionStatements(statements, { isEtcd: true });
+  const { success = [], failure = [] } = parseTransactionStatements(statements, { hasHexLeaseIds: true });
   const steps = [...success, ...failure];
   const deleted = steps.flatMap((step) => ('delete' in step && typeof step.delete === 'string' ? step.delete : []));
   const set = steps.flatMap((step) => ('put' in step ? step.put : []));
@@ -71,7 +71,7 @@ function describeSingleChanges(statements: readonly string[]): readonly string[]
 
 function deletedRanges(statements: readonly string[]): readonly KeyRange[] {
   // Hexadecimal digits include decimal ones, so this reads the lease ids of every store.
-  const { success = [], failure = [] } = parseTransactionStatements(statements, { isEtcd: true });
+  const { success = [], failure = [] } = parseTransactionStatements(statements, { hasHexLeaseIds: true });
   return [...success, ...failure].flatMap((step) => ('delete' in step && typeof step.delete !== 'string' ? step.delete : []));
 }
 

@@ -3,13 +3,13 @@
 import { type CommandLineWord, splitCommandLine } from '../../../base/text/command-line-words.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ExpectedOperand, TransactionRequest, TransactionStep } from '../../../client/transaction.ts';
+import type { Dialect } from '../../cluster/driver.ts';
 import type { CommandArgs } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { type Flags, flag } from '../flag.ts';
 import { type CommandSyntax, parseCommandArguments } from '../parse-arguments.ts';
 import { leaseFlag, parseLeaseId } from './transactional-store.ts';
 
-type Store = Parameters<typeof parseLeaseId>[1];
 type Comparison = NonNullable<TransactionRequest['compare']>[number];
 
 const COMPARED = {
@@ -34,16 +34,16 @@ const end = { name: 'end', kind: 'key', summary: 'the key before which to stop',
 
 interface Operation {
   readonly name: string;
-  readonly parse: (words: readonly CommandLineWord[], store: Store) => TransactionStep;
+  readonly parse: (words: readonly CommandLineWord[], dialect: Dialect) => TransactionStep;
 }
 
 function operation<F extends Flags>(
   syntax: CommandSyntax<F>,
-  toStep: (key: string, args: CommandArgs<F>, store: Store) => TransactionStep,
+  toStep: (key: string, args: CommandArgs<F>, dialect: Dialect) => TransactionStep,
 ): Operation {
-  const parse: Operation['parse'] = (words, store) => {
+  const parse: Operation['parse'] = (words, dialect) => {
     const args = parseCommandArguments(syntax, words);
-    return toStep(getRequiredArgument(args, 'key'), args, store);
+    return toStep(getRequiredArgument(args, 'key'), args, dialect);
   };
   return { name: syntax.name, parse };
 }
@@ -59,9 +59,9 @@ const GET_FLAGS = {
 };
 
 const OPERATIONS = [
-  operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args, store) => {
+  operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args, dialect) => {
     const { lease } = args.flags;
-    return { put, value: getRequiredArgument(args, 'value'), ...(lease !== null && { lease: parseLeaseId(lease, store) }) };
+    return { put, value: getRequiredArgument(args, 'value'), ...(lease !== null && { lease: parseLeaseId(lease, dialect) }) };
   }),
   operation({ name: 'get', params: [key, end], flags: GET_FLAGS }, (start, { values, flags: { prefix, fromKey, ...query } }) => {
     if (!prefix && !fromKey && !values.has('end')) return { get: start };
@@ -73,7 +73,7 @@ const OPERATIONS = [
 ];
 
 /** One statement per element: comparisons, an optional `then`, operations, `else`, operations. Throws UsageError. */
-export function parseTransactionStatements(statements: readonly string[], store: Store = { isEtcd: false }): TransactionRequest {
+export function parseTransactionStatements(statements: readonly string[], dialect: Dialect = {}): TransactionRequest {
   const compare: Comparison[] = [];
   const success: TransactionStep[] = [];
   const failure: TransactionStep[] = [];
@@ -84,10 +84,10 @@ export function parseTransactionStatements(statements: readonly string[], store:
     if (keyword === 'then' && steps === null) steps = success;
     else if (keyword === 'else' && steps !== failure) steps = failure;
     else if (statement !== '') {
-      const comparison = parseComparison(statement, store);
+      const comparison = parseComparison(statement, dialect);
       if (comparison === null) {
         steps ??= success;
-        steps.push(parseOperation(statement, store));
+        steps.push(parseOperation(statement, dialect));
       } else if (steps === null) compare.push(comparison);
       else
         throw new UsageError(`the comparison ${statement} must come before the operations`, {
@@ -104,7 +104,7 @@ export function parseTransactionStatements(statements: readonly string[], store:
 }
 
 /** Parses a comparison of the `txn` command, such as `version(lock) = 0`; null for a text that is not a comparison. */
-function parseComparison(statement: string, store: Store): Comparison | null {
+function parseComparison(statement: string, dialect: Dialect): Comparison | null {
   const [, name = '', keyText = '', operator = '', operandText = ''] = COMPARISON.exec(statement) ?? [];
   if (name === '') return null;
   const target = Object.hasOwn(COMPARED, name.toLowerCase()) ? COMPARED[name.toLowerCase() as keyof typeof COMPARED] : null;
@@ -114,8 +114,8 @@ function parseComparison(statement: string, store: Store): Comparison | null {
   const compared = singleWord(keyText, statement);
   const operand = singleWord(operandText, statement);
   if (target === 'value') return { key: compared, value: expect(operator, operand, statement) };
-  if (target === 'lease' && store.isEtcd && operand !== '0')
-    return { key: compared, lease: expect(operator, parseLeaseId(operand, store), statement) };
+  if (target === 'lease' && dialect.hasHexLeaseIds && operand !== '0')
+    return { key: compared, lease: expect(operator, parseLeaseId(operand, dialect), statement) };
   if (!/^\d+$/.test(operand))
     throw new UsageError(`${name}(${compared}) must be compared with a number, not "${operand}"`, {
       next: `write ${name}(${compared}) = 0`,
@@ -143,12 +143,12 @@ function singleWord(text: string, statement: string): string {
   });
 }
 
-function parseOperation(statement: string, store: Store): TransactionStep {
+function parseOperation(statement: string, dialect: Dialect): TransactionStep {
   const words = splitCommandLine(statement);
   const [name, ...rest] = words;
   const syntax = OPERATIONS.find((known) => known.name === operationName(name));
   if (syntax === undefined) throw new UsageError(`"${statement}" is not allowed in a transaction`, { next: EXAMPLE });
-  return syntax.parse(rest, store);
+  return syntax.parse(rest, dialect);
 }
 
 function operationName(word: CommandLineWord | undefined): string {

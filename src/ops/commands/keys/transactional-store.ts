@@ -1,9 +1,11 @@
 /** Helpers shared by the commands for transactions, leases and locks. */
+
 import { LIMITS } from '../../../base/limits.ts';
 import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { hexLeaseId } from '../../../client/lease-id.ts';
+import type { Dialect } from '../../cluster/driver.ts';
 import type { CommandContext } from '../command.ts';
 import { flag, type OptionalFlag, parseIntegerInRange } from '../flag.ts';
 
@@ -29,16 +31,15 @@ export function parseTimeToLive(text: string): number {
 
 export const leaseFlag = (summary: string): OptionalFlag<string> => flag.text(summary, 'id');
 
-/** Decimal for this store, hexadecimal for etcd. */
-export function parseLeaseId(text: string, { isEtcd }: Pick<KvClient, 'isEtcd'>): number {
-  if (!isEtcd && /^(?=0|.*[a-f])[\da-f]{16}$/.test(text)) {
+export function parseLeaseId(text: string, { hasHexLeaseIds }: Dialect = {}): number {
+  if (!hasHexLeaseIds && /^(?=0|.*[a-f])[\da-f]{16}$/.test(text)) {
     const number = Number.parseInt(text, 16);
     const next = Number.isSafeInteger(number)
       ? `in decimal it is ${number}; lease ls lists the leases`
       : 'lease ls lists the leases by their numbers';
     throw new UsageError(`"${text}" is a hexadecimal id, as etcdctl prints it; this store uses decimal ids`, { next });
   }
-  if (!(isEtcd ? /^(?!0+$)[\da-f]{1,16}$/i : /^\d+$/).test(text))
+  if (!(hasHexLeaseIds ? /^(?!0+$)[\da-f]{1,16}$/i : /^\d+$/).test(text))
     throw new UsageError(`"${text}" is not the id of a lease`, { next: 'lease ls lists the leases' });
-  return isEtcd ? hexLeaseId(text) : parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);
+  return hasHexLeaseIds ? hexLeaseId(text) : parseIntegerInRange(text, 'the id of a lease', 1, Number.MAX_SAFE_INTEGER);
 }

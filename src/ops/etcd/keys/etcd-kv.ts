@@ -42,7 +42,6 @@ export function etcdClient(caller: EtcdCaller): KvClient {
     ),
     watch: (query, options) => watchEtcdKeys(caller, query, options),
     hasTransactions: true,
-    isEtcd: true,
   });
   const histories = new EtcdKeyHistoryReader({
     get: (key, options) => kv.get(key, options),

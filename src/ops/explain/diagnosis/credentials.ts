@@ -7,7 +7,8 @@ import { isDetached } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { isRefusedFailure } from '../node-texts.ts';
 import { blameNodes } from './blame.ts';
-import { CERTIFICATE_FILES, isEtcd, isLocal, onMachines, renewCertificates, replaceFiles } from './remedies.ts';
+import { foreignEngineOf } from './foreign-engine.ts';
+import { CERTIFICATE_FILES, isLocal, onMachines, renewCertificates, replaceFiles } from './remedies.ts';
 import { isReporting } from './reports.ts';
 
 /** Stands for this program among the ends of connections. No node has a space in its name. */
@@ -84,11 +85,14 @@ function findInvalidCertificates(cluster: ClusterStatus, failed: readonly Failed
 
 function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
   const found = failed.filter(({ cause }) => cause === 'untrusted');
-  // etcd reports no failures between its members, so these connections are all from this program.
-  if (isEtcd(cluster) && found.length > 0) {
+  const engine = foreignEngineOf(cluster);
+  // Its members report no links, so these connections are all from this program.
+  if (engine !== null && found.length > 0) {
     const nodes = found.map(({ to }) => to);
     const text = `This program does not trust the certificate of ${list(nodes)}.`;
-    const remedy = [byHand(`add the authority of ${list(nodes)}, with any intermediate one, to the file of --cacert`)];
+    const remedy = [
+      byHand(`add the authority of ${list(nodes)}, with any intermediate one, to the file of ${engine.authorityFlag}`),
+    ];
     return [{ kind: 'certificate', severity: 'error', nodes, text, evidence: found.map(describe), remedy }];
   }
   return blameEnds(cluster, found).map(({ nodes, evidence }) => {
@@ -118,7 +122,7 @@ function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnecti
         : `The peer token of ${list(nodes)} differs from that of ${list(peers)}.`;
     return { ...finding, nodes, text, evidence, remedy: repair(nodes, 'peer.token') };
   });
-  if (isEtcd(cluster)) return ofPeers;
+  if (foreignEngineOf(cluster) !== null) return ofPeers;
   const unknownTo = (
     nodes: readonly string[],
     role: string,

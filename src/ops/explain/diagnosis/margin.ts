@@ -6,7 +6,7 @@ import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type ClusterConnectivity, mutuallyReachableNodes, withoutUnready } from '../connectivity.ts';
-import { isEtcd } from './remedies.ts';
+import { foreignEngineOf } from './foreign-engine.ts';
 import { isDiskStalled, isReporting, observeConnectivity } from './reports.ts';
 
 /** Connectivity with the sets of voters that each need a majority: two during a change of members, otherwise one. */
@@ -20,8 +20,9 @@ export const hasBlockedDisk = (node: ObservedNode): boolean =>
 export function observeMargin(cluster: ClusterStatus): Margin {
   const links = withoutUnready(observeConnectivity(cluster), cluster);
   const outgoing = cluster.nodes.find(({ id }) => id === cluster.leader)?.status?.configuration.outgoing ?? [];
-  // A member of etcd reports no links, so only its leader shows that it is connected.
-  const isAlone = ({ status }: ObservedNode): boolean => isEtcd(cluster) && cluster.leader !== null && status?.leader === null;
+  // If a member reports no links, only its leader shows that it is connected.
+  const reportsLinks = foreignEngineOf(cluster) === null;
+  const isAlone = ({ status }: ObservedNode): boolean => !reportsLinks && cluster.leader !== null && status?.leader === null;
   const unfit = cluster.nodes.filter((node) => !isReporting(node) || hasBlockedDisk(node) || isAlone(node)).map(({ id }) => id);
   return withoutNodes({ ...links, quorums: outgoing.length === 0 ? [links.voters] : [links.voters, outgoing] }, unfit);
 }

@@ -11,7 +11,8 @@ import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { exitCause, isSilentFailure, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
-import { addressOf, isEtcd, isLocal, onMachines, startNodes } from './remedies.ts';
+import { foreignEngineOf } from './foreign-engine.ts';
+import { addressOf, isLocal, onMachines, startNodes } from './remedies.ts';
 import { isConnected, isReporting, observeConnectivity, reportOn } from './reports.ts';
 
 const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map(({ id }) => id);
@@ -66,8 +67,9 @@ function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReaso
 function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
   const text = `The state of ${id} is unknown: ${withoutTlsHint(unknown)}.`;
   if (isLocal(cluster) && state === 'up') return { text, remedy: [runCommand('restart', id)] };
-  if (isEtcd(cluster)) {
-    const step = state === 'up' ? 'use a --user with the role root' : `add an address that reaches ${id} to --endpoints`;
+  const engine = foreignEngineOf(cluster);
+  if (engine !== null) {
+    const step = state === 'up' ? engine.gainAccess : `add an address that reaches ${id} to ${engine.addressFlag}`;
     return { text, remedy: [byHand(step)] };
   }
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);

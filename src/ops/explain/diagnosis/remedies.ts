@@ -1,13 +1,12 @@
 /** Steps of remedies that depend on where a cluster runs: on this machine, or on others. */
+
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
+import { foreignEngineOf } from './foreign-engine.ts';
 import { isReporting } from './reports.ts';
 
 export const isLocal = ({ dir }: ClusterStatus): boolean => dir !== null;
-
-export const isEtcd = ({ nodes, polling }: ClusterStatus): boolean =>
-  polling !== undefined || nodes.some(({ database }) => database !== undefined);
 
 export function addressOf(cluster: ClusterStatus, id: string): string {
   return urlOf(cluster, id)?.host || id;
@@ -28,9 +27,8 @@ export function onMachines(cluster: ClusterStatus, ids: readonly string[], text:
 
 export function startNodes(cluster: ClusterStatus, ids: readonly string[]): RemedyStep {
   if (isLocal(cluster)) return runCommand('restart', ids.join(','));
-  const how = isEtcd(cluster)
-    ? ''
-    : `, as a service or with raftkv-tui node --config ${ids.length === 1 ? ids[0] : 'NODE'}/node.json`;
+  const asNode = `, as a service or with raftkv-tui node --config ${ids.length === 1 ? ids[0] : 'NODE'}/node.json`;
+  const how = foreignEngineOf(cluster) === null ? asNode : '';
   return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}${how}`);
 }
 
@@ -57,7 +55,8 @@ export function replaceFiles(
 export const CERTIFICATE_FILES = ['ca.crt', 'node.crt', 'node.key'];
 
 export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
-  if (isEtcd(cluster)) return [onMachines(cluster, ids, 'replace the certificate and key files; no restart is needed')];
+  const engine = foreignEngineOf(cluster);
+  if (engine !== null) return [onMachines(cluster, ids, engine.renewCertificates)];
   const renew =
     cluster.operatorDir === undefined
       ? byHand("run raftkv-tui renew with the operator's folder as --cluster")
@@ -67,7 +66,8 @@ export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]
 
 /** The last resort when a majority of the logs is lost: continuing from the node with the newest log. */
 export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedyStep[] {
-  if (isEtcd(cluster)) return [byHand('restore a snapshot with etcdutl snapshot restore')];
+  const engine = foreignEngineOf(cluster);
+  if (engine !== null) return [byHand(engine.restore)];
   if (isLocal(cluster)) return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
   const [best] = cluster.nodes
     .filter(isReporting)

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClientList, ClusterAction, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
-import { driverWith } from '../../../../src/ops/cluster/driver-with.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 
@@ -17,7 +16,7 @@ const LIST: ClientList = {
 it('lists the clients, and the menu injects a fault into the one under the cursor', async () => {
   const actions: ClusterAction[] = [];
   const act = async (action: ClusterAction) => ({ text: 'done', fault: actions.push(action) });
-  const driver = driverWith(new FakeDriver(), { clients: async () => LIST, act });
+  const driver = { ...new FakeDriver(), clients: async () => LIST, act };
   const session = new ConsoleSession({ capabilities: new Set<DriverCapability>(['link-faults', 'client-faults']) }, driver);
   const text = await session.press('C');
   expect(text).toMatch(/billing +n2 .* 42 .* 3 +7 +1/);

@@ -24,8 +24,8 @@ describe.each([
 ])('databases at %ix%i', (columns, rows) => {
   it('shows leader, lag, full database and what to do, and replication in place of the log', async () => {
     const driver = new FakeDriver(statusOfFullDatabase());
-    driver.ownsNodes = false;
-    driver.capabilities = new Set(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms']);
+    driver.isOwner = false;
+    driver.setCapabilities(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms']);
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });
     driver.emit({ node: asNodeId('n2'), severity: 'error', text: 'alarm NOSPACE: the cluster refuses writes' });
     const overview = await bench.output.until(
@@ -42,8 +42,8 @@ describe.each([
 it('tells members with long names apart, and records no value that is written', async () => {
   const text = JSON.stringify(statusOfFullDatabase()).replaceAll(/\bn(\d)\b/g, 'control-plane-frankfurt-$1');
   const driver = new FakeDriver(JSON.parse(text));
-  driver.ownsNodes = false;
-  Object.defineProperty(driver.kv, 'isEtcd', { value: true });
+  driver.isOwner = false;
+  driver.dialect = { hidesValues: true };
   const bench = new ConsoleBench(driver, 80, 24, { writable: true });
   for (const { id } of driver.status().nodes) driver.emit({ node: id, text: 'answers again' });
   const overview = await bench.output.until(has('answers again'));

@@ -56,7 +56,7 @@ const withStatus = (state: State, status: ClusterStatus) =>
 describe('the fault menu', () => {
   it.each(Object.entries(UNUSUAL_CLUSTERS))('offers valid commands for each node of %s', (_, status) => {
     const driver = new FakeDriver(status);
-    driver.capabilities = EVERY_CAPABILITY;
+    driver.setCapabilities(EVERY_CAPABILITY);
     const context = { driver, marked: [], cursor: null, signal: new AbortController().signal };
     for (const { id } of status.nodes) {
       const items = buildFaultMenu({ status, capabilities: EVERY_CAPABILITY }, [id]);

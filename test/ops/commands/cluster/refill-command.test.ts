@@ -172,7 +172,7 @@ describe('a node with an outdated folder', () => {
     ['refill n3', /"x" = "own".*rename its whole folder.*copy n3 from the operator's folder/s],
   ])('is described by %s', async (line, words) => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), { ...STOPPED, index: asLogIndex(0) });
-    Object.assign(driver, { capabilities: new Set(['member-changes']) });
+    Object.assign(driver, { actionGroups: ['member-changes'] });
     expect((await runShellLine(line, contextOf(driver))).lines.join('\n')).toMatch(words);
   });
 });

@@ -9,7 +9,7 @@ import { formatFaultCommand, listLinksCutByFault } from '../../../../src/store/f
 import { fakeCluster } from '../fake-cluster.ts';
 
 async function run(line: string, capabilities: readonly DriverCapability[] = ['link-faults', 'client-faults']) {
-  const driver = Object.assign(fakeCluster(), { capabilities: new Set(capabilities) });
+  const driver = fakeCluster(undefined, capabilities);
   const { exit, lines } = await runShellLine(line, { driver, marked: [], cursor: null, signal: new AbortController().signal });
   return { driver, exit, text: lines.join('\n') };
 }
@@ -61,7 +61,7 @@ it.each(['cut clients n1', 'lose-reply'])('refuses %s where only nodes have link
 });
 
 it('takes "clients" for the member of that name, if there is one', async () => {
-  const driver = Object.assign(fakeCluster(), { capabilities: new Set<DriverCapability>(['link-faults', 'client-faults']) });
+  const driver = fakeCluster(undefined, ['link-faults', 'client-faults']);
   const status = driver.status();
   driver.status = () => ({
     ...status,
