@@ -54,6 +54,7 @@ const ALLOWED_NODE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'store/storage/snapshots/snapshot-format.ts': ['node:crypto'],
 };
 const WITH_IO = [
+  'base/clock.ts',
   'base/platform.ts',
   'base/wait.ts',
   'store/storage/node-disk.ts',
@@ -145,8 +146,14 @@ describe('the source', () => {
   it('keeps time, chance, promises and I/O out of the pure folders', () => {
     const banned =
       /\bDate\b|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\bprocess\.|\bPromise\b|\basync\b|\bawait\b|\bconsole\.|\bqueueMicrotask\b/g;
-    const found = offences(({ path, folder, code }) =>
-      PURE.includes(folder) && !WITH_IO.includes(path) ? [...code.matchAll(banned)].map(([word]) => word) : [],
+    // The simulator awaits the promises of nodes and clients, and its queue lets them settle with one tick.
+    const isAllowed = ({ folder, path }: SourceFile, word: string): boolean =>
+      folder === 'lab/sim' &&
+      (/^(?:Promise|async|await)$/.test(word) || (word === 'process.' && path.endsWith('event-queue.ts')));
+    const found = offences((file) =>
+      PURE.includes(file.folder) && !WITH_IO.includes(file.path)
+        ? [...file.code.matchAll(banned)].map(([word]) => word).filter((word) => !isAllowed(file, word))
+        : [],
     );
     expect(found).toEqual([]);
   });

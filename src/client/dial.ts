@@ -2,7 +2,7 @@
 
 import { isClientLimit, RpcError } from '../base/errors.ts';
 import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../store/net/clients/client-name.ts';
-import { dialWebSocket } from '../store/net/connect.ts';
+import { type DialHost, REAL_DIAL_HOST } from '../store/net/connect.ts';
 import { connectionFeatures } from '../store/net/rpc/connection-features.ts';
 import type { NetworkLogger } from '../store/net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
@@ -12,13 +12,19 @@ import type { NodeConnection, NodeDialer, NodeDialOptions } from './connection.t
 const NOTIFICATIONS = ['node.event', 'kv.event', 'trace.records'] as const;
 
 /** Opens a WebSocket connection to a node. Rejects with an RpcError if that fails; nothing was sent then. */
-export async function dialNode(request: NodeDialOptions): Promise<NodeConnection> {
+export const dialNode: NodeDialer = createNodeDialer(REAL_DIAL_HOST);
+
+export function createNodeDialer(host: DialHost): NodeDialer {
+  return (request) => openConnection(host, request);
+}
+
+async function openConnection({ clock, dial }: DialHost, request: NodeDialOptions): Promise<NodeConnection> {
   const { url, token, ca, timeoutMs, headers = {}, pollMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isAnnounced } = await dialWebSocket({ url, token, tls, timeoutMs, headers }, (open) => ({
+  const { socket, clusterId, isAnnounced } = await dial({ url, token, tls, timeoutMs, headers }, (open) => ({
     ...connectionFeatures(open),
-    socket: new RpcSocket(open, { role: 'server', handlers, pollMs, log: SILENT, onClose: () => onClose() }),
+    socket: new RpcSocket(open, { role: 'server', clock, handlers, pollMs, log: SILENT, onClose: () => onClose() }),
   }));
   return new OpenConnection(socket, clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined));
 }

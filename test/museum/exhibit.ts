@@ -48,7 +48,7 @@ async function huntBySlowness(seeds: number): Promise<Verdict> {
   const { isSeedSlow, RECOVERY_P99_LIMIT_MS } = await import('./seeds.ts');
   let slow = 0;
   for (let seed = 1; seed <= seeds; seed += 1) {
-    if (isSeedSlow(seed)) slow += 1;
+    if (await isSeedSlow(seed)) slow += 1;
     const how = `${slow} of ${seed} seeds take over ${RECOVERY_P99_LIMIT_MS} ms to recover`;
     if (slow > seeds / 100 || seed === seeds) return { caught: slow > seeds / 100, seeds: seed, seed: null, how };
     say({ type: 'progress', seeds: seed });
@@ -60,21 +60,21 @@ async function huntBySeeds(caught: BySimulation, most: number, searches: boolean
   const { scenarioDiffers } = await import('./scenarios.ts');
   const { simulateSeed } = await import('./seeds.ts');
   const others = new Map<string, number>();
-  const fails = (seed: number): string | null => {
-    const failure = simulateSeed(seed, caught);
+  const fails = async (seed: number): Promise<string | null> => {
+    const failure = await simulateSeed(seed, caught);
     if (failure === null || caught.breaks.test(failure.invariant)) return failure?.message ?? null;
     others.set(failure.invariant, (others.get(failure.invariant) ?? 0) + 1);
     return null;
   };
   if (caught.seed !== null && !searches) {
-    const how = fails(caught.seed);
+    const how = await fails(caught.seed);
     if (how !== null) return { caught: true, seeds: 1, seed: caught.seed, how };
   }
   const story = (): string | null => (caught.scenario === undefined ? null : scenarioDiffers(caught.scenario));
   const told = searches ? null : story();
   if (told !== null) return { caught: true, seeds: caught.seed === null ? 0 : 1, seed: null, how: told };
   for (let seed = 1; seed <= most; seed += 1) {
-    const how = fails(seed);
+    const how = await fails(seed);
     if (how !== null) return { caught: true, seeds: seed, seed, how };
     say({ type: 'progress', seeds: seed });
   }
@@ -104,7 +104,7 @@ async function control(): Promise<Verdict> {
     const run = `${caught.seed} with ${caught.nodes ?? 'any'} nodes${caught.transactions ? ', transactions' : ''}${caught.distant ? ', distances' : ''}`;
     if (ran.has(run)) continue;
     ran.add(run);
-    const failure = simulateSeed(caught.seed, caught);
+    const failure = await simulateSeed(caught.seed, caught);
     if (failure !== null) failed.push(`seed ${caught.seed}: ${failure.message}`);
     seeds += 1;
     say({ type: 'progress', seeds });

@@ -6,15 +6,17 @@ import { type SimInvariantViolation, simulateCluster } from '../../src/lab/sim/r
 export { RECOVERY_P99_LIMIT_MS };
 
 /** One that breaks a promise is another matter. */
-export function isSeedSlow(seed: number): boolean {
-  const { failure, figures } = simulateCluster({ options: generateSimOptions(seed, { transactions: false, distant: false }) });
+export async function isSeedSlow(seed: number): Promise<boolean> {
+  const { failure, figures } = await simulateCluster({
+    options: generateSimOptions(seed, { transactions: false, distant: false }),
+  });
   return failure === null && (figures.progressMs ?? 0) > RECOVERY_P99_LIMIT_MS;
 }
 
-export function simulateSeed(
+export async function simulateSeed(
   seed: number,
   { distant = false, nodes, transactions = false }: SimOptionOverrides,
-): SimInvariantViolation | null {
+): Promise<SimInvariantViolation | null> {
   const options = generateSimOptions(seed, { distant, transactions, ...(nodes === undefined ? {} : { nodes }) });
-  return simulateCluster({ options }).failure;
+  return (await simulateCluster({ options })).failure;
 }

@@ -47,7 +47,7 @@ export async function runSimulationCommand({ io, globals, flags }: CliCommandInv
   const elapsedMs = performance.now() - startedAt;
   // Simulations are deterministic, so the last seed is simulated again to record its trace.
   if (settings.trace !== null && results.length > 0)
-    writeTrace(settings.trace, simulationSeedAt(settings.seed, results.length - 1), settings.overrides);
+    await writeTrace(settings.trace, simulationSeedAt(settings.seed, results.length - 1), settings.overrides);
   const failed = results.find(({ failure }) => failure !== null);
   if (failed !== undefined) return reportFailure(failed, settings, { io, globals });
   const totals = sumSimulationResults(results, { elapsedMs, jobs: settings.jobs, overrides: settings.overrides });
@@ -96,7 +96,7 @@ function parseSettings(flags: ProgramFlags['simulate']): Settings {
   };
 }
 
-function writeTrace(path: string, seed: number, overrides: SimOptionOverrides): void {
+async function writeTrace(path: string, seed: number, overrides: SimOptionOverrides): Promise<void> {
   const file = openSync(path, 'w');
   const lines: string[] = [];
   const flush = (): void => {
@@ -108,7 +108,7 @@ function writeTrace(path: string, seed: number, overrides: SimOptionOverrides): 
       lines.push(JSON.stringify(line));
       if (lines.length >= 1_000) flush();
     };
-    simulateCluster({ options: generateSimOptions(seed, overrides), onTrace });
+    await simulateCluster({ options: generateSimOptions(seed, overrides), onTrace });
     flush();
   } finally {
     closeSync(file);
@@ -122,7 +122,7 @@ async function reportFailure(
 ): Promise<number> {
   if (!globals.quiet) io.err.write('an invariant was violated; searching for the faults that cause it\n');
   const runOptions: SimRunOptions = { options: failed.options };
-  const shrunk = shrinkFaultSchedule(runOptions, failed);
+  const shrunk = await shrinkFaultSchedule(runOptions, failed);
   const replay = formatReplayCommand(failed.options.seed, settings.overrides);
   await printLinesOrJson(
     io,

@@ -62,8 +62,8 @@ export function createSimulationWorkers(jobs: number, overrides: SimOptionOverri
 }
 
 /** Simulates one seed. Drops the operations of the result, since those of thousands of runs would fill the memory. */
-export function simulateSingleSeed(seed: number, overrides: SimOptionOverrides): SimResult {
-  const result = simulateCluster({ options: generateSimOptions(seed, overrides) });
+export async function simulateSingleSeed(seed: number, overrides: SimOptionOverrides): Promise<SimResult> {
+  const result = await simulateCluster({ options: generateSimOptions(seed, overrides) });
   return { ...result, schedule: result.failure === null ? [] : result.schedule, operations: [] };
 }
 

@@ -140,7 +140,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     flights.admit(null);
     for (const before = flights.records + this.#answers; flights.records + this.#answers === before; ) {
       const changes = this.#changes;
-      if (!this.#cluster.step(end)) {
+      if (!this.#cluster.queue.step(end)) {
         this.#cluster.queue.idleUntil(end);
         return false;
       }
@@ -268,7 +268,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       if (!keepsGate) this.flights.admit(null);
       const changes = this.#changes;
       do {
-        if (!this.#cluster.step(end)) return false;
+        if (!this.#cluster.queue.step(end)) return false;
       } while (this.#changes === changes && this.#serving.size === 0);
     }
     return true;

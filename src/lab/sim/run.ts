@@ -79,7 +79,7 @@ const ENTRY_MS = 200;
 /** Maximum number of search states that the linearizability check of a simulated run may visit. */
 const SEARCH_BUDGET = 1_000_000;
 
-export function simulateCluster(setting: SimRunOptions): SimResult {
+export function simulateCluster(setting: SimRunOptions): Promise<SimResult> {
   return new Simulation(setting).run();
 }
 
@@ -154,18 +154,17 @@ class Simulation {
     });
   }
 
-  run(): SimResult {
+  async run(): Promise<SimResult> {
     let failure: SimInvariantViolation | null = null;
     try {
       const { aimsFaults, firstStart, seconds } = this.#setting.options;
       this.#cluster.start(firstStart);
       // In the other seeds, faults begin while the nodes still ask each other whether their cluster is new.
       if (!firstStart.isConfirmed && !aimsFaults)
-        this.#until('nodes find out by themselves that their cluster is new', () => this.#cluster.isFilled());
+        await this.#until('nodes find out by themselves that their cluster is new', () => this.#cluster.isFilled());
       this.#injector.schedule(this.#schedule);
-      const end = this.#cluster.queue.now + seconds * 1_000;
-      while (this.#cluster.step(end));
-      this.#recover();
+      await this.#cluster.pass(seconds * 1_000);
+      await this.#recover();
       this.#checkEnd();
     } catch (error) {
       failure = this.#failureOf(error);
@@ -177,45 +176,45 @@ class Simulation {
   }
 
   /** Heals all faults. Then every client must make progress and all nodes must become equal, in bounded time. */
-  #recover(): void {
+  async #recover(): Promise<void> {
     this.#injector.heal();
     this.#cluster.correctNodes();
     this.#workload.calm();
-    this.#injectUnhealedFault();
-    if (this.#setting.options.lostDisks === 'majority' && this.#checkHalt()) return;
+    await this.#injectUnhealedFault();
+    if (this.#setting.options.lostDisks === 'majority' && (await this.#checkHalt())) return;
     const healedAt = this.#cluster.queue.now;
     this.#workload.expectProgress();
-    this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
+    await this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
     this.#progressMs = this.#cluster.queue.now - healedAt;
     this.#workload.stop();
-    this.#until('all pending operations finish', () => this.#workload.isIdle);
+    await this.#until('all pending operations finish', () => this.#workload.isIdle);
     // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
     // announced it yet.
     if (this.#setting.options.lastCrash) this.#crashLeader();
     const quietAt = this.#cluster.queue.now;
-    this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
-    this.#until(
+    await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
+    await this.#until(
       'a healed cluster completes its change of members',
       () => this.#cluster.isSettled && this.#cluster.hasConverged(),
     );
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
-    this.#waitForLeases();
-    this.#refillAtDistance();
+    await this.#waitForLeases();
+    await this.#refillAtDistance();
   }
 
   /** Replaces one more disk in the calm cluster. Under faults, a change of leader would hide a leader that never fills it. */
-  #refillAtDistance(): void {
+  async #refillAtDistance(): Promise<void> {
     const cluster = this.#cluster;
     const { distances, lostDisks } = this.#setting.options;
     const node = cluster.voters.find((voter) => voter !== cluster.leader());
     if (distances === null || lostDisks === 'none' || node === undefined || cluster.voters.length < 3) return;
     cluster.replaceDisk(node);
     this.#injector.restartLater(node, SUPERVISOR_MS);
-    this.#until('a healed cluster fills a new disk', () => cluster.hasConverged());
+    await this.#until('a healed cluster fills a new disk', () => cluster.hasConverged());
   }
 
   /** No client keeps the leases alive. The leader may give each its full TTL once more before it expires. */
-  #waitForLeases(): void {
+  async #waitForLeases(): Promise<void> {
     const { queue, referee } = this.#cluster;
     const { leases } = referee.model;
     if (leases.size === 0) return;
@@ -225,47 +224,47 @@ class Simulation {
     const limitMs = Math.max(...leases.values()) + LIMITS.electionMs * this.#slowdown + queueMs;
     // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time counts from the last one.
     const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
-    this.#cluster.until(() => leases.size === 0 || isOver(), TIMEOUT_MS);
+    await this.#cluster.until(() => leases.size === 0 || isOver(), TIMEOUT_MS);
     assert(leases.size === 0, 'a lease outlives its time by an election and its TTL at most', () => ({
       limitMs,
       leases: [...leases],
     }));
-    this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
+    await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
   }
 
   /** Whether so many disks are lost that acknowledged data may be gone. If so, checks that nothing is committed. */
-  #checkHalt(): boolean {
-    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
+  async #checkHalt(): Promise<boolean> {
+    await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     if (!this.#cluster.mayHaveLostEntries()) return false;
     this.#halted = true;
     this.#trace.note('sim', 'halted: the only copies may be lost');
     const { commitIndex } = this.#cluster.referee;
-    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
+    await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     const isQuiet = this.#cluster.mayHaveLostEntries() && this.#cluster.referee.commitIndex === commitIndex;
     assert(isQuiet, 'a cluster that may have lost data commits nothing', () => this.#cluster.nodeSummaries());
     this.#workload.stop();
-    this.#until('all pending operations finish', () => this.#workload.isIdle);
+    await this.#until('all pending operations finish', () => this.#workload.isIdle);
     return true;
   }
 
   /** The other nodes must continue, and keep a leader that a majority can reach. */
-  #injectUnhealedFault(): void {
+  async #injectUnhealedFault(): Promise<void> {
     const { ailment } = this.#setting.options;
     if (ailment === null) return;
     // A requested removal may leave so few voters that none can fail.
-    this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS * this.#slowdown);
-    const heal = injectUnhealedSimFault(this.#cluster, ailment);
+    await this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS * this.#slowdown);
+    const heal = await injectUnhealedSimFault(this.#cluster, ailment);
     if (heal === null) return;
     const { queue } = this.#cluster;
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
     const sinceMs = queue.now;
     this.#workload.expectProgress();
-    this.#until('a cluster with one faulty part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
-    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
+    await this.#until('a cluster with one faulty part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
+    await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
-    this.#until('a cluster with one faulty part has a leader', () => this.#cluster.hasLeader());
+    await this.#until('a cluster with one faulty part has a leader', () => this.#cluster.hasLeader());
     const { elections } = this.#cluster;
-    this.#cluster.until(() => false, SETTLING_MS * this.#slowdown);
+    await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     assert(this.#cluster.elections === elections, 'a leader that a majority hears is not deposed', () => ({
       ailment,
       elections: this.#cluster.elections - elections,
@@ -282,9 +281,9 @@ class Simulation {
     this.#injector.restartLater(leader, SUPERVISOR_MS);
   }
 
-  #until(what: string, done: () => boolean): void {
+  async #until(what: string, done: () => boolean): Promise<void> {
     const limitMs = TIMEOUT_MS * this.#slowdown;
-    assert(this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.nodeSummaries() }));
+    assert(await this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.nodeSummaries() }));
   }
 
   #checkEnd(): void {

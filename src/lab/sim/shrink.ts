@@ -13,13 +13,17 @@ export interface ShrunkSimFaultSchedule {
 }
 
 /** Runs at most `maxRuns` simulations, and returns the shortest failing schedule found by then. */
-export function shrinkFaultSchedule(setting: SimRunOptions, failed: SimResult, maxRuns = 150): ShrunkSimFaultSchedule {
+export async function shrinkFaultSchedule(
+  setting: SimRunOptions,
+  failed: SimResult,
+  maxRuns = 150,
+): Promise<ShrunkSimFaultSchedule> {
   let best = failed;
   let schedule = failed.schedule;
   let runs = 0;
-  const stillFails = (candidate: readonly ScheduledSimFault[]): boolean => {
+  const stillFails = async (candidate: readonly ScheduledSimFault[]): Promise<boolean> => {
     runs += 1;
-    const result = simulateCluster({ ...setting, schedule: candidate });
+    const result = await simulateCluster({ ...setting, schedule: candidate });
     if (result.failure?.invariant !== failed.failure?.invariant) return false;
     best = result;
     schedule = candidate;
@@ -31,7 +35,7 @@ export function shrinkFaultSchedule(setting: SimRunOptions, failed: SimResult, m
     for (let size = Math.ceil(before / 2); size >= 1 && runs < maxRuns; size = size === 1 ? 0 : Math.ceil(size / 2)) {
       for (let from = 0; from < schedule.length && runs < maxRuns; ) {
         // After a successful removal, the next part of the fault schedule begins at the same index.
-        if (!stillFails([...schedule.slice(0, from), ...schedule.slice(from + size)])) from += size;
+        if (!(await stillFails([...schedule.slice(0, from), ...schedule.slice(from + size)]))) from += size;
       }
     }
   }

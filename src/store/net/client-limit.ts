@@ -1,4 +1,5 @@
 /** Counts what clients hold on a node, such as connections, against a limit. Refusals go to the log and to the status. */
+import { type Clock, realClock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LimitUsage } from '../replica/status.ts';
@@ -29,11 +30,13 @@ export class ClientLimit {
   readonly #size: LimitSize;
   readonly #log: NetworkLogger;
   readonly #node: string;
+  readonly #clock: Clock;
   #refused = 0;
   #refusedAt = Number.NEGATIVE_INFINITY;
   used = 0;
 
-  constructor(name: LimitName, size: LimitSize, log: NetworkLogger = () => {}, node = 'the node') {
+  constructor(name: LimitName, size: LimitSize, log: NetworkLogger = () => {}, node = 'the node', clock: Clock = realClock) {
+    this.#clock = clock;
     this.#name = name;
     this.#size = size;
     this.#log = log;
@@ -52,13 +55,13 @@ export class ClientLimit {
   refuse(): RpcError {
     const detail = `${this.#node} has reached ${describeLimit(this.#name, this.#size)}`;
     this.#refused += 1;
-    this.#refusedAt = performance.now();
+    this.#refusedAt = this.#clock.now();
     this.#log('warn', `${detail}: new ${this.#name} are refused`);
     return new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
   }
 
   status(): LimitUsage {
-    const hasRefusedLately = performance.now() - this.#refusedAt < RECENT_MS;
+    const hasRefusedLately = this.#clock.now() - this.#refusedAt < RECENT_MS;
     return { used: this.used, ...this.#size, refused: this.#refused, hasRefusedLately };
   }
 }

@@ -1,13 +1,16 @@
 /** Opens WebSocket connections to nodes, for clients, forwarded requests and peers. */
+
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { WebSocket } from 'ws';
 import type { NodeId } from '../../base/brand.ts';
+import { type Clock, realClock } from '../../base/clock.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
 import { CLIENT_FEATURE_HEADERS, LIMIT_HEADER, rememberConnectionFeatures } from './rpc/connection-features.ts';
 import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
 import { RpcSocket } from './rpc/rpc-socket.ts';
+import type { FrameSocket } from './socket.ts';
 import { webSocketLimitOptions, webSocketMaskOptions } from './ws-limits.ts';
 
 const MAX_REASON_LENGTH = 1_024;
@@ -29,6 +32,14 @@ export interface WebSocketDialOptions {
   readonly onRefused?: (reason: string, headers: IncomingHttpHeaders) => void;
 }
 
+/** How a program reaches nodes: `dialWebSocket` in real time, or the sockets and the clock of a simulated machine. */
+export interface DialHost {
+  readonly clock: Clock;
+  readonly dial: <Taken>(options: WebSocketDialOptions, take: (socket: FrameSocket) => Taken) => Promise<Taken>;
+}
+
+export const REAL_DIAL_HOST: DialHost = { clock: realClock, dial: dialWebSocket };
+
 /**
  * Opens a connection to a node. The RpcSocket listens before the first frame can arrive. Rejects with an RpcError:
  * UNAUTHENTICATED or FORBIDDEN if the node refused, OVERLOADED if it accepts no more connections, NO_QUORUM if it cannot be
@@ -37,13 +48,14 @@ export interface WebSocketDialOptions {
 export function connectRpcSocket(
   options: WebSocketDialOptions,
   rpc: Omit<RpcSocketOptions, 'role'> & { role?: RpcSocketOptions['role'] },
+  { clock, dial }: DialHost = REAL_DIAL_HOST,
 ): Promise<RpcSocket> {
-  return dialWebSocket(options, (socket) => new RpcSocket(socket, { role: 'server', ...rpc }));
+  return dial(options, (socket) => new RpcSocket(socket, { role: 'server', clock, ...rpc }));
 }
 
 /** Opens a WebSocket to a node and passes it to `take` before any frame is read. Resolves with the result of `take`. */
 export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socket: WebSocket) => Taken): Promise<Taken> {
-  const { url, token, headers, tls, node, timeoutMs = LIMITS.handshakeMs, signal, onRefused } = options;
+  const { url, tls, node, timeoutMs = LIMITS.handshakeMs, signal, onRefused } = options;
   return new Promise((resolve, reject) => {
     let socket: WebSocket;
     try {
@@ -52,7 +64,7 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
         ...webSocketMaskOptions(url),
         ...(tls ?? {}),
         ...(node === undefined ? {} : { checkServerIdentity: createCertificateVerifier(node) }),
-        headers: { ...CLIENT_FEATURE_HEADERS, ...headers, Authorization: `Bearer ${token.trim()}` },
+        headers: handshakeHeadersOf(options),
         followRedirects: false,
         minVersion: 'TLSv1.3',
       });
@@ -101,6 +113,10 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
   });
 }
 
+export function handshakeHeadersOf({ headers, token }: WebSocketDialOptions): Readonly<Record<string, string>> {
+  return { ...CLIENT_FEATURE_HEADERS, ...headers, Authorization: `Bearer ${token.trim()}` };
+}
+
 /** Reads the first line of a node's refusal. If the response never ends, the timeout of the handshake ends the connection. */
 function readReason(response: IncomingMessage, done: (reason: string) => void): void {
   let text = '';
@@ -111,7 +127,7 @@ function readReason(response: IncomingMessage, done: (reason: string) => void): 
   response.once('end', () => done(text.split('\n')[0] ?? ''));
 }
 
-function unreachableNode(url: string, problem: string): RpcError {
+export function unreachableNode(url: string, problem: string): RpcError {
   return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${problem}` });
 }
 
@@ -126,7 +142,7 @@ const REASON_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [503, 'it cannot accept more connections'],
 ]);
 
-function refusalError(url: string, status: number, limit?: string): RpcError {
+export function refusalError(url: string, status: number, limit?: string): RpcError {
   const kind = KIND_BY_STATUS.get(status) ?? 'NO_QUORUM';
   const reason = limit?.slice(0, MAX_REASON_LENGTH) ?? REASON_BY_STATUS.get(status);
   const detail = `${url} refused the connection (HTTP ${status})${reason === undefined ? '' : `: ${reason}`}`;

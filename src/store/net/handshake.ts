@@ -53,6 +53,11 @@ export interface PeerReportedMembers {
   readonly list: VoterList | null;
 }
 
+/** What the checks read of an HTTP request. */
+export interface HandshakeRequest extends Pick<IncomingMessage, 'headers' | 'method' | 'rawHeaders' | 'url'> {
+  readonly socket: { readonly remoteAddress?: string | undefined };
+}
+
 export type HandshakeAuthResult =
   | { readonly ok: true; readonly identity: AuthenticatedCaller; readonly reported?: PeerReportedMembers }
   /** `hint` explains the refusal, but never tells an unauthenticated caller which value would be accepted. */
@@ -115,7 +120,7 @@ export class HandshakeAuthenticator {
     this.#hostNames = new Set([...LOOPBACK_NAMES, ...hostNames]);
   }
 
-  judge(request: IncomingMessage): HandshakeAuthResult {
+  judge(request: HandshakeRequest): HandshakeAuthResult {
     const refusal = this.#checkMisuse(request);
     if (refusal !== null) return refusal;
     const token = this.#tokenOf(request.headers.authorization);
@@ -144,7 +149,7 @@ export class HandshakeAuthenticator {
   }
 
   /** Rejects handshakes that no client of this store sends, such as those of web pages or of programs with a wrong port. */
-  #checkMisuse({ headers, method, url, rawHeaders }: IncomingMessage): HandshakeAuthResult | null {
+  #checkMisuse({ headers, method, url, rawHeaders }: HandshakeRequest): HandshakeAuthResult | null {
     if (rawHeaders.length > 2 * MAX_HEADERS) return refuse(431, 'too many headers');
     // Rejects requests that call this node by an unknown host name: an attacker can make a domain point to this machine (DNS
     // rebinding).
@@ -169,7 +174,7 @@ export class HandshakeAuthenticator {
     return found;
   }
 
-  #checkPeer({ headers, socket }: IncomingMessage): HandshakeAuthResult {
+  #checkPeer({ headers, socket }: HandshakeRequest): HandshakeAuthResult {
     const { self, clusterId, leases = false, memberList, decidesAlone, peerCertificates } = this.#rules;
     const members = this.#members;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) return refuse(403, 'a peer of another cluster');

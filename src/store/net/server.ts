@@ -9,31 +9,15 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { NodeId } from '../../base/brand.ts';
+import { realClock } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { VoterList } from '../raft/member-list.ts';
-import { OPERATOR_HEADER } from './clients/client-name.ts';
+import { ConnectionGate, type ConnectionGateOptions } from './connection-gate.ts';
 import { ConnectionTable } from './connection-table.ts';
-import {
-  type AccessToken,
-  type AuthenticatedCaller,
-  FORWARDER_HEADER,
-  type HandshakeAuthConfig,
-  HandshakeAuthenticator,
-  type HandshakeAuthResult,
-  PEER_HANDSHAKE_HEADERS,
-  type PeerRoute,
-} from './handshake.ts';
+import type { AccessToken, AuthenticatedCaller, HandshakeAuthenticator } from './handshake.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
 import { noteClientWork } from './long-turn.ts';
-import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
-import {
-  CLUSTER_HEADER,
-  LIMIT_HEADER,
-  rememberConnectionFeatures,
-  SERVER_FEATURE_HEADER_LINES,
-} from './rpc/connection-features.ts';
+import { rememberConnectionFeatures } from './rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
-import type { NetworkLogger } from './rpc/rpc-handler.ts';
 import { isLoopbackHost, webSocketLimitOptions } from './ws-limits.ts';
 
 // Loads node:http with `getBuiltinModule` instead of an import statement, which would read every export. One of them is a getter
@@ -47,12 +31,7 @@ export interface TlsCredentials {
   readonly ca: string;
 }
 
-export interface PeerRefusal {
-  readonly hint: string;
-  readonly headers: Readonly<Record<string, string>>;
-}
-
-export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'peerCertificates'> {
+export interface NodeWebSocketServerOptions extends Omit<ConnectionGateOptions, 'peerCertificates'> {
   readonly host: string;
   /** The port on which this node listens; 0 chooses a free one. */
   readonly port: number;
@@ -61,17 +40,9 @@ export interface NodeWebSocketServerOptions extends Omit<HandshakeAuthConfig, 'p
   readonly connections?: ConnectionTable | undefined;
   readonly handshakeMs?: number | undefined;
   readonly onAccept?: () => void;
-  readonly log: NetworkLogger;
-  /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
-  readonly onPeerMembers?: (peer: NodeId, list: VoterList | null) => void;
-  /** Judges the disk of an authenticated member. Returns null to admit it. */
-  readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
   readonly pages?: HttpPageHandler;
-  /**
-   * Must add its listeners to the socket before it returns, because frames may arrive immediately. `isInternal` is true if a
-   * follower forwards calls on the connection, or if the console or a command has opened it.
-   */
+  /** Must add its listeners to the socket before it returns, because frames may arrive immediately. */
   readonly onConnection: (socket: WebSocket, identity: AuthenticatedCaller, isInternal: boolean) => void;
 }
 
@@ -80,7 +51,6 @@ export class InsecureListenError extends Error {
   override readonly name = 'InsecureListenError';
 }
 
-const LOGGED_REFUSALS = 20;
 const GOING_AWAY = 1001;
 const CLOSE_MS = 1_000;
 
@@ -101,6 +71,7 @@ export class NodeWebSocketServer {
   readonly #options: NodeWebSocketServerOptions;
   readonly #connections: ConnectionTable;
   readonly #handshakeMs: number;
+  readonly #gate: ConnectionGate;
   readonly #handshake: HandshakeAuthenticator;
   readonly #http: Server;
   readonly #clients = new WebSocketServer({ noServer: true, clientTracking: false, ...webSocketLimitOptions(LIMITS.frameBytes) });
@@ -114,24 +85,17 @@ export class NodeWebSocketServer {
   readonly #pending = new Map<string, Socket>();
   #port = 0;
   #closing = false;
-  /** Refused handshakes that were logged in the current minute, by address, node and reason, so that none is logged twice. */
-  readonly #refusals = new Set<string>();
-  #refusalsSince = 0;
 
   constructor(options: NodeWebSocketServerOptions) {
     this.#options = options;
     const { tls } = options;
     this.#connections = options.connections ?? new ConnectionTable();
     this.#handshakeMs = options.handshakeMs ?? LIMITS.handshakeMs;
-    this.#handshake = new HandshakeAuthenticator({
-      ...options,
-      hostNames: [...options.hostNames, this.#listenName],
-      peerCertificates: tls !== null,
-    });
+    const hostNames = [...options.hostNames, this.#listenName];
+    this.#gate = new ConnectionGate({ ...options, hostNames, peerCertificates: tls !== null }, realClock);
+    this.#handshake = this.#gate.authenticator;
     this.#http = this.#createHttp(tls);
-    this.#clients.on('headers', (headers) =>
-      headers.push(...SERVER_FEATURE_HEADER_LINES, `${CLUSTER_HEADER}: ${options.clusterId}`),
-    );
+    this.#clients.on('headers', (headers) => headers.push(...headerLinesOf(this.#gate.clientHeaders)));
   }
 
   /** The listening address of this node as clients write it in the Host header: IPv6 in brackets, names in lower case. */
@@ -256,40 +220,22 @@ export class NodeWebSocketServer {
     // the accepted one, which already has a listener.
     socket.on('error', noteClientWork);
     noteClientWork();
-    const verdict = this.#handshake.judge(request);
-    const peer = verdict.ok && verdict.identity.role === 'peer' && !this.#closing ? verdict.identity : null;
-    const refusal = peer && this.#options.judgeDisk?.(peer.node, peer.route);
-    // A refused copy does not speak for its member's voter list.
-    if (refusal) {
-      this.#noteRefusal(request, { ok: false, status: 403, hint: refusal.hint });
-      refuseHttp(socket, 403, refusal.hint, refusal.headers);
-      return;
-    }
-    if (verdict.reported !== undefined) this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
-    if (!verdict.ok) {
-      this.#noteRefusal(request, verdict);
-      refuseHttp(socket, verdict.status, verdict.hint, this.#refusalHeaders(verdict));
-      return;
-    }
     const address = addressOf(request.socket);
     const accepted = this.#pending.get(address);
-    if (this.#closing || accepted === undefined) {
-      refuseHttp(socket, 503, 'the node is shutting down', { 'Retry-After': '1' });
+    const verdict = this.#gate.judge(request, {
+      isClosing: this.#closing || accepted === undefined,
+      takePlace: (role) => (accepted === undefined ? null : this.#connections.admit(accepted, role)),
+    });
+    if (!verdict.ok) {
+      refuseHttp(socket, verdict.status, verdict.hint, verdict.headers);
       return;
     }
     const { role } = verdict.identity;
-    const isForwarder = this.#handshake.roleOf(`Bearer ${request.headers[FORWARDER_HEADER] ?? ''}`) === 'peer';
-    const isOperator = this.#handshake.roleOf(`Bearer ${request.headers[OPERATOR_HEADER] ?? ''}`) === 'admin';
-    const full = this.#connections.admit(accepted, isForwarder ? 'peer' : role);
-    if (full !== null) {
-      refuseHttp(socket, 503, full.message, { 'Retry-After': '1', [LIMIT_HEADER]: full.message });
-      return;
-    }
     (role === 'peer' ? this.#peers : this.#clients).handleUpgrade(request, socket, head, (webSocket) => {
       this.#pending.delete(address);
       if (role !== 'peer') socket.on('data', noteClientWork).on('end', noteClientWork);
       rememberConnectionFeatures(webSocket, socket, request.headers);
-      this.#admit(webSocket, verdict.identity, request.headers.authorization, isForwarder || isOperator);
+      this.#admit(webSocket, verdict.identity, request.headers.authorization, verdict.isInternal);
     });
   }
 
@@ -298,38 +244,14 @@ export class NodeWebSocketServer {
     webSocket.once('close', () => this.#open.delete(webSocket));
     this.#options.onConnection(webSocket, identity, isInternal);
   }
-
-  /** Creates the HTTP headers for a refused handshake. A refused peer gets this node's voter list. */
-  #refusalHeaders({ status, reported }: HandshakeAuthResult & { ok: false }): Readonly<Record<string, string>> {
-    if (status === 401) return { 'WWW-Authenticate': 'Bearer' };
-    const { memberList } = this.#options;
-    return reported === undefined || memberList === undefined
-      ? {}
-      : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) };
-  }
-
-  /**
-   * Logs a refused handshake once a minute for each caller and reason, and at most LOGGED_REFUSALS a minute in total: a
-   * peer retries every second, and a flood would fill the disk.
-   */
-  #noteRefusal({ headers, socket }: IncomingMessage, { hint, status }: HandshakeAuthResult & { ok: false }): void {
-    const now = performance.now();
-    if (now - this.#refusalsSince > 60_000) {
-      this.#refusalsSince = now;
-      this.#refusals.clear();
-    }
-    const address = socket.remoteAddress ?? 'unknown';
-    const node = headers[PEER_HANDSHAKE_HEADERS.node];
-    const key = `${address} ${String(node)} ${hint}`;
-    if (this.#refusals.has(key) || this.#refusals.size >= LOGGED_REFUSALS) return;
-    this.#refusals.add(key);
-    const name = typeof node === 'string' ? { peer: node.slice(0, 64) } : {};
-    this.#options.log('info', 'handshake refused', { status, hint, address, ...name });
-  }
 }
 
 function addressOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
+}
+
+function headerLinesOf(headers: Readonly<Record<string, string>>): readonly string[] {
+  return Object.entries(headers).map(([name, value]) => `${name}: ${value}`);
 }
 
 function refuseHttp(socket: Duplex, status: number, hint: string, headers: Readonly<Record<string, string>> = {}): void {
@@ -339,7 +261,7 @@ function refuseHttp(socket: Duplex, status: number, hint: string, headers: Reado
     'Connection: close',
     'Content-Type: text/plain; charset=utf-8',
     `Content-Length: ${Buffer.byteLength(body)}`,
-    ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
+    ...headerLinesOf(headers),
   ];
   socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`);
 }

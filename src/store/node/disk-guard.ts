@@ -5,6 +5,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { NodeId } from '../../base/brand.ts';
 import { sameUrl } from '../../base/same-url.ts';
+import type { PeerRefusal } from '../net/connection-gate.ts';
 import type { PeerRoute } from '../net/handshake.ts';
 import type { Applicant } from '../net/peers/disk-judge.ts';
 import {
@@ -16,7 +17,6 @@ import {
 } from '../net/peers/disk-messages.ts';
 import { PeerDisks } from '../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../net/peers/peer-transport.ts';
-import type { PeerRefusal } from '../net/server.ts';
 import { containsVoterMajority, listMemberIds } from '../raft/quorum.ts';
 import { describeHalt, type Halt } from '../replica/halt.ts';
 import type { KvReplica } from '../replica/replica.ts';

@@ -216,7 +216,7 @@ export class NodeParts {
         if (identity.role === 'peer') this.#peers.accept(identity.node, socket, identity.route);
         else {
           const { name, role } = identity;
-          const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.once('close', run) };
+          const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
           // Faults are healed with the admin token, so they never affect it here.
           const link = isInternal
             ? undefined

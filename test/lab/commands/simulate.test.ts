@@ -88,8 +88,8 @@ describe('simulate', () => {
     expect(err).toContain(name);
   });
 
-  it('does not pass when more than one of a hundred seeds recover slowly', () => {
-    const result = simulateCluster({ options: generateSimOptions(1, { seconds: 1 }) });
+  it('does not pass when more than one of a hundred seeds recover slowly', async () => {
+    const result = await simulateCluster({ options: generateSimOptions(1, { seconds: 1 }) });
     const totalsWith = (slow: number, seeds = 1_000) => {
       const progressMs = (seed: number): number => (seed < slow ? RECOVERY_P99_LIMIT_MS + 1 : 400);
       const results = Array.from({ length: seeds }, (_, seed) => ({
@@ -109,8 +109,8 @@ describe('simulate', () => {
     expect(hasSimulationPassed(totalsWith(11, 999), 0)).toBe(true);
   });
 
-  it('does not pass when 300 seeds leave a window without a fault', () => {
-    const result = simulateCluster({ options: generateSimOptions(1, { seconds: 1 }) });
+  it('does not pass when 300 seeds leave a window without a fault', async () => {
+    const result = await simulateCluster({ options: generateSimOptions(1, { seconds: 1 }) });
     const totalsOf = (seeds: number) => sumSimulationResults(Array(seeds).fill(result), { elapsedMs: 1, jobs: 1 });
     for (const counts of Object.values(result.figures.windows)) counts.hit = 1;
     expect(hasSimulationPassed(totalsOf(300), 0)).toBe(true);
@@ -119,12 +119,12 @@ describe('simulate', () => {
     expect(formatSimulationResults([], totalsOf(300)).join()).toContain('full-quota: 0 reached, 0 hit, which is not a pass');
   });
 
-  it('reports a violated invariant with its time, its faults and the replay command', () => {
+  it('reports a violated invariant with its time, its faults and the replay command', async () => {
     // Many answers come too late, so there are retries whatever the seed draws.
     const options = { ...generateSimOptions(1, { seconds: 5 }), strayShare: 0.3, attemptMs: 60 };
     const setting = { options, plants: { request: () => null } };
-    const failed = simulateCluster(setting);
-    const shrunk = shrinkFaultSchedule(setting, failed, 4);
+    const failed = await simulateCluster(setting);
+    const shrunk = await shrinkFaultSchedule(setting, failed, 4);
     const text = formatSimulationFailure(failed, shrunk, 'raftkv-tui simulate --seed 1').join('\n');
     expect(text).toMatch(
       /^seed 1 violates an invariant at step \d+, \d+\.\d+ virtual seconds:\n {2}a write takes effect at most once/,

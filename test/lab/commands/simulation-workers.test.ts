@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type SimulationWorker, simulateSeedRange, simulateSingleSeed } from '../../../src/lab/commands/simulation-workers.ts';
 import type { SimResult } from '../../../src/lab/sim/run.ts';
 
-const good = simulateSingleSeed(1, { seconds: 1, nodes: 1 });
+const good = await simulateSingleSeed(1, { seconds: 1, nodes: 1 });
 
 interface Fakes {
   /** How many turns a seed takes. */

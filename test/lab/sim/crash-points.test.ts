@@ -58,18 +58,15 @@ class Story {
   }
 
   /** Boot, election, entries over the end of a segment, a tail that another leader replaces, and more entries. */
-  run(): void {
+  async run(): Promise<void> {
     const { cluster } = this;
     cluster.start();
-    cluster.until(() => [...cluster.nodes.values()].every(({ replica }) => replica !== null), 500);
+    await cluster.until(() => [...cluster.nodes.values()].every(({ replica }) => replica !== null), 500);
     cluster.nodes.get(asNodeId('n1'))?.replica?.campaign();
-    for (let key = 0; key < 9; key += 1) this.#put(`a${key}`);
-    this.#replaceTail();
-    for (let key = 0; key < 2; key += 1) this.#put(`c${key}`);
-    expect(
-      cluster.until(() => cluster.hasConverged(), 10_000),
-      'all nodes become equal',
-    ).toBe(true);
+    for (let key = 0; key < 9; key += 1) await this.#put(`a${key}`);
+    await this.#replaceTail();
+    for (let key = 0; key < 2; key += 1) await this.#put(`c${key}`);
+    expect(await cluster.until(() => cluster.hasConverged(), 10_000), 'all nodes become equal').toBe(true);
     for (const node of cluster.nodes.values()) {
       cluster.referee.checkLast(node);
       for (const [key, value] of this.#acknowledged) expect(node.replica?.machine.get(key)?.value).toBe(value);
@@ -77,35 +74,32 @@ class Story {
     }
   }
 
-  #replaceTail(): void {
+  async #replaceTail(): Promise<void> {
     const { cluster } = this;
-    const old = this.#leader();
+    const old = await this.#leader();
     cluster.setLinks(createNodeIsolationFaults(old.id, [...cluster.nodes.keys()]));
     for (let count = 0; count < 3; count += 1) this.#propose(old, 'lost', String(count), () => {});
     const isDeposed = (): boolean => {
       const leader = cluster.leader();
       return leader !== null && leader !== old;
     };
-    expect(cluster.until(isDeposed, 10_000), 'another leads').toBe(true);
-    this.#put('b0');
+    expect(await cluster.until(isDeposed, 10_000), 'another leads').toBe(true);
+    await this.#put('b0');
     const { commitIndex = 0, durableIndex = 0 } = old.replica?.coreStatus() ?? {};
     this.lostTail = durableIndex - commitIndex;
     cluster.setLinks([]);
-    expect(
-      cluster.until(() => cluster.hasConverged(), 10_000),
-      'the tail is replaced',
-    ).toBe(true);
+    expect(await cluster.until(() => cluster.hasConverged(), 10_000), 'the tail is replaced').toBe(true);
   }
 
   /** Retries until the write is acknowledged. Each try has a value of its own, since an earlier one may have succeeded. */
-  #put(key: string): void {
+  async #put(key: string): Promise<void> {
     for (let attempt = 0; attempt < 20; attempt += 1) {
       let outcome: boolean | null = null;
       const value = `${key}.${attempt} ${FILLER}`;
-      this.#propose(this.#leader(), key, value, (ok) => {
+      this.#propose(await this.#leader(), key, value, (ok) => {
         outcome = ok;
       });
-      this.cluster.until(() => outcome !== null, 1_000);
+      await this.cluster.until(() => outcome !== null, 1_000);
       if (outcome === true) {
         this.#acknowledged.set(key, value);
         return;
@@ -120,8 +114,8 @@ class Story {
     else replica.propose(data, simDeadlineFromNow(clock, 1_000), ({ ok }) => done(ok));
   }
 
-  #leader(): SimNode {
-    this.cluster.until(() => this.cluster.leader() !== null, 10_000);
+  async #leader(): Promise<SimNode> {
+    await this.cluster.until(() => this.cluster.leader() !== null, 10_000);
     const leader = this.cluster.leader();
     if (leader === null) throw new Error('nobody leads');
     return leader;
@@ -148,13 +142,13 @@ describe('a cluster of three', () => {
   const stride = RUNS_FULL_SEARCHES ? 1 : 9;
   it.each(RUNS_FULL_SEARCHES ? cases : cases.filter((_, i) => i % 7 === 0))(
     'loses nothing, whatever step the disk of $victim comes to when $what (seed $seed)',
-    ({ victim, ...death }) => {
+    async ({ victim, ...death }) => {
       let story: Story;
       let steps = 0;
       do {
         story = new Story({ node: asNodeId(victim), steps, ...death });
         try {
-          story.run();
+          await story.run();
         } catch (error) {
           throw new Error(`before step ${steps}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
         }

@@ -42,12 +42,12 @@ describe('a kept seed', () => {
 
   it.each(searchCases(FILES, searchSample(SHRUNK_FILES.slice(1), 3)))(
     '%s violates no invariant, with its few faults and, in a full search, with all that the seed draws',
-    (file) => {
+    async (file) => {
       const { seed, overrides, schedule } = read(file);
       const options = generateSimOptions(seed, { distant: false, ...overrides });
       const shrunk = schedule === null ? [] : [{ options, schedule }];
       for (const setting of searchCases([...shrunk, { options }], shrunk)) {
-        const { failure, figures } = simulateCluster(setting);
+        const { failure, figures } = await simulateCluster(setting);
         expect(failure).toBeNull();
         expect(figures.historyChecked).toBe(true);
       }

@@ -36,22 +36,22 @@ const SETTING: Partial<SimOptions> = {
 const FIRST_SEED = 6;
 
 /** The first broken promise among a few seeds whose clients read by lease alone. */
-function firstBroken(leaseMs: number, seeds: number): string | null {
+async function firstBroken(leaseMs: number, seeds: number): Promise<string | null> {
   const leases: SimLeaderLeaseOptions = { leaseMs, clocksRunAlike: false, share: 1 };
   for (let seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed += 1) {
     const options = { ...generateSimOptions(seed, { nodes: 3 }), ...SETTING, leases };
-    const { failure } = simulateCluster({ options, schedule: SCHEDULE });
+    const { failure } = await simulateCluster({ options, schedule: SCHEDULE });
     if (failure !== null) return failure.invariant;
   }
   return null;
 }
 
 describe('a leader whose clock runs slowly', { timeout: 60_000 }, () => {
-  it('serves stale reads if its lease lasts as long as followers withhold their votes', () => {
-    expect(firstBroken(LIMITS.electionMs, 5)).toBe('a read sees all that ended before it began');
+  it('serves stale reads if its lease lasts as long as followers withhold their votes', async () => {
+    expect(await firstBroken(LIMITS.electionMs, 5)).toBe('a read sees all that ended before it began');
   });
 
-  it('serves no stale read if its lease is shortened by the clock error', () => {
-    expect(firstBroken(LIMITS.electionMs * SIM_EXTREME_CLOCK_RATES.slowest, searchSize(5))).toBeNull();
+  it('serves no stale read if its lease is shortened by the clock error', async () => {
+    expect(await firstBroken(LIMITS.electionMs * SIM_EXTREME_CLOCK_RATES.slowest, searchSize(5))).toBeNull();
   });
 });

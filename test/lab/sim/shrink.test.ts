@@ -9,23 +9,23 @@ const FORGETFUL = { plants: { request: () => null } };
 const SEEDS = { first: 4, last: 30 };
 
 describe('shrinking', () => {
-  it('finds faults of which none can be left out', () => {
+  it('finds faults of which none can be left out', async () => {
     for (let seed = SEEDS.first; seed <= SEEDS.last; seed += 1) {
       // Without strays of the clients' own, so that only the faults can bring a retry about.
       const options = { ...generateSimOptions(seed, { seconds: 2 }), strayShare: 0, ailment: null, lastCrash: false };
       const setting: SimRunOptions = { options, ...FORGETFUL };
-      const failed = simulateCluster(setting);
+      const failed = await simulateCluster(setting);
       if (failed.failure === null) continue;
-      const { schedule, result } = shrinkFaultSchedule(setting, failed, 200);
+      const { schedule, result } = await shrinkFaultSchedule(setting, failed, 200);
       expect(schedule.length).toBeLessThan(failed.schedule.length);
       for (const [i, fault] of schedule.entries()) {
-        const without = simulateCluster({ ...setting, schedule: schedule.toSpliced(i, 1) });
+        const without = await simulateCluster({ ...setting, schedule: schedule.toSpliced(i, 1) });
         expect(without.failure?.invariant, fault.kind).not.toBe(failed.failure.invariant);
       }
       expect(result.failure?.invariant).toBe(failed.failure.invariant);
-      expect(simulateCluster({ ...setting, schedule }).failure).toEqual(result.failure);
+      expect((await simulateCluster({ ...setting, schedule })).failure).toEqual(result.failure);
       // Without the bug, the same faults are harmless.
-      expect(simulateCluster({ options, schedule }).failure).toBeNull();
+      expect((await simulateCluster({ options, schedule })).failure).toBeNull();
       return;
     }
     expect.unreachable('the bug was not found');

@@ -9,10 +9,10 @@ import { RUNS_FULL_SEARCHES, searchSize } from '../../support/search-size.ts';
 const SEEDS = searchSize(20, 3);
 
 describe('a simulated cluster', () => {
-  it('keeps every invariant under all kinds of faults, and recovers when they are healed', () => {
+  it('keeps every invariant under all kinds of faults, and recovers when they are healed', async () => {
     const results: SimResult[] = [];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const result = simulateCluster({ options: generateSimOptions(seed) });
+      const result = await simulateCluster({ options: generateSimOptions(seed) });
       expect(result.failure, `seed ${seed}`).toBeNull();
       results.push(result);
     }
@@ -28,10 +28,12 @@ describe('a simulated cluster', () => {
     expect(results.every(({ figures }) => figures.historyChecked)).toBe(true);
   }, 60_000);
 
-  it('lets transactions change several keys at once, and leases expire', () => {
+  it('lets transactions change several keys at once, and leases expire', async () => {
     const done = new Map<string, number>();
     for (let seed = 1; seed <= searchSize(6, 3); seed += 1) {
-      const { failure, figures, operations } = simulateCluster({ options: generateSimOptions(seed, { transactions: true }) });
+      const { failure, figures, operations } = await simulateCluster({
+        options: generateSimOptions(seed, { transactions: true }),
+      });
       expect(failure, `seed ${seed}`).toBeNull();
       expect(figures.historyChecked).toBe(true);
       for (const { action, result } of operations) {
@@ -45,9 +47,9 @@ describe('a simulated cluster', () => {
 
   it.each([1, 2, 9])(
     'runs with %i nodes',
-    (nodes) => {
+    async (nodes) => {
       for (let seed = 1; seed <= 2; seed += 1) {
-        const { failure, figures } = simulateCluster({ options: generateSimOptions(seed, { nodes, seconds: 4 }) });
+        const { failure, figures } = await simulateCluster({ options: generateSimOptions(seed, { nodes, seconds: 4 }) });
         expect(failure, `seed ${seed}`).toBeNull();
         expect(figures.operations.ok).toBeGreaterThan(0);
       }
@@ -55,12 +57,12 @@ describe('a simulated cluster', () => {
     30_000,
   );
 
-  it('is deterministic for a seed', () => {
+  it('is deterministic for a seed', async () => {
     const lines: string[] = [];
     const options = generateSimOptions(7, { seconds: 6 });
-    const first = simulateCluster({ options, onTrace: (line) => lines.push(JSON.stringify(line)) });
+    const first = await simulateCluster({ options, onTrace: (line) => lines.push(JSON.stringify(line)) });
     let place = 0;
-    const second = simulateCluster({
+    const second = await simulateCluster({
       options,
       onTrace: (line) => {
         if (JSON.stringify(line) !== lines[place]) throw new Error(`step ${place} differs: ${lines[place]}`);
@@ -69,7 +71,7 @@ describe('a simulated cluster', () => {
     });
     expect(second).toEqual(first);
     expect(place).toBe(first.figures.steps);
-    expect(simulateCluster({ options: generateSimOptions(8, { seconds: 6 }) }).hash).not.toBe(first.hash);
+    expect((await simulateCluster({ options: generateSimOptions(8, { seconds: 6 }) })).hash).not.toBe(first.hash);
   }, 30_000);
 
   it('damages the disks of at most a minority, for any seed', () => {

@@ -14,13 +14,13 @@ import type { UnhealedSimNodeFault } from './unhealed-fault.ts';
 const RECOVERY_MS = 3_000;
 
 /** Waits until all nodes have recovered. Returns the healing function; null if the others would not be a majority. */
-export function injectUnhealedSimFault(
+export async function injectUnhealedSimFault(
   cluster: SimCluster,
   { kind, ofLeader, isHandedLead }: UnhealedSimNodeFault,
-): (() => void) | null {
+): Promise<(() => void) | null> {
   // A simulated node that repairs its log has no vote, so it does not count towards a majority.
   const ableNow = () => cluster.voters.filter(({ replica }) => replica?.coreStatus().repairing === false);
-  cluster.until(() => cluster.isSettled && ableNow().length === cluster.voters.length, RECOVERY_MS);
+  await cluster.until(() => cluster.isSettled && ableNow().length === cluster.voters.length, RECOVERY_MS);
   const nodes = cluster.voters;
   const able = ableNow();
   const leader = cluster.leader();

@@ -182,18 +182,21 @@ export class SimCluster {
   }
 
   /** Runs the next event; returns false if there is none up to the virtual time `end`. */
-  step(end: number): boolean {
-    return this.queue.step(end);
+  step(end: number): Promise<boolean> {
+    let steps = 0;
+    return this.queue.advance(end, () => steps++ > 0);
   }
 
   /** Runs events until `done`; returns false after `timeoutMs` of virtual time. */
-  until(done: () => boolean, timeoutMs: number): boolean {
-    const end = this.queue.now + timeoutMs;
-    for (let steps = 0; ; steps += 1) {
-      // Calls `done` only at every eighth event, since it may inspect every simulated node.
-      if (steps % 8 === 0 && done()) return true;
-      if (!this.step(end)) return done();
-    }
+  async until(done: () => boolean, timeoutMs: number): Promise<boolean> {
+    let steps = 0;
+    // Calls `done` only at every eighth event, since it may inspect every simulated node.
+    return (await this.queue.advance(this.queue.now + timeoutMs, () => steps++ % 8 === 0 && done())) || done();
+  }
+
+  /** Runs all events of the next `ms` of virtual time. */
+  async pass(ms: number): Promise<void> {
+    await this.queue.advance(this.queue.now + ms, () => false);
   }
 
   /** The leader with the highest term among the simulated nodes that consider themselves leader; null if there is none. */

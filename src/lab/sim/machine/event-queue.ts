@@ -7,9 +7,13 @@ interface QueuedEvent extends TimeOrderedHeapItem {
   run: (() => void) | null;
 }
 
+/** Node runs a tick that a promise has queued only when no other promise is ready. */
+const afterPromises = (resolve: (value: unknown) => void): void => process.nextTick(resolve);
+
 export class VirtualTimeQueue {
   #now = 0;
   #order = 0;
+  #failure: { readonly error: unknown } | null = null;
   readonly #heap = new TimeOrderedHeap<QueuedEvent>();
 
   get now(): number {
@@ -28,6 +32,26 @@ export class VirtualTimeQueue {
   /** Lets time pass in which no event is due. */
   idleUntil(time: number): void {
     this.#now = Math.max(this.#now, time);
+  }
+
+  /** Makes `advance` reject. Code that runs in a promise calls this, since the loop would not see what it throws. */
+  fail(error: unknown): void {
+    this.#failure ??= { error };
+  }
+
+  /**
+   * Runs events until `isDone`, or returns false when none is left up to the time `end`. After each event, all promises settle
+   * before time advances, so code that awaits runs in the same order in every run.
+   */
+  async advance(end: number, isDone: () => boolean): Promise<boolean> {
+    // A caller in a timer or an I/O callback has its ticks served before its promises.
+    await Promise.resolve();
+    for (;;) {
+      await new Promise(afterPromises);
+      if (this.#failure !== null) throw this.#failure.error;
+      if (isDone()) return true;
+      if (!this.step(end)) return false;
+    }
   }
 
   /** Runs the next simulated event and sets the virtual time to its time; returns false if there is none up to the time `end`. */

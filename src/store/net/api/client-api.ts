@@ -1,6 +1,7 @@
 /** RPC handlers for clients and admins. They receive validated parameters, and return results or throw RpcErrors. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KvCommandReply } from '../../kv/commands.ts';
@@ -34,6 +35,8 @@ export interface PublicHandlerOptions {
   readonly admin: NodeAdminService;
   /** Null: the node neither forwards a call nor waits for a leader. */
   readonly forwarder: Pick<LeaderForwarder, 'call'> | null;
+  /** Default: the real one. */
+  readonly clock?: Clock;
   /** Default: reads are answered immediately. */
   readonly pace?: PaceRead;
   /** Default: the trace is empty. */
@@ -59,7 +62,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
   const router: Pick<LeaderCallRouter, 'run'> =
     options.forwarder === null
       ? { run: (_method, params, _effect, local) => local(params.deadlineMs ?? LIMITS.requestDeadlineMs) }
-      : new LeaderCallRouter(options.self, options.service, options.forwarder);
+      : new LeaderCallRouter(options.self, options.service, options.forwarder, options.clock);
   const { pace = (_, answer) => answer() } = options;
   const calls = new ReplicatedCallRunner(options.service, router, pace);
   let etcdCalls: Promise<typeof import('../etcd-api/leader-calls.ts')> | undefined;

@@ -1,8 +1,9 @@
 /** Forwards calls of clients from a follower to the leader, over the follower's own connection. */
+
 import type { NodeId } from '../../../base/brand.ts';
+import { sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { pause } from '../../../base/wait.ts';
-import { connectRpcSocket, type WebSocketDialOptions } from '../connect.ts';
+import { connectRpcSocket, type DialHost, REAL_DIAL_HOST, type WebSocketDialOptions } from '../connect.ts';
 import { FORWARDER_HEADER } from '../handshake.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
@@ -30,9 +31,11 @@ export interface LeaderAddress {
 export class LeaderForwarder {
   readonly #options: LeaderForwarderOptions;
   readonly #sockets = new Map<NodeId, Promise<RpcSocket>>();
+  readonly #host: DialHost;
   #closed = false;
 
-  constructor(options: LeaderForwarderOptions) {
+  constructor(options: LeaderForwarderOptions, host: DialHost = REAL_DIAL_HOST) {
+    this.#host = host;
     this.#options = options;
   }
 
@@ -41,19 +44,20 @@ export class LeaderForwarder {
    * if the leader could not be reached at all, or with UNKNOWN_OUTCOME if the call was sent but no response came in time.
    */
   async call(leader: LeaderAddress, method: string, params: object, deadlineMs: number): Promise<unknown> {
-    const until = performance.now() + deadlineMs;
+    const { clock } = this.#host;
+    const until = clock.now() + deadlineMs;
     const { self, fate } = this.#options;
     const there = fate(self, leader.id);
-    if (there === 'drop') return timeOutDropped(until);
+    if (there === 'drop') return timeOutDropped(clock, until);
     const socket = await this.#socketTo(leader, deadlineMs);
-    await pause(delayOf(there));
-    const reply = socket.request(method, params, Math.max(1, until - performance.now()));
+    await sleep(clock, delayOf(there));
+    const reply = socket.request(method, params, Math.max(1, until - clock.now()));
     // A refusal travels over the same link as a result.
     await Promise.allSettled([reply]);
     const back = fate(leader.id, self);
-    if (back === 'drop') return timeOutDropped(until);
-    await pause(delayOf(back));
-    if (performance.now() > until) throw new RpcError('UNKNOWN_OUTCOME');
+    if (back === 'drop') return timeOutDropped(clock, until);
+    await sleep(clock, delayOf(back));
+    if (clock.now() > until) throw new RpcError('UNKNOWN_OUTCOME');
     return reply;
   }
 
@@ -74,6 +78,7 @@ export class LeaderForwarder {
     const opening = connectRpcSocket(
       { url: leader.url, node: leader.id, token, headers: { [FORWARDER_HEADER]: peerToken }, tls: tls ?? null, timeoutMs },
       { handlers: new Map(), log, onClose: forget },
+      this.#host,
     );
     this.#sockets.set(leader.id, opening);
     opening.catch(forget);
@@ -82,8 +87,8 @@ export class LeaderForwarder {
 }
 
 /** Simulates that a link fault dropped a forwarded call: the caller gets no response until its deadline. */
-async function timeOutDropped(until: number): Promise<never> {
-  await pause(until - performance.now());
+async function timeOutDropped(clock: DialHost['clock'], until: number): Promise<never> {
+  await sleep(clock, until - clock.now());
   throw new RpcError('UNKNOWN_OUTCOME');
 }
 

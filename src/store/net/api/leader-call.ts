@@ -1,5 +1,7 @@
 /** Routes calls: runs them on this node if it may answer them, and forwards to the leader what only the leader may answer. */
+
 import type { NodeId } from '../../../base/brand.ts';
+import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { LeaderForwarder } from './forwarder.ts';
@@ -16,9 +18,11 @@ interface Waiter {
 class LeaderWaitQueue {
   readonly #isKnown: () => boolean;
   #waiters: Waiter[] = [];
-  #timer: NodeJS.Timeout | null = null;
+  readonly #clock: Clock;
+  #cancelPoll: CancelTimer | null = null;
 
-  constructor(isKnown: () => boolean) {
+  constructor(isKnown: () => boolean, clock: Clock) {
+    this.#clock = clock;
     this.#isKnown = isKnown;
   }
 
@@ -26,12 +30,12 @@ class LeaderWaitQueue {
   wait(until: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#waiters.push({ until, done: resolve });
-      this.#timer ??= setInterval(() => this.#poll(), POLL_MS);
+      this.#cancelPoll ??= this.#clock.every(POLL_MS, () => this.#poll());
     });
   }
 
   #poll(): void {
-    const now = performance.now();
+    const now = this.#clock.now();
     const known = this.#isKnown();
     const waiters = this.#waiters;
     this.#waiters = [];
@@ -40,9 +44,9 @@ class LeaderWaitQueue {
       else if (known) waiter.done(true);
       else this.#waiters.push(waiter);
     }
-    if (this.#waiters.length > 0 || this.#timer === null) return;
-    clearInterval(this.#timer);
-    this.#timer = null;
+    if (this.#waiters.length > 0) return;
+    this.#cancelPoll?.();
+    this.#cancelPoll = null;
   }
 }
 
@@ -65,15 +69,22 @@ export class LeaderCallRouter {
   readonly #self: NodeId;
   readonly #service: Pick<NodeKvService, 'leader'>;
   readonly #forwarder: Pick<LeaderForwarder, 'call'>;
+  readonly #clock: Clock;
   readonly #leaderWait: LeaderWaitQueue;
   /** Whether the last local attempt was refused because another node leads. Calls are then forwarded immediately. */
   #refusedHere = true;
 
-  constructor(self: NodeId, service: Pick<NodeKvService, 'leader'>, forwarder: Pick<LeaderForwarder, 'call'>) {
+  constructor(
+    self: NodeId,
+    service: Pick<NodeKvService, 'leader'>,
+    forwarder: Pick<LeaderForwarder, 'call'>,
+    clock: Clock = realClock,
+  ) {
+    this.#clock = clock;
     this.#self = self;
     this.#service = service;
     this.#forwarder = forwarder;
-    this.#leaderWait = new LeaderWaitQueue(() => service.leader() !== null);
+    this.#leaderWait = new LeaderWaitQueue(() => service.leader() !== null, clock);
   }
 
   /**
@@ -84,7 +95,7 @@ export class LeaderCallRouter {
   async run(method: string, params: Forwardable, effect: CallAccessKind, local: LocalNodeCallHandler): Promise<unknown> {
     const call = { method, params, effect, local };
     const deadlineMs = params.deadlineMs ?? LIMITS.requestDeadlineMs;
-    const until = performance.now() + deadlineMs;
+    const until = this.#clock.now() + deadlineMs;
     try {
       // The first attempt to answer a call is made outside of the retry loop, because nearly every call succeeds immediately.
       return await (effect === 'read' && params.forward ? local(deadlineMs) : this.#attempt(call, deadlineMs));
@@ -101,7 +112,7 @@ export class LeaderCallRouter {
       if (!leaderIsKnown && !(await this.#leaderWait.wait(until))) throw noQuorum(refusal);
       leaderIsKnown = false;
       try {
-        return await this.#attempt(call, until - performance.now());
+        return await this.#attempt(call, until - this.#clock.now());
       } catch (error) {
         if (!isRetryable(error, call)) throw error;
       }

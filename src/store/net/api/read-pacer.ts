@@ -1,3 +1,4 @@
+import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -27,12 +28,17 @@ export class ReadPacer {
   #units = 0;
   #spentMs = 0;
   #isScheduled = false;
-  #retry: NodeJS.Timeout | undefined;
+  #cancelRetry: CancelTimer | undefined;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock = realClock) {
+    this.#clock = clock;
+  }
 
   readonly run: PaceRead = (connection, answer) => {
     if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection)) return this.#measure(answer);
     this.#schedule();
-    const queue = this.#queues.get(connection) ?? { reads: [], servedAt: performance.now() };
+    const queue = this.#queues.get(connection) ?? { reads: [], servedAt: this.#clock.now() };
     this.#queues.set(connection, queue);
     return new Promise((resolve, reject) => {
       queue.reads.push(() => {
@@ -51,13 +57,13 @@ export class ReadPacer {
   }
 
   #measure<Result>(answer: () => Result): Result {
-    const startedAt = performance.now();
+    const startedAt = this.#clock.now();
     try {
       const result = answer();
       this.#units += estimateJsonUnits(result);
       return result;
     } finally {
-      this.#spentMs += performance.now() - startedAt;
+      this.#spentMs += this.#clock.now() - startedAt;
     }
   }
 
@@ -65,8 +71,8 @@ export class ReadPacer {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() =>
-      setImmediate(() => {
+    this.#clock.nextTurn(() =>
+      this.#clock.nextTurn(() => {
         this.#isScheduled = false;
         this.#turn();
       }),
@@ -74,16 +80,16 @@ export class ReadPacer {
   }
 
   #turn(): void {
-    clearTimeout(this.#retry);
+    this.#cancelRetry?.();
     this.#units = 0;
     this.#spentMs = 0;
     this.#serve();
     if (this.#spentMs > 0 || this.#units > 0) this.#schedule();
-    else if (this.#queues.size > 0) this.#retry = setTimeout(() => this.#schedule(), RETRY_MS);
+    else if (this.#queues.size > 0) this.#cancelRetry = this.#clock.after(RETRY_MS, () => this.#schedule());
   }
 
   #serve(): void {
-    const now = performance.now();
+    const now = this.#clock.now();
     for (const [connection, queue] of this.#queues) {
       // A client that reads nothing is not waited for: its responses then fill the send buffer, which closes the connection.
       if (!isFull(connection)) queue.servedAt = now;

@@ -4,6 +4,7 @@
  */
 
 import { asRevision, type Revision } from '../../../base/brand.ts';
+import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KeyChange, ReadonlyRevisionHistory } from '../../kv/history.ts';
@@ -79,14 +80,17 @@ export class KeyWatchRegistry {
   #round: { readonly due: Iterator<ReadonlyMap<number, Watch>, undefined>; readonly lastRevision: number } | null = null;
   #followers = 0;
   #stopListening: (() => void) | null = null;
-  #timer: NodeJS.Timeout | null = null;
+  readonly #clock: Clock;
+  #cancelTicks: CancelTimer | null = null;
   #again = false;
   #leaderSeenAt = 0;
 
   constructor(
     service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'servingError'>,
     limit: ClientLimit = new ClientLimit('watches', { limit: LIMITS.minWatches, source: 'memory' }),
+    clock: Clock = realClock,
   ) {
+    this.#clock = clock;
     this.#service = service;
     this.#limit = limit;
   }
@@ -190,18 +194,18 @@ export class KeyWatchRegistry {
   #listen(history: ReadonlyRevisionHistory): void {
     this.#indexed = history.newest;
     history.hold(history.newest);
-    this.#progress = { time: performance.now(), revision: history.newest };
-    this.#leaderSeenAt = performance.now();
+    this.#progress = { time: this.#clock.now(), revision: history.newest };
+    this.#leaderSeenAt = this.#clock.now();
     this.#stopListening = this.#service.onChange(() => this.#onChange());
-    this.#timer = setInterval(() => this.#tick(), TICK_MS);
+    this.#cancelTicks = this.#clock.every(TICK_MS, () => this.#tick());
   }
 
   #stop(): void {
     this.#service.changes().hold(null);
     this.#stopListening?.();
     this.#stopListening = null;
-    if (this.#timer !== null) clearInterval(this.#timer);
-    this.#timer = null;
+    this.#cancelTicks?.();
+    this.#cancelTicks = null;
   }
 
   #onChange(): void {
@@ -213,21 +217,21 @@ export class KeyWatchRegistry {
   #scheduleFeed(): void {
     if (this.#again) return;
     this.#again = true;
-    setImmediate(() => {
+    this.#clock.nextTurn(() => {
       this.#again = false;
       this.#feedAll();
     });
   }
 
   #tick(): void {
-    const now = performance.now();
+    const now = this.#clock.now();
     if (this.#service.leader() !== null) this.#leaderSeenAt = now;
     if (now - this.#leaderSeenAt >= LEADERLESS_MS) {
       const detail = 'this node has not heard from a leader for a while, so its data may be stale';
       for (const watch of this.#all()) {
         if ('notify' in watch.receiver) this.#end(watch, { kind: 'NO_QUORUM', detail });
         // The next tick continues, so that the election is not held up.
-        if (performance.now() - now > LIMITS.turnMs) break;
+        if (this.#clock.now() - now > LIMITS.turnMs) break;
       }
     }
     for (const watch of this.#blocked) this.#ready.add(watch);
@@ -247,7 +251,7 @@ export class KeyWatchRegistry {
     const { due, lastRevision } = this.#round;
     const isUrgent = compactedBelow > 0 && lastRevision < (compactedBelow + newest) / 2;
     let left = isUrgent ? PROGRESS_CONNECTIONS.urgent : PROGRESS_CONNECTIONS.usual;
-    while (left > 0 && performance.now() - now <= LIMITS.turnMs) {
+    while (left > 0 && this.#clock.now() - now <= LIMITS.turnMs) {
       const { done, value: mine } = due.next();
       if (done === true) {
         this.#round = null;
@@ -290,11 +294,11 @@ export class KeyWatchRegistry {
     if (this.count === 0) return;
     const history = this.#service.changes();
     this.#lookUp(history);
-    const startedAt = performance.now();
+    const startedAt = this.#clock.now();
     for (const watch of this.#ready) {
       this.#ready.delete(watch);
       this.#feed(watch, history, startedAt);
-      if (performance.now() - startedAt > LIMITS.turnMs) break;
+      if (this.#clock.now() - startedAt > LIMITS.turnMs) break;
     }
     if (this.count === 0) return;
     let needed = this.#indexed + 1;
@@ -311,11 +315,11 @@ export class KeyWatchRegistry {
         if (watch.cursor.next(this.#indexed) <= history.heldAfter) this.#endCompacted(watch, history);
       this.#indexed = history.heldAfter;
     }
-    const until = performance.now() + LIMITS.turnMs;
+    const until = this.#clock.now() + LIMITS.turnMs;
     while (this.#indexed < history.newest) {
       this.#indexed += 1;
       this.#index.search(history.keysOf(this.#indexed), this.#note);
-      if (performance.now() > until) return;
+      if (this.#clock.now() > until) return;
     }
   }
 

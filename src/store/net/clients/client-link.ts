@@ -4,6 +4,7 @@
  * TCP delivers in order or not at all, and so does this link. A delayed message is never overtaken. A connection that has lost
  * a message to a cut is closed before it delivers another, so a watch has no gap.
  */
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClientFaultApplier } from '../../fault/client-filter.ts';
 import type { ClientDirection } from '../../fault/plan.ts';
@@ -24,6 +25,7 @@ export interface ClientCounters {
 
 /** What the links of a node share. */
 export interface LinkHost {
+  readonly clock: Clock;
   readonly faults: ClientFaultApplier;
   /** The links that hold or have lost messages. */
   readonly disturbed: Set<ClientLink>;
@@ -43,7 +45,7 @@ class DelayQueue {
   bytes = 0;
   readonly #host: LinkHost;
   readonly #items: Held[] = [];
-  #timer: NodeJS.Timeout | undefined;
+  #cancelTimer: CancelTimer | undefined;
 
   constructor(host: LinkHost) {
     this.#host = host;
@@ -59,7 +61,7 @@ class DelayQueue {
     const isFull = this.#items.length >= MAX_HELD.messages || this.bytes > MAX_HELD.bytes;
     if (isFull || this.#host.heldBytes > MAX_HELD.nodeBytes) return false;
     this.#count(bytes);
-    if (this.#items.push({ dueAt: performance.now() + delayMs, bytes, deliver }) === 1) this.#schedule();
+    if (this.#items.push({ dueAt: this.#host.clock.now() + delayMs, bytes, deliver }) === 1) this.#schedule();
     return true;
   }
 
@@ -84,10 +86,11 @@ class DelayQueue {
   }
 
   #schedule(): void {
-    clearTimeout(this.#timer);
+    this.#cancelTimer?.();
     const [first] = this.#items;
-    if (first !== undefined)
-      this.#timer = setTimeout(() => this.release(performance.now()), Math.max(1, Math.ceil(first.dueAt - performance.now())));
+    if (first === undefined) return;
+    const { clock } = this.#host;
+    this.#cancelTimer = clock.after(Math.max(1, Math.ceil(first.dueAt - clock.now())), () => this.release(clock.now()));
   }
 }
 
@@ -96,7 +99,7 @@ interface Disturbance extends Readonly<Record<ClientDirection, DelayQueue>> {
   readonly unanswered: DelayQueue;
   /** The directions in which a cut has taken a message. */
   readonly broken: Set<ClientDirection>;
-  closeTimer?: NodeJS.Timeout;
+  cancelClose?: CancelTimer;
 }
 
 export interface ClientLinkOptions {
@@ -194,7 +197,7 @@ export class ClientLink {
     const disturbance = this.#disturbance;
     if (disturbance === null) return;
     for (const queue of [disturbance.requests, disturbance.replies, disturbance.unanswered]) queue.clear();
-    clearTimeout(disturbance.closeTimer);
+    disturbance.cancelClose?.();
     this.#disturbance = null;
     this.#host.disturbed.delete(this);
   }
@@ -209,7 +212,7 @@ export class ClientLink {
   #break(direction: ClientDirection): void {
     const disturbance = this.#disturb();
     disturbance.broken.add(direction);
-    disturbance.closeTimer ??= setTimeout(() => this.#abort(), SILENCE_MS);
+    disturbance.cancelClose ??= this.#host.clock.after(SILENCE_MS, () => this.#abort());
   }
 
   #abort(): void {

@@ -1,4 +1,5 @@
 /** The clients of a node by name, on both ports. The connections of one name share a row, so a call costs one increment. */
+import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
 import type { ClientFaultApplier } from '../../fault/client-filter.ts';
 import type { ClientSummary } from '../api/service.ts';
 import { type ClientCounters, ClientLink, type ClientLinkOptions, type LinkHost } from './client-link.ts';
@@ -30,6 +31,7 @@ export interface JoiningClient extends Omit<ClientLinkOptions, 'counters'> {
 }
 
 export class ClientTable implements LinkHost {
+  readonly clock: Clock;
   readonly faults: ClientFaultApplier;
   readonly disturbed = new Set<ClientLink>();
   heldBytes = 0;
@@ -40,9 +42,10 @@ export class ClientTable implements LinkHost {
   #purgeAt = MIN_LEASES_BEFORE_PURGE;
   /** A ring with the writers of the newest revisions. */
   readonly #written = { revisions: new Float64Array(NAMED_REVISIONS), names: new Array<string>(NAMED_REVISIONS).fill('') };
-  #timer: NodeJS.Timeout | undefined;
+  #cancelSamples: CancelTimer | undefined;
 
-  constructor(faults: ClientFaultApplier, hasLease: (lease: string) => boolean) {
+  constructor(faults: ClientFaultApplier, hasLease: (lease: string) => boolean, clock: Clock = realClock) {
+    this.clock = clock;
     this.faults = faults;
     this.#hasLease = hasLease;
     faults.onChange = () => {
@@ -58,15 +61,15 @@ export class ClientTable implements LinkHost {
     whenClosed(() => {
       link.close();
       row.connections -= 1;
-      row.leftAt = performance.now();
+      row.leftAt = this.clock.now();
     });
-    this.#timer ??= setInterval(() => this.#sample(), SAMPLE_MS).unref();
+    this.#cancelSamples ??= this.clock.every(SAMPLE_MS, () => this.#sample());
     return link;
   }
 
   /** `watches` has the number of watches for the counters of each link. */
   list(watches: ReadonlyMap<ClientCounters, number>): ClientSummary[] {
-    const now = performance.now();
+    const now = this.clock.now();
     const leases = new Map<ClientCounters, number>();
     for (const [lease, row] of this.#leases) if (this.#hasLease(lease)) leases.set(row, (leases.get(row) ?? 0) + 1);
     return [...this.#rows.values()]
@@ -100,12 +103,12 @@ export class ClientTable implements LinkHost {
   };
 
   stop(): void {
-    clearInterval(this.#timer);
+    this.#cancelSamples?.();
   }
 
   #rowOf(wanted: string): Row {
     const name = this.#rows.has(wanted) || this.#makeRoom() ? wanted : null;
-    const samples = [{ at: performance.now(), calls: 0 }];
+    const samples = [{ at: this.clock.now(), calls: 0 }];
     const row = this.#rows.get(name) ?? { name, ports: new Set(), connections: 0, calls: 0, errors: 0, leftAt: 0, samples };
     this.#rows.set(name, row);
     return row;
@@ -119,7 +122,7 @@ export class ClientTable implements LinkHost {
   }
 
   #sample(): void {
-    const at = performance.now();
+    const at = this.clock.now();
     for (const { calls, samples } of this.#rows.values()) if (samples.push({ at, calls }) > RATE_SAMPLES) samples.shift();
   }
 }

@@ -32,8 +32,8 @@ export class HeartbeatRepeater implements RaftTransport {
     this.#options = options;
   }
 
-  start(): void {
-    this.#stopListening = onClientWork(this.repeatIfLate);
+  start(listen: typeof onClientWork = onClientWork): void {
+    this.#stopListening = listen(this.repeatIfLate);
   }
 
   stop(): void {

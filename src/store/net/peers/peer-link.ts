@@ -1,11 +1,12 @@
 /** The outgoing connection of this node to one peer, reopened when it breaks. */
+
 import type { IncomingHttpHeaders } from 'node:http';
 import type { NodeId } from '../../../base/brand.ts';
+import type { CancelTimer } from '../../../base/clock.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
-import { dialWebSocket } from '../connect.ts';
 import { describeDialFailure } from '../connect-problem.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../handshake.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -25,7 +26,7 @@ export interface DiskHandshake {
   refusedBy(peer: NodeId, headers: IncomingHttpHeaders): 'halted' | 'serving';
 }
 
-export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'isCut' | 'onRoundTrip'> {
+export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut' | 'onRoundTrip'> {
   readonly self: NodeId;
   readonly peer: PeerAddress;
   readonly clusterId: string;
@@ -59,7 +60,7 @@ export class OutboundPeerLink {
   readonly #stop = new AbortController();
   #socket: PeerSocket | null = null;
   #dialling = false;
-  #retry: NodeJS.Timeout | null = null;
+  #cancelRetry: CancelTimer | null = null;
   #retryMs = FIRST_RETRY_MS;
   /** The last failure that was logged as a warning, so that it is not repeated; null after a success. */
   #lastProblem: string | null = null;
@@ -129,8 +130,8 @@ export class OutboundPeerLink {
   dialNow(): void {
     this.#retryMs = FIRST_RETRY_MS;
     if (this.#dialling || this.isOpen || this.#stop.signal.aborted) return;
-    if (this.#retry !== null) clearTimeout(this.#retry);
-    this.#retry = null;
+    this.#cancelRetry?.();
+    this.#cancelRetry = null;
     this.#dialling = true;
     void this.#dial();
   }
@@ -147,13 +148,13 @@ export class OutboundPeerLink {
 
   close(): void {
     this.#stop.abort();
-    if (this.#retry !== null) clearTimeout(this.#retry);
+    this.#cancelRetry?.();
     this.#socket?.close();
   }
 
   /** Opens the connection to the peer. Never rejects: after a failure, it is tried again later. */
   async #dial(): Promise<void> {
-    const { self, peer, clusterId, leases = false, memberList, token, tls, log, disks } = this.#options;
+    const { host, self, peer, clusterId, leases = false, memberList, token, tls, log, disks } = this.#options;
     const wasHalted = disks?.isHalted === true;
     this.#dialled = this.#nextUrl();
     const headers = {
@@ -171,12 +172,13 @@ export class OutboundPeerLink {
       else if (!wasHalted) this.#onRefused(reason, answered);
     };
     try {
-      await dialWebSocket(
+      await host.dial(
         { url: this.#dialled, node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
         (socket) => {
           // Opens the outgoing connection to the peer. Each connection carries Raft messages in one direction; the peer replies
           // over its own.
           this.#socket = new PeerSocket(socket, {
+            host,
             self,
             peer: peer.id,
             pingMs: this.#options.pingMs,
@@ -237,14 +239,14 @@ export class OutboundPeerLink {
 
   /** Delays grow by half each time, with jitter, so that two nodes that restart together do not retry together. */
   #retryLater(): void {
-    if (this.#stop.signal.aborted || this.#retry !== null || this.isOpen) return;
+    if (this.#stop.signal.aborted || this.#cancelRetry !== null || this.isOpen) return;
     const wait = this.#retryMs * (0.5 + this.#options.random.next());
     this.#retryMs = Math.min(LAST_RETRY_MS, this.#retryMs * 1.5);
-    this.#retry = setTimeout(() => {
+    this.#cancelRetry = this.#options.host.clock.after(wait, () => {
       const retryMs = this.#retryMs;
-      this.#retry = null;
+      this.#cancelRetry = null;
       this.dialNow();
       this.#retryMs = retryMs;
-    }, wait);
+    });
   }
 }

@@ -1,16 +1,23 @@
 /** A connection between two nodes: Raft messages as JSON-RPC 2.0 notifications over one WebSocket. */
-import type { WebSocket } from 'ws';
+
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../wire/raft-frames.ts';
-import { onClientWork } from '../long-turn.ts';
+import type { DialHost } from '../connect.ts';
+import type { onClientWork } from '../long-turn.ts';
 import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-writer.ts';
 import { ConnectionLivenessMonitor, type ConnectionLivenessOptions } from '../rpc/liveness.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import type { FrameSocket } from '../socket.ts';
 import { type DiskReport, decodeDiskReport } from './disk-messages.ts';
 
+export interface PeerHost extends DialHost {
+  readonly onClientWork: typeof onClientWork;
+}
+
 export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCut' | 'onRoundTrip' | 'pingText'> {
+  readonly host: PeerHost;
   readonly self: NodeId;
   readonly peer: NodeId;
   readonly pingMs: number;
@@ -28,7 +35,7 @@ const UNSUPPORTED_DATA = 1003;
 
 /** Exchanges Raft messages with a peer over an open WebSocket. From then on, only this object may use the socket. */
 export class PeerSocket {
-  readonly #socket: WebSocket;
+  readonly #socket: FrameSocket;
   readonly #options: PeerSocketOptions;
   readonly #writer: WebSocketFrameWriter;
   readonly #liveness: ConnectionLivenessMonitor;
@@ -37,15 +44,19 @@ export class PeerSocket {
   #whyAborted: string | null = null;
   #pingText = '';
 
-  constructor(socket: WebSocket, options: PeerSocketOptions) {
-    const { peer, pingMs, log } = options;
+  constructor(socket: FrameSocket, options: PeerSocketOptions) {
+    const { host, peer, pingMs, log } = options;
     this.#socket = socket;
     this.#options = options;
     // One acknowledgement can free a follower's whole window, which takes too long to send in one turn.
-    this.#writer = new WebSocketFrameWriter(socket, LIMITS.turnBytes, true);
+    this.#writer = new WebSocketFrameWriter(socket, LIMITS.turnBytes, true, host.clock);
     socket.on('message', (data, isBinary) => {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());
+    });
+    socket.raft?.listen((message) => {
+      this.#noteFrame();
+      options.onMessage?.(message);
     });
     // A protocol error of the peer is only logged: the socket then closes, which is handled by the listener for `close`.
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
@@ -59,6 +70,7 @@ export class PeerSocket {
       options.onHeard?.();
     });
     this.#liveness = new ConnectionLivenessMonitor(socket, {
+      clock: host.clock,
       everyMs: pingMs,
       measures: true,
       paused: () => false,
@@ -67,7 +79,7 @@ export class PeerSocket {
       pingText: options.pingText,
       onRoundTrip: options.onRoundTrip,
     });
-    const stopPinging = onClientWork(this.#liveness.pingIfLate);
+    const stopPinging = host.onClientWork(this.#liveness.pingIfLate);
   }
 
   get isOpen(): boolean {
@@ -91,6 +103,10 @@ export class PeerSocket {
   /** Sends a Raft message to the peer. Returns false if the connection is closed or its buffer is full. */
   send(message: RaftMessage): boolean {
     if (!this.isOpen) return false;
+    if (this.#socket.raft !== undefined) {
+      this.#socket.raft.send(message);
+      return true;
+    }
     const text = encodeRaftFrame(message);
     if (this.bufferedBytes + text.length > LIMITS.peerSendBufferBytes) return false;
     const reply = message.type === 'append-reply' ? message : null;
@@ -121,8 +137,7 @@ export class PeerSocket {
   #receive(text: string): void {
     // Raft messages that arrive after this node has closed the connection are ignored.
     if (!this.isOpen) return;
-    this.#liveness.heard();
-    this.#options.onHeard?.();
+    this.#noteFrame();
     const { onMessage, onReport, self, peer, log } = this.#options;
     const report = decodeDiskReport(text);
     if (report !== null) {
@@ -138,6 +153,11 @@ export class PeerSocket {
       return;
     }
     if (onMessage !== undefined) for (const message of frame.messages) onMessage(message);
+  }
+
+  #noteFrame(): void {
+    this.#liveness.heard();
+    this.#options.onHeard?.();
   }
 
   #abort(why: string): void {

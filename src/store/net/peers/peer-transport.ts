@@ -1,8 +1,8 @@
 /** Transports Raft messages between nodes: one outgoing and one incoming connection per peer. */
 
-import type { WebSocket } from 'ws';
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
@@ -10,14 +10,17 @@ import { sameUrl } from '../../../base/same-url.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
 import type { PeerConnectionStatus, RaftTransport } from '../../replica/ports.ts';
+import { REAL_DIAL_HOST } from '../connect.ts';
 import type { PeerRoute } from '../handshake.ts';
+import { onClientWork } from '../long-turn.ts';
 import { flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import type { FrameSocket } from '../socket.ts';
 import type { Applicant } from './disk-judge.ts';
 import { type DiskReport, encodeDiskReport } from './disk-messages.ts';
 import type { PeerDisks } from './peer-disks.ts';
 import { type DiskHandshake, OutboundPeerLink, type PeerAddress } from './peer-link.ts';
-import { PeerSocket } from './peer-socket.ts';
+import { type PeerHost, PeerSocket } from './peer-socket.ts';
 
 /** Connects the transport to what this node knows about its own disk and those of its peers. */
 export interface DiskGate extends DiskHandshake {
@@ -27,6 +30,8 @@ export interface DiskGate extends DiskHandshake {
 }
 
 export interface PeerTransportOptions {
+  /** Default: real sockets and real time. */
+  readonly host?: PeerHost;
   readonly disks?: DiskGate;
   readonly self: NodeId;
   readonly clusterId: string;
@@ -81,21 +86,25 @@ interface Peer {
   isGuest: boolean;
   /** Whether the loss of the peer's connection was already reported. Reset when a connection opens again. */
   lossReported: boolean;
-  /** Timer that closes the connections of a peer that was removed from the cluster; null while it is a member. */
-  farewell: NodeJS.Timeout | null;
+  /** Cancels the timer that disconnects a peer that was removed from the cluster; null while it is a member. */
+  cancelFarewell: CancelTimer | null;
 }
 
 export class PeerTransport implements RaftTransport {
   readonly #options: PeerTransportOptions;
+  readonly #host: PeerHost;
+  readonly #clock: Clock;
   readonly #peers = new Map<NodeId, Peer>();
   /** Members without a known address for which a warning was logged, so that it is not repeated. */
   readonly #unreachable = new Set<NodeId>();
   #started = false;
-  #reportTimer: NodeJS.Timeout | undefined;
+  #cancelReports: CancelTimer | undefined;
   #closed = false;
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
+    this.#host = options.host ?? { ...REAL_DIAL_HOST, onClientWork };
+    this.#clock = this.#host.clock;
     for (const peer of options.peers) {
       assert(peer.id !== options.self, 'a node is not its own peer');
       this.#addPeer(peer);
@@ -105,7 +114,7 @@ export class PeerTransport implements RaftTransport {
   /** Connects this node to all peers. Call it once this node accepts connections, because the peers connect back immediately. */
   start(): void {
     this.#started = true;
-    if (this.#options.disks !== undefined) this.#reportTimer = setInterval(() => this.#report(), REPORT_MS).unref();
+    if (this.#options.disks !== undefined) this.#cancelReports = this.#clock.every(REPORT_MS, () => this.#report());
     for (const { link } of this.#peers.values()) link.dialNow();
   }
 
@@ -120,8 +129,8 @@ export class PeerTransport implements RaftTransport {
         if (this.#started) link.dialNow();
         continue;
       }
-      if (peer.farewell !== null) clearTimeout(peer.farewell);
-      peer.farewell = null;
+      peer.cancelFarewell?.();
+      peer.cancelFarewell = null;
       peer.isGuest = false;
       peer.link.url = url;
     }
@@ -151,7 +160,7 @@ export class PeerTransport implements RaftTransport {
   }
 
   /** Called after the handshake has verified the peer's id. Replaces an older connection from this peer. */
-  accept(id: NodeId, socket: WebSocket, route: PeerRoute | null = null): void {
+  accept(id: NodeId, socket: FrameSocket, route: PeerRoute | null = null): void {
     const peer = this.#peers.get(id) ?? this.#addGuest(id, route?.urls[0]);
     if (peer === undefined || this.#closed) {
       socket.terminate();
@@ -161,6 +170,7 @@ export class PeerTransport implements RaftTransport {
     const { self, disks, log, onMessage, pingMs = PING_MS } = this.#options;
     const admitted = route && disks?.peers.admit(id, disks.applicant(id, route));
     const incoming = new PeerSocket(socket, {
+      host: this.#host,
       self,
       peer: id,
       pingMs,
@@ -174,7 +184,7 @@ export class PeerTransport implements RaftTransport {
       },
       pingText: () => (this.#options.isOutOfFiles?.() === true ? OUT_OF_FILES : ''),
       onHeard: () => {
-        peer.heardAt = performance.now();
+        peer.heardAt = this.#clock.now();
         if (admitted) admitted.heardAt = peer.heardAt;
       },
       onClose: () => {
@@ -201,7 +211,7 @@ export class PeerTransport implements RaftTransport {
       connected: link.isOpen,
       rttMs: link.rttMs,
       queuedBytes: link.queuedBytes,
-      silentMs: Math.round(performance.now() - heardAt),
+      silentMs: Math.round(this.#clock.now() - heardAt),
       ...(link.openUrl === null ? {} : { url: link.openUrl }),
       ...(link.pingText === OUT_OF_FILES ? { isOutOfFiles: true } : {}),
       ...this.#options.disks?.peers.status(peer),
@@ -226,7 +236,7 @@ export class PeerTransport implements RaftTransport {
 
   close(): void {
     this.#closed = true;
-    clearInterval(this.#reportTimer);
+    this.#cancelReports?.();
     for (const peer of this.#peers.values()) closePeer(peer);
   }
 
@@ -234,11 +244,11 @@ export class PeerTransport implements RaftTransport {
     const peer = {
       link: this.#createLink(address),
       incoming: null,
-      heardAt: performance.now(),
+      heardAt: this.#clock.now(),
       route: null,
       isGuest: false,
       lossReported: false,
-      farewell: null,
+      cancelFarewell: null,
     };
     this.#peers.set(address.id, peer);
     this.#unreachable.delete(address.id);
@@ -253,7 +263,8 @@ export class PeerTransport implements RaftTransport {
   }
 
   #disconnect(id: NodeId, peer: Peer): void {
-    peer.farewell ??= setTimeout(() => this.#removePeer(id, peer), this.#options.farewellMs ?? LIMITS.farewellMs).unref();
+    const { farewellMs = LIMITS.farewellMs } = this.#options;
+    peer.cancelFarewell ??= this.#clock.inBackground(farewellMs, () => this.#removePeer(id, peer));
   }
 
   #removePeer(id: NodeId, peer: Peer): void {
@@ -266,6 +277,7 @@ export class PeerTransport implements RaftTransport {
     const { self, clusterId, leases = false, memberList, onPeerMembers, random, log } = this.#options;
     const options = this.#options;
     return new OutboundPeerLink({
+      host: this.#host,
       self,
       peer,
       clusterId,
@@ -325,8 +337,8 @@ export class PeerTransport implements RaftTransport {
 }
 
 function closePeer(peer: Peer): void {
-  const { farewell, incoming, link } = peer;
-  if (farewell !== null) clearTimeout(farewell);
+  const { cancelFarewell, incoming, link } = peer;
+  cancelFarewell?.();
   peer.incoming = null;
   link.close();
   incoming?.close();

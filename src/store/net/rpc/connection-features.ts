@@ -1,8 +1,9 @@
 /** Features that both ends of a connection exchange in the handshake: maximum frame size, and support for batches. */
+
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { WebSocket } from 'ws';
 import { LIMITS } from '../../../base/limits.ts';
+import type { FrameSocket } from '../socket.ts';
 
 export const CLUSTER_HEADER = 'x-raftkv-cluster';
 /** In a refused handshake: which limit of connections the node has reached, as a sentence. */
@@ -15,10 +16,7 @@ const SHARED_NOTICES = 'x-raftkv-shared-notices';
 export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}`, [SHARED_NOTICES]: '1' } as const;
 
 /** Tell the client the maximum frame size, and how many calls fit in one frame. */
-export const SERVER_FEATURE_HEADER_LINES: readonly string[] = [
-  `${FRAME_BYTES}: ${LIMITS.frameBytes}`,
-  `${BATCH_CALLS}: ${LIMITS.batchCalls}`,
-];
+export const SERVER_FEATURE_HEADERS = { [FRAME_BYTES]: `${LIMITS.frameBytes}`, [BATCH_CALLS]: `${LIMITS.batchCalls}` } as const;
 
 export interface ConnectionFeatures {
   /** Whether the other end has reported any feature in the handshake, as all releases after 0.1.0 do. */
@@ -47,9 +45,9 @@ const NO_FEATURES: ConnectionFeatures = {
   sharesNotices: false,
   stream: null,
 };
-const features = new WeakMap<WebSocket, ConnectionFeatures>();
+const features = new WeakMap<FrameSocket, ConnectionFeatures>();
 
-export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, headers: IncomingHttpHeaders): void {
+export function rememberConnectionFeatures(socket: FrameSocket, stream: Duplex | null, headers: IncomingHttpHeaders): void {
   const frameBytes = countIn(headers[FRAME_BYTES]);
   features.set(socket, {
     isAnnounced: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
@@ -61,12 +59,12 @@ export function rememberConnectionFeatures(socket: WebSocket, stream: Duplex, he
   });
 }
 
-export function connectionFeatures(socket: WebSocket): ConnectionFeatures {
+export function connectionFeatures(socket: FrameSocket): ConnectionFeatures {
   return features.get(socket) ?? NO_FEATURES;
 }
 
 /** Returns why the other end would reject a frame of this size; null if it would accept it. */
-export function findFrameSizeProblem(socket: WebSocket, bytes: number): string | null {
+export function findFrameSizeProblem(socket: FrameSocket, bytes: number): string | null {
   const { frameBytes } = connectionFeatures(socket);
   const max = frameBytes ?? LIMITS.assumedFrameBytes;
   if (bytes <= max) return null;

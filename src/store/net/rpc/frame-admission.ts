@@ -1,6 +1,7 @@
 /** Decides whether the frames of one connection are served immediately or wait, and pauses the WebSocket for backpressure. */
-import type { WebSocket } from 'ws';
+
 import { LIMITS } from '../../../base/limits.ts';
+import type { FrameSocket } from '../socket.ts';
 import type { CallAdmissionController } from './call-admission.ts';
 import type { ConnectionQueue } from './connection-queue.ts';
 
@@ -17,7 +18,7 @@ export interface FrameAdmissionCallbacks {
 }
 
 export class ConnectionFrameAdmission {
-  readonly #socket: WebSocket;
+  readonly #socket: FrameSocket;
   readonly #handlers: FrameAdmissionCallbacks;
   readonly #limits: ConnectionInflightLimits;
   /** This connection's queue in the node-wide admission control; null if only the connection's own limits apply. */
@@ -26,7 +27,7 @@ export class ConnectionFrameAdmission {
   #bytes = 0;
 
   constructor(
-    socket: WebSocket,
+    socket: FrameSocket,
     limits: ConnectionInflightLimits,
     controller: CallAdmissionController | undefined,
     handlers: FrameAdmissionCallbacks,

@@ -2,8 +2,9 @@
  * Sends text frames. All frames written in one turn of the event loop are sent in one system call, and combined into as
  * few frames as the other end allows, because system calls and frames cost more than most RPC calls.
  */
-import type { WebSocket } from 'ws';
+import { type Clock, realClock } from '../../../base/clock.ts';
 import { noteClientWork } from '../long-turn.ts';
+import type { FrameSocket } from '../socket.ts';
 import { type ConnectionFeatures, connectionFeatures } from './connection-features.ts';
 
 /** A text has no more JSON tokens than UTF-16 units, so a batch of this size is within any release's token limit. */
@@ -29,15 +30,17 @@ export function flushQueuedWebSocketFrames(): void {
 }
 
 export class WebSocketFrameWriter {
-  readonly #socket: WebSocket;
+  readonly #socket: FrameSocket;
   readonly #features: ConnectionFeatures;
   readonly #turnUnits: number;
+  readonly #clock: Clock;
   readonly #queue: WebSocketFrameWriter[];
   #batches: Batch[] = [];
   #units = 0;
 
   /** Once a flush has sent `turnUnits`, the remaining frames wait for the next turn of the event loop. */
-  constructor(socket: WebSocket, turnUnits: number = Number.POSITIVE_INFINITY, isPeer = false) {
+  constructor(socket: FrameSocket, turnUnits: number = Number.POSITIVE_INFINITY, isPeer = false, clock: Clock = realClock) {
+    this.#clock = clock;
     this.#socket = socket;
     this.#turnUnits = turnUnits;
     this.#queue = isPeer ? waiting.peers : waiting.clients;
@@ -96,7 +99,7 @@ export class WebSocketFrameWriter {
     for (let units = 0; count < batches.length && units < this.#turnUnits; count += 1) units += batches[count]?.units ?? 0;
     this.#batches = batches.splice(count);
     this.#units = this.#batches.reduce((sum, { units }) => sum + units, 0);
-    if (this.#batches.length > 0) setImmediate(() => this.flush());
+    if (this.#batches.length > 0) this.#clock.nextTurn(() => this.flush());
     return batches;
   }
 

@@ -1,5 +1,5 @@
-import { performance } from 'node:perf_hooks';
-import type { WebSocket } from 'ws';
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
+import type { FrameSocket } from '../socket.ts';
 
 /** Number of unanswered pings after which a connection counts as dead. */
 const MAX_MISSED_PINGS = 2;
@@ -10,6 +10,7 @@ const WEIGHT = 1 / 8;
 const CUT_POLL_MS = 50;
 
 export interface ConnectionLivenessOptions {
+  readonly clock: Clock;
   readonly everyMs: number;
   /** Lengthens the interval, if it returns more than `everyMs`. */
   readonly leastMs?: (() => number) | undefined;
@@ -26,9 +27,9 @@ export interface ConnectionLivenessOptions {
 }
 
 export class ConnectionLivenessMonitor {
-  readonly #socket: WebSocket;
+  readonly #socket: FrameSocket;
   readonly #options: ConnectionLivenessOptions;
-  #timer: NodeJS.Timeout | undefined;
+  #cancelRounds: CancelTimer | undefined;
   #roundMs = 0;
   #heard = true;
   /** Number of pings that the other end has not answered since it was last heard from. */
@@ -37,9 +38,9 @@ export class ConnectionLivenessMonitor {
   #sentAt: number | null = null;
   #pingedAt = 0;
   #rttMs: number | null = null;
-  #heldPing: NodeJS.Timeout | undefined;
+  #cancelHeldPing: CancelTimer | undefined;
 
-  constructor(socket: WebSocket, options: ConnectionLivenessOptions) {
+  constructor(socket: FrameSocket, options: ConnectionLivenessOptions) {
     this.#socket = socket;
     this.#options = options;
     socket.on('pong', () => this.#pong());
@@ -61,12 +62,12 @@ export class ConnectionLivenessMonitor {
   /** In a long turn of the event loop, this end answers no pings. Its own pings then show the other end that it is alive. */
   readonly pingIfLate = (busyMs: number): void => {
     const { everyMs } = this.#options;
-    if (busyMs >= everyMs / 2 && performance.now() - this.#pingedAt >= everyMs) this.#ping();
+    if (busyMs >= everyMs / 2 && this.#options.clock.now() - this.#pingedAt >= everyMs) this.#ping();
   };
 
   stop(): void {
-    clearInterval(this.#timer);
-    clearTimeout(this.#heldPing);
+    this.#cancelRounds?.();
+    this.#cancelHeldPing?.();
   }
 
   #arm(): void {
@@ -74,8 +75,8 @@ export class ConnectionLivenessMonitor {
     const roundMs = Math.max(1, Math.ceil((leastMs?.() ?? 0) / everyMs)) * everyMs;
     if (roundMs === this.#roundMs) return;
     this.#roundMs = roundMs;
-    clearInterval(this.#timer);
-    this.#timer = setInterval(() => this.#round(), roundMs).unref();
+    this.#cancelRounds?.();
+    this.#cancelRounds = this.#options.clock.every(roundMs, () => this.#round());
   }
 
   #round(): void {
@@ -96,12 +97,12 @@ export class ConnectionLivenessMonitor {
 
   #ping(): void {
     if (this.#socket.readyState !== this.#socket.OPEN) return;
-    clearTimeout(this.#heldPing);
+    this.#cancelHeldPing?.();
     if (this.#options.isCut?.() === true) {
-      this.#heldPing = setTimeout(() => this.#ping(), CUT_POLL_MS).unref();
+      this.#cancelHeldPing = this.#options.clock.inBackground(CUT_POLL_MS, () => this.#ping());
       return;
     }
-    this.#pingedAt = performance.now();
+    this.#pingedAt = this.#options.clock.now();
     this.#sentAt ??= this.#pingedAt;
     this.#socket.ping(this.#options.pingText?.());
   }
@@ -109,7 +110,7 @@ export class ConnectionLivenessMonitor {
   #pong(): void {
     this.#heard = true;
     if (this.#sentAt === null) return;
-    const took = performance.now() - this.#sentAt;
+    const took = this.#options.clock.now() - this.#sentAt;
     this.#sentAt = null;
     this.#options.onRoundTrip?.(took);
     this.#rttMs = this.#rttMs === null ? took : this.#rttMs + WEIGHT * (took - this.#rttMs);

@@ -5,10 +5,11 @@
  * Only a window of calls is sent without a response; the others wait here, in order. TCP alone would push back only after
  * megabytes, and a node must read and answer all that its sockets hold, even calls whose callers have given up.
  */
+
 import { JSONRPCClient, type JSONRPCErrorResponse, type JSONRPCRequest, type JSONRPCResponse } from 'json-rpc-2.0';
+import { type Clock, realClock } from '../../../base/clock.ts';
 import type { ErrorData, ErrorKind } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { setLongTimeout } from '../../../base/wait.ts';
 import type { JsonRpcResponse } from '../../wire/guard.ts';
 import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, rpcErrorFromResponse } from './wire-errors.ts';
 
@@ -26,6 +27,7 @@ const CUT_OFF: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: { detail: 'Th
 export class OutgoingRpcCalls {
   readonly #client = new JSONRPCClient((call: JSONRPCRequest) => this.#sendOrQueue(Number(call.id), JSON.stringify(call)));
   readonly #send: (call: string) => UnsentCallReason | null;
+  readonly #clock: Clock;
   /** Of all calls whose callers wait, by id. */
   readonly #deadlines = new Map<number, number>();
   /** The window. A call that has timed out stays in it until its response arrives. */
@@ -37,7 +39,8 @@ export class OutgoingRpcCalls {
   #cancelTimer = (): void => {};
 
   /** `send` sends the text of a call. It returns null, or the reason why the call was not sent. */
-  constructor(send: (call: string) => UnsentCallReason | null) {
+  constructor(send: (call: string) => UnsentCallReason | null, clock: Clock = realClock) {
+    this.#clock = clock;
     this.#send = send;
   }
 
@@ -50,7 +53,7 @@ export class OutgoingRpcCalls {
   request(method: string, params: object, deadlineMs: number): Promise<unknown> {
     const id = this.#nextId;
     this.#nextId += 1;
-    const deadline = performance.now() + deadlineMs;
+    const deadline = this.#clock.now() + deadlineMs;
     this.#deadlines.set(id, deadline);
     this.#arm(deadline);
     return this.#client.requestAdvanced({ jsonrpc: '2.0', id, method, params }).then(({ error, result }) => {
@@ -73,7 +76,7 @@ export class OutgoingRpcCalls {
 
   #sendOrQueue(id: number, call: string): void {
     if (this.#sent.size < LIMITS.inflightPerConnection) this.#sendNow(id, call);
-    else this.#queued.set(id, { call, since: performance.now() });
+    else this.#queued.set(id, { call, since: this.#clock.now() });
   }
 
   #sendNow(id: number, call: string): void {
@@ -87,7 +90,7 @@ export class OutgoingRpcCalls {
    * with a silent node.
    */
   #sendQueued(): void {
-    const oldest = performance.now() - LIMITS.maxCallWaitMs;
+    const oldest = this.#clock.now() - LIMITS.maxCallWaitMs;
     for (const [id, { call, since }] of this.#queued) {
       if (this.#sent.size >= LIMITS.inflightPerConnection) return;
       this.#queued.delete(id);
@@ -100,11 +103,11 @@ export class OutgoingRpcCalls {
     if (deadline >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = deadline;
-    this.#cancelTimer = setLongTimeout(() => this.#expire(), Math.ceil(deadline - performance.now()));
+    this.#cancelTimer = this.#clock.after(Math.ceil(deadline - this.#clock.now()), () => this.#expire());
   }
 
   #expire(): void {
-    const now = performance.now();
+    const now = this.#clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const [id, deadline] of this.#deadlines) {
       if (deadline <= now) this.#fail(id, this.#queued.delete(id) ? UNREAD : TIMED_OUT);

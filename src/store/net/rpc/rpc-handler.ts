@@ -1,6 +1,7 @@
 /** Types of RPC handlers and of the context that they receive. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import type { CallAdmissionController } from './call-admission.ts';
 import type { RemoteEndpointRole, RpcConnectionLimits } from './rpc-limits.ts';
@@ -36,6 +37,8 @@ export type NetworkLogger = (
 
 export interface RpcSocketOptions {
   readonly role: RemoteEndpointRole;
+  /** Default: the real one. */
+  readonly clock?: Clock;
   readonly peer?: NodeId;
   readonly callerName?: string;
   /** Absent unless the other end is an application. */

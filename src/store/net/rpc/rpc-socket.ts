@@ -1,12 +1,13 @@
 /** A JSON-RPC 2.0 connection over a WebSocket. Both ends can make calls; sizes, rates and buffers are limited. */
 
 import { Buffer } from 'node:buffer';
-import type { WebSocket } from 'ws';
 import type { NodeId } from '../../../base/brand.ts';
+import { realClock } from '../../../base/clock.ts';
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { type JsonRpcId, parseRpcFrame } from '../../wire/guard.ts';
 import type { ClientLink } from '../clients/client-link.ts';
+import type { FrameSocket } from '../socket.ts';
 import { CallDispatcher, type RpcCallFrame } from './call-dispatcher.ts';
 import { connectionFeatures, findFrameSizeProblem } from './connection-features.ts';
 import { ConnectionFrameAdmission } from './frame-admission.ts';
@@ -28,7 +29,7 @@ export class RpcSocket {
   /** The name of the client at the other end; null if that is a node. */
   readonly callerName: string | null;
   readonly link: ClientLink | null;
-  readonly #socket: WebSocket;
+  readonly #socket: FrameSocket;
   readonly #options: RpcSocketOptions;
   readonly #limits: RpcConnectionLimits;
   readonly #admission: ConnectionFrameAdmission;
@@ -39,8 +40,8 @@ export class RpcSocket {
   readonly #closeListeners: (() => void)[] = [];
   #badFrames = 0;
 
-  constructor(socket: WebSocket, options: RpcSocketOptions) {
-    const { handlers, admission, log, onBug, role, peer = null } = options;
+  constructor(socket: FrameSocket, options: RpcSocketOptions) {
+    const { handlers, admission, log, onBug, role, peer = null, clock = realClock } = options;
     this.#socket = socket;
     this.#options = options;
     this.role = role;
@@ -49,7 +50,7 @@ export class RpcSocket {
     this.link = options.link ?? null;
     this.#limits = { ...rpcLimitsForRole(role), ...options.limits };
     this.#writer = new WebSocketFrameWriter(socket);
-    this.#calls = new OutgoingRpcCalls((call) => this.#sendCall(call));
+    this.#calls = new OutgoingRpcCalls((call) => this.#sendCall(call), clock);
     this.#dispatcher = new CallDispatcher({
       handlers,
       log,
@@ -66,6 +67,7 @@ export class RpcSocket {
       refuse: (frame) => this.#shed(frame),
     });
     this.#liveness = new ConnectionLivenessMonitor(socket, {
+      clock,
       everyMs: this.#limits.pingMs,
       leastMs: options.pollMs,
       measures: false,

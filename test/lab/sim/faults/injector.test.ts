@@ -3,9 +3,9 @@ import { generateSimOptions } from '../../../../src/lab/sim/options.ts';
 import { simulateCluster } from '../../../../src/lab/sim/run.ts';
 import type { SimTraceLine } from '../../../../src/lab/sim/trace.ts';
 
-it('holds an aimed fault back until its window, hits the node in it once, and counts both', () => {
+it('holds an aimed fault back until its window, hits the node in it once, and counts both', async () => {
   const lines: SimTraceLine[] = [];
-  const { failure, figures } = simulateCluster({
+  const { failure, figures } = await simulateCluster({
     options: { ...generateSimOptions(1, { nodes: 3, seconds: 4 }), quotaBytes: null },
     schedule: [
       { kind: 'crash', node: 'trigger', downMs: 50, atMs: 0, when: 'joint-configuration' },

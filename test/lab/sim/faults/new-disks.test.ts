@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { generateSimOptions } from '../../../../src/lab/sim/options.ts';
 import { simulateCluster } from '../../../../src/lab/sim/run.ts';
 
-it('a simulated cluster that loses most disks at once halts, and what its clients saw is one history', () => {
+it('a simulated cluster that loses most disks at once halts, and what its clients saw is one history', async () => {
   for (const seed of [3, 4, 5]) {
     const notes: string[] = [];
     const options = {
@@ -11,7 +11,7 @@ it('a simulated cluster that loses most disks at once halts, and what its client
       memberChanges: 0,
       aimsFaults: false,
     };
-    const { failure, figures } = simulateCluster({ options, onTrace: (line) => notes.push(JSON.stringify(line)) });
+    const { failure, figures } = await simulateCluster({ options, onTrace: (line) => notes.push(JSON.stringify(line)) });
     expect(failure, `seed ${seed}`).toBeNull();
     expect(figures.historyChecked).toBe(true);
     expect(notes.some((note) => note.includes('halted: the only copies may be lost'))).toBe(true);

@@ -280,7 +280,7 @@ async function watchSimulated(
     const end = start + 100 * (tick + 1);
     disturb(cluster, any(), random.next());
     for (let i = random.next() < 0.1 ? 120 : 6; i > 0; i -= 1) write(cluster, random, live);
-    while (cluster.step(end));
+    await cluster.queue.advance(end, () => false);
     for (const node of nodes) if (node.replica !== null && node.state === 'up') live.status(statusOf(node));
     await vi.advanceTimersByTimeAsync(100);
   }

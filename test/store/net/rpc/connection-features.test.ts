@@ -7,7 +7,7 @@ import {
   connectionFeatures,
   findFrameSizeProblem,
   rememberConnectionFeatures,
-  SERVER_FEATURE_HEADER_LINES,
+  SERVER_FEATURE_HEADERS,
 } from '../../../../src/store/net/rpc/connection-features.ts';
 
 function connectionWith(headers: Readonly<Record<string, string>>): WebSocket {
@@ -16,11 +16,9 @@ function connectionWith(headers: Readonly<Record<string, string>>): WebSocket {
   return socket;
 }
 
-const nodeHeaders = Object.fromEntries(SERVER_FEATURE_HEADER_LINES.map((line) => line.split(': ')));
-
 describe('the size of a frame', () => {
   it('is the one that the node announces', () => {
-    const socket = connectionWith(nodeHeaders);
+    const socket = connectionWith(SERVER_FEATURE_HEADERS);
     expect(findFrameSizeProblem(socket, LIMITS.frameBytes)).toBe(null);
     expect(findFrameSizeProblem(socket, LIMITS.frameBytes + 1)).toContain(
       'a control character counts as 6; a node accepts at most 9699328',
@@ -39,7 +37,9 @@ describe('the size of a frame', () => {
 describe('a program of release c33900a', () => {
   it('is one that announces no features', () => {
     expect(
-      [nodeHeaders, CLIENT_FEATURE_HEADERS, {}].map((headers) => connectionFeatures(connectionWith(headers)).isAnnounced),
+      [SERVER_FEATURE_HEADERS, CLIENT_FEATURE_HEADERS, {}].map(
+        (headers) => connectionFeatures(connectionWith(headers)).isAnnounced,
+      ),
     ).toEqual([true, true, false]);
   });
 });
@@ -51,7 +51,7 @@ it('shares progress only with a client that asks for it', () => {
 
 describe('batches', () => {
   it('are sent only where they are accepted, and never exceed the limit of this program', () => {
-    for (const headers of [nodeHeaders, CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '1000' }])
+    for (const headers of [SERVER_FEATURE_HEADERS, CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '1000' }])
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(LIMITS.batchCalls);
     for (const headers of [{}, { 'x-raftkv-batch-calls': 'many' }, { 'x-raftkv-batch-calls': '0' }])
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(1);

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { WebSocket } from 'ws';
+import { realClock } from '../../../../src/base/clock.ts';
 import { ConnectionLivenessMonitor } from '../../../../src/store/net/rpc/liveness.ts';
 
 const EVERY_MS = 10;
@@ -17,7 +18,7 @@ afterEach(() => {
 function watched(measures: boolean, leastMs?: () => number) {
   const socket = Object.assign(new EventEmitter(), { readyState: 1, OPEN: 1, ping: vi.fn() });
   const onDead = vi.fn();
-  const options = { everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead };
+  const options = { clock: realClock, everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead };
   const liveness = new ConnectionLivenessMonitor(socket as unknown as WebSocket, options);
   const round = (): number => {
     vi.advanceTimersByTime(EVERY_MS);
