@@ -1,8 +1,5 @@
-/** How many connections, watches and bytes of data a node takes. They follow from its resources, unless node.json sets them. */
-import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
+import type { Clock } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { openFileLimit } from '../../base/platform.ts';
 import { ClientLimit, type LimitSize } from '../net/client-limit.ts';
 import { ConnectionTable } from '../net/connection-table.ts';
 import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
@@ -10,7 +7,6 @@ import { StorageGrowthGuard } from '../replica/growth-guard.ts';
 import type { NodeConfig } from './config.ts';
 import type { MemoryLimitMonitor } from './memory-limits.ts';
 import type { NodeLogger } from './node-log.ts';
-import { systemClock } from './real-clock.ts';
 
 /** File descriptors reserved for Node itself, the disk and the other members. */
 const OWN_FILES = 128;
@@ -62,30 +58,32 @@ export function countNodesHere({ listen, members }: NodeConfig): number {
   return listen.host === '127.0.0.1' ? members.filter(({ url }) => new URL(url).hostname === '127.0.0.1').length : 1;
 }
 
-export function createClientLimits(config: NodeConfig, log: NetworkLogger): ClientLimits {
-  const files = openFileLimit();
-  const { connections, pendingPlaces, watches } = deriveCapacity(config, {
-    files,
-    memoryBytes:
-      Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) / Math.max(1, countNodesHere(config)),
-    heapBytes: getHeapStatistics().heap_size_limit,
-  });
+export function createClientLimits(config: NodeConfig, resources: Resources, log: NetworkLogger, clock: Clock): ClientLimits {
+  const { files } = resources;
+  const { connections, pendingPlaces, watches } = deriveCapacity(config, resources);
   if (config.maxConnections !== undefined && connections.source === 'files')
     log(
       'warn',
       `maxConnections is ${config.maxConnections}, but ${files} open files (ulimit -n) allow only ${connections.limit}`,
     );
   return {
-    connections: new ConnectionTable(new ClientLimit('connections', connections, log, config.id), pendingPlaces, log),
-    watches: new ClientLimit('watches', watches, log, config.id),
+    connections: new ConnectionTable(new ClientLimit('connections', connections, log, config.id, clock), pendingPlaces, log),
+    watches: new ClientLimit('watches', watches, log, config.id, clock),
   };
 }
 
-export function createGrowthGuard(config: NodeConfig, memory: MemoryLimitMonitor, log: NodeLogger): StorageGrowthGuard {
+export function createGrowthGuard(
+  config: NodeConfig,
+  memory: Pick<MemoryLimitMonitor, 'uses'>,
+  log: NodeLogger,
+  clock: Clock,
+): StorageGrowthGuard {
   return new StorageGrowthGuard({
     id: config.id,
-    quotaBytes: config.quotaBytes ?? null,
-    now: () => systemClock.now(),
+    get quotaBytes() {
+      return config.quotaBytes ?? null;
+    },
+    now: () => clock.now(),
     readMemory: (dataBytes) => memory.uses(dataBytes),
     onChange: (shortage) => {
       if (shortage === null) log('info', 'below the quota again: writes are accepted');

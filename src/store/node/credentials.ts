@@ -1,5 +1,7 @@
 /** Access tokens and TLS certificates of a node, which can be replaced while it runs. */
+
 import { X509Certificate } from 'node:crypto';
+import { type CancelTimer, type Clock, realClock } from '../../base/clock.ts';
 import type { CredentialFingerprint } from '../net/api/service.ts';
 import type { TlsCredentials } from '../net/server.ts';
 import { fingerprintAuthorities, fingerprintTokens, parseCertificates } from './fingerprints.ts';
@@ -14,14 +16,16 @@ type Credentials = Pick<LoadedNodeConfig, 'accessTokens' | 'etcdTls' | 'tls' | '
 
 export class NodeCredentials {
   readonly #log: NodeLogger;
-  readonly #timer: NodeJS.Timeout;
+  readonly #clock: Clock;
+  readonly #cancelWarnings: CancelTimer;
   #current: Credentials;
 
-  constructor(current: Credentials, log: NodeLogger) {
+  constructor(current: Credentials, log: NodeLogger, clock: Clock = realClock) {
+    this.#clock = clock;
     this.#current = current;
     this.#log = log;
     this.#warn();
-    this.#timer = setInterval(() => this.#warn(), DAY_MS).unref();
+    this.#cancelWarnings = clock.every(DAY_MS, () => this.#warn());
   }
 
   get current(): Credentials {
@@ -52,13 +56,13 @@ export class NodeCredentials {
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    this.#cancelWarnings();
   }
 
   #warn(): void {
     const endsAt = this.certificateEndsAt;
     if (endsAt === null) return;
-    const days = Math.floor((endsAt - Date.now()) / DAY_MS);
+    const days = Math.floor((endsAt - this.#clock.wallTime()) / DAY_MS);
     if (days >= EXPIRY_WARNING_DAYS) return;
     const text = days < 0 ? 'the certificate has expired' : `the certificate expires in ${days} days`;
     this.#log(days < 0 ? 'error' : 'warn', `${text}; replace its file, then send SIGHUP`, {

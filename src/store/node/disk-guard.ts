@@ -2,8 +2,10 @@
  * Ties a node to its disk (docs/decisions/0017-one-disk.md): describes the disk to the peers, checks theirs, watches its files,
  * and halts the replica when the disk is not what the node believes.
  */
+
 import type { IncomingHttpHeaders } from 'node:http';
 import type { NodeId } from '../../base/brand.ts';
+import type { CancelTimer } from '../../base/clock.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import type { PeerRefusal } from '../net/connection-gate.ts';
 import type { PeerRoute } from '../net/handshake.ts';
@@ -23,6 +25,7 @@ import type { KvReplica } from '../replica/replica.ts';
 import { createId, type DataPlace, encodeOwnDisk, encodePeerDisks, readPeerDisks } from './data/disk-files.ts';
 import { FileWatch } from './data/file-watch.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';
+import type { NodeHost } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import type { NodeLogger } from './node-log.ts';
 
@@ -31,6 +34,7 @@ const CHECK_FILES_MS = 500;
 const SAVE_PEERS_MS = 10_000;
 
 export interface DiskGuardOptions {
+  readonly host: NodeHost;
   readonly loaded: LoadedNodeConfig;
   readonly opened: NodeStorageHandles;
   readonly log: NodeLogger;
@@ -48,21 +52,23 @@ export class DiskGuard implements DiskGate {
   readonly #options: DiskGuardOptions;
   readonly #place: DataPlace;
   readonly #url: string;
-  readonly #process = createId();
+  readonly #process: string;
   readonly #files: FileWatch;
-  #timers: readonly NodeJS.Timeout[] = [];
+  #timers: readonly CancelTimer[] = [];
   #savedPeers: string;
   #refills = false;
 
   constructor(options: DiskGuardOptions) {
     const { config, configuredMembers = config.members, dataDir } = options.loaded;
     this.#options = options;
-    this.#place = { dataDir, clusterId: config.clusterId };
+    const { host } = options;
+    this.#place = { host, dataDir, clusterId: config.clusterId };
+    this.#process = createId(this.#place);
     this.#url = configuredMembers.find(({ id }) => id === config.id)?.url ?? '';
-    this.#files = new FileWatch(options.opened.neededFiles);
+    this.#files = new FileWatch(host.files, options.opened.neededFiles);
     this.peers = new PeerDisks({
       known: readPeerDisks(this.#place),
-      now: () => performance.now(),
+      now: () => host.clock.now(),
       view: (peer) => {
         const { leader, term, commitIndex } = this.#replica.coreStatus();
         const isCurrent = leader !== null && this.#replica.terms(commitIndex, commitIndex)[0] === term;
@@ -86,15 +92,16 @@ export class DiskGuard implements DiskGate {
     const { halted } = this.#replica;
     if (halted !== null) this.#logHalt(halted);
     await this.checkFiles();
+    const { clock } = this.#options.host;
     this.#timers = [
-      setInterval(() => void this.checkFiles(), CHECK_FILES_MS).unref(),
-      setInterval(() => this.#savePeers(), SAVE_PEERS_MS).unref(),
+      clock.every(CHECK_FILES_MS, () => void this.checkFiles()),
+      clock.every(SAVE_PEERS_MS, () => this.#savePeers()),
     ];
   }
 
   stop(): void {
     this.#savePeers();
-    for (const timer of this.#timers) clearInterval(timer);
+    for (const cancel of this.#timers) cancel();
     this.#timers = [];
   }
 

@@ -3,13 +3,14 @@
  * node that has lost its disk starts with them, since `members` in node.json may be years old. The file also shows whether
  * `members` was edited by hand.
  */
-import { readFileSync } from 'node:fs';
+
 import { z } from 'zod';
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { editedText } from '../../base/text/edited-text.ts';
-import { nodeFsDisk } from '../storage/node-disk.ts';
+import type { Disk } from '../storage/disk.ts';
 import type { NodeConfig } from './config.ts';
+import { type FileReader, realFiles } from './data/file-reader.ts';
 import { LatestFile } from './data/latest-file.ts';
 import type { NodeLogger } from './node-log.ts';
 
@@ -23,9 +24,9 @@ const MembersFile = z.strictObject({ members, configured: members });
 export type MembersFileContents = z.infer<typeof MembersFile>;
 
 /** Reads the node's members.json, which contains the current cluster members; null if it is missing or invalid. */
-export function readMembersFile(folder: string): MembersFileContents | null {
+export function readMembersFile(folder: string, files: FileReader = realFiles): MembersFileContents | null {
   try {
-    return MembersFile.parse(JSON.parse(editedText(readFileSync(`${folder}/${MEMBERS_FILE_NAME}`))));
+    return MembersFile.parse(JSON.parse(editedText(files.read(`${folder}/${MEMBERS_FILE_NAME}`))));
   } catch {
     return null;
   }
@@ -58,13 +59,18 @@ export class MembersFileWriter {
   readonly #configured: Members;
   #text: string;
 
-  constructor(folder: string, configured: Members, log: NodeLogger) {
+  constructor(
+    host: { readonly configDisk: Disk; readonly files: FileReader },
+    folder: string,
+    configured: Members,
+    log: NodeLogger,
+  ) {
     const warning = `${MEMBERS_FILE_NAME} cannot be written: keep \`members\` in node.json up to date by hand`;
-    this.#file = new LatestFile(nodeFsDisk, folder, MEMBERS_FILE_NAME, ({ message }) =>
+    this.#file = new LatestFile(host.configDisk, folder, MEMBERS_FILE_NAME, ({ message }) =>
       log('warn', warning, { error: message, folder }),
     );
     this.#configured = configured;
-    const known = readMembersFile(folder);
+    const known = readMembersFile(folder, host.files);
     this.#text = known === null ? '' : formatMembersFile(known);
   }
 

@@ -1,13 +1,12 @@
 /** Connects the parts of a running node: the replica, the ports and the links to peers. Stops them in the reverse order. */
 
-import { randomInt } from 'node:crypto';
 import { InvariantViolation } from '../../base/assert.ts';
 import { asMillis, asNodeId, type Millis, type NodeId } from '../../base/brand.ts';
+import { sleep } from '../../base/clock.ts';
 import { defined } from '../../base/defined.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { createSeededRandom, type RandomSource } from '../../base/random.ts';
-import { readProgramVersion } from '../../base/text/program-version.ts';
-import { pause } from '../../base/wait.ts';
+import type { RandomSource } from '../../base/random.ts';
+import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
 import { historyLimitsFor } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { LeaderForwarder } from '../net/api/forwarder.ts';
@@ -20,13 +19,15 @@ import { PeerTransport } from '../net/peers/peer-transport.ts';
 import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../net/rpc/rpc-socket.ts';
-import { type NodeWebSocketServer, startWebSocketServer } from '../net/server.ts';
+import type { RaftMessage } from '../raft/messages.ts';
 import { describeStateDivergence } from '../replica/divergence.ts';
 import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
+import type { ReplicaOptions } from '../replica/options.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
 import { KvReplica } from '../replica/replica.ts';
 import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
 import type { MemberStatus } from '../replica/status.ts';
+import type { DropReason } from '../replica/trace.ts';
 import { StorageError } from '../storage/storage-error.ts';
 import { AddressKeeper } from './address-keeper.ts';
 import { type ClientLimits, createClientLimits, createGrowthGuard } from './capacity.ts';
@@ -39,24 +40,20 @@ import { closeNodeStorage, type NodeStorageHandles, type RecoveredNodeStorage } 
 import { isNodeStateEmpty } from './data/recovered-state.ts';
 import { DiskGuard } from './disk-guard.ts';
 import { PublishedFaults } from './faults/published-faults.ts';
-import { EventLoopDelayMonitor } from './health.ts';
+import type { ClaimedFolder, MemoryMonitor, NodeHost, NodeListener, ProcessMonitor } from './host.ts';
 import { LazyMetrics } from './lazy-metrics.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
-import type { MemoryLimitMonitor } from './memory-limits.ts';
 import type { NodeLogger } from './node-log.ts';
-import { OpenFileMonitor } from './open-files.ts';
 import { PeerMembership } from './peer-membership.ts';
 import { NodeEventPublisher } from './publisher.ts';
 import { createRaftTransport } from './raft-transport.ts';
-import { systemClock } from './real-clock.ts';
 import { MAX_ERROR_LENGTH, ReplicaReporter } from './replica-reporter.ts';
 import { collectMemberStatus, type NodeFailures, ReplicaService, type ReplicaServiceOptions } from './service.ts';
 import { createNodeHttpStatusPages } from './status-pages.ts';
-import { createTraceClock } from './trace/trace-clock.ts';
 import { TracePublisher } from './trace/trace-publisher.ts';
 
-/** Upper bound of the random number that identifies one start of the node; `randomInt` allows no wider range. */
-const MAX_INCARNATION = 2 ** 48 - 1;
+/** The length of the random number that identifies one start of the node. */
+const INCARNATION_BYTES = 6;
 
 /** How long a node with a failed disk looks for lost files before it exits. */
 const LAST_CHECK_MS = 1_000;
@@ -70,6 +67,8 @@ export interface NodeStartConfirmations {
 }
 
 export interface NodeStartOptions extends NodeStartConfirmations {
+  /** Whether the first member of a new cluster campaigns as soon as it reaches a majority. Default: true. */
+  readonly campaignsAtOnce?: boolean;
   readonly onFatal: (error: Error) => void;
   /** Called with the term each time this node has become leader and can answer linearizable reads. */
   readonly onServing?: ((term: number) => void) | null;
@@ -81,6 +80,7 @@ export interface PartsOptions extends NodeStartOptions, Pick<MemberStatus, 'outd
 
 export class NodeParts {
   readonly id: NodeId;
+  readonly #host: NodeHost;
   readonly #loaded: LoadedNodeConfig;
   readonly #credentials: NodeCredentials;
   readonly #opened: NodeStorageHandles;
@@ -93,8 +93,7 @@ export class NodeParts {
   readonly #growth: StorageGrowthGuard;
   readonly #publisher: NodeEventPublisher;
   readonly #trace: TracePublisher;
-  readonly #loop = new EventLoopDelayMonitor();
-  readonly #openFiles: OpenFileMonitor;
+  readonly #process: ProcessMonitor;
   readonly #limits: ClientLimits;
   readonly #clients: ClientTable;
   readonly #faults: PublishedFaults;
@@ -107,7 +106,7 @@ export class NodeParts {
     readonly admin: ReplicaService;
     readonly watches: KeyWatchRegistry;
   };
-  #server: NodeWebSocketServer | null = null;
+  #server: NodeListener | null = null;
   #etcd: EtcdPort | null = null;
   readonly #readStatus: () => MemberStatus;
   readonly #metrics = new LazyMetrics(() => this.#readStatus());
@@ -116,64 +115,53 @@ export class NodeParts {
   #hasCampaigned = false;
 
   constructor(
+    host: NodeHost,
     loaded: LoadedNodeConfig,
-    { opened, recovered, memory }: RecoveredNodeStorage & { readonly memory: MemoryLimitMonitor },
+    { opened, recovered, memory }: RecoveredNodeStorage & { readonly memory: MemoryMonitor },
     log: NodeLogger,
     hooks: PartsOptions,
     startedAt: Millis,
   ) {
     const { config } = loaded;
-    const random = createSeededRandom(randomInt(2 ** 32));
+    const { clock } = host;
+    const random = host.createRandom();
+    this.#host = host;
     this.id = asNodeId(config.id);
     this.#loaded = loaded;
     this.#opened = opened;
     this.#log = log;
     this.#hooks = hooks;
-    this.#credentials = new NodeCredentials(loaded, log);
-    this.#openFiles = new OpenFileMonitor(log);
-    this.#limits = createClientLimits(config, this.#wireLog);
-    this.#trace = new TracePublisher(this.id, createTraceClock());
+    this.#credentials = new NodeCredentials(loaded, log, clock);
+    this.#process = host.monitorProcess(config, log);
+    this.#limits = createClientLimits(config, this.#process.resources, this.#wireLog, clock);
+    this.#trace = new TracePublisher(this.id, host.traceClock);
     this.#reporter = new ReplicaReporter({ id: this.id, dataDir: loaded.dataDir, opened, log, metrics: this.#metrics });
-    const { onRefill } = hooks;
-    this.#guard = new DiskGuard({ loaded, opened, log, replica: () => this.#replica, transport: () => this.#peers, onRefill });
+    const guarded = { replica: () => this.#replica, transport: () => this.#peers };
+    this.#guard = new DiskGuard({ host, loaded, opened, log, onRefill: hooks.onRefill, ...guarded });
     this.#peers = this.#createPeers(random);
-    this.#transport = this.#createTransport();
-    this.#membership = new PeerMembership(loaded, this.#peers, log);
-    this.#growth = createGrowthGuard(config, memory, log);
+    const transport = new FaultyRaftTransport(this.#peers, opened.faults.links, clock);
+    transport.onDrop = (message) => this.#onDrop(message, 'link-fault');
+    this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.#replica });
+    this.#membership = new PeerMembership(host, loaded, this.#peers, log);
+    this.#growth = createGrowthGuard(config, memory, log, clock);
     this.#replica = this.#createReplica(random, recovered);
     this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
-    const parts: ReplicaServiceOptions = {
-      id: this.id,
-      cluster: config.clusterName,
-      version: readProgramVersion(),
-      dataDir: loaded.dataDir,
-      replica: this.#replica,
-      logStore: opened.logStore,
-      links: () => this.#peers.links(),
-      urlOf: (peer) => this.#peers.urlOf(peer),
-      loop: this.#loop,
-      clock: opened.faults.clock,
-      growth: this.#growth,
-      startedAt,
-      certificateEndsAt: () => this.#credentials.certificateEndsAt,
-      failures: () => this.#failures(),
-    };
+    const parts = this.#serviceOptions(startedAt);
     this.#readStatus = this.#createStatusReader(parts);
-    this.#publisher = new NodeEventPublisher(this.id, this.#readStatus);
+    this.#publisher = new NodeEventPublisher(this.id, this.#readStatus, clock);
     this.#forwarder = this.#createForwarder();
-    this.#faults = new PublishedFaults({
-      enabled: config.faults?.enabled === true,
-      injector: opened.faults,
-      publisher: this.#publisher,
-      log,
-    });
-    this.#clients = new ClientTable(opened.faults.clients, (lease) => this.#replica.machine.leaseIds.find(lease) !== null);
+    const enabled = config.faults?.enabled === true;
+    this.#faults = new PublishedFaults({ enabled, injector: opened.faults, publisher: this.#publisher, log });
+    const hasLease = (lease: string): boolean => this.#replica.machine.leaseIds.find(lease) !== null;
+    this.#clients = new ClientTable(opened.faults.clients, hasLease, clock);
     const { writerOf } = this.#clients;
     const service = new ReplicaService({ ...parts, status: this.#readStatus, writerOf }, this.#publisher, this.#faults);
-    const watches = new KeyWatchRegistry(service, this.#limits.watches);
-    const shared = { pace: new ReadPacer().run, watches, forwarder: this.#forwarder };
+    const watches = new KeyWatchRegistry(service, this.#limits.watches, clock);
+    const shared = { pace: new ReadPacer(clock).run, watches, forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
     this.#handlers = this.#createHandlers();
+    const probed = { replica: this.#replica, handlers: this.#handlers, status: this.#readStatus };
+    host.probe?.onAssembled({ ...probed, faults: opened.faults, transport });
   }
 
   get port(): number {
@@ -187,16 +175,17 @@ export class NodeParts {
 
   async open(): Promise<void> {
     const { accessTokens, config, tls } = this.#loaded;
+    const { clock } = this.#host;
     this.readFaultPlan();
     await this.#guard.start();
-    const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, systemClock);
+    const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, clock);
     const pages = createNodeHttpStatusPages({
-      version: readProgramVersion(),
+      version: this.#host.version,
       status: this.#readStatus,
       metrics: () => this.#metrics.load(),
       openMetrics: config.openMetrics === true,
     });
-    this.#server = await startWebSocketServer({
+    this.#server = await this.#host.listen({
       ...config.listen,
       tls,
       self: this.id,
@@ -222,6 +211,7 @@ export class NodeParts {
             ? undefined
             : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
           new RpcSocket(socket, {
+            clock,
             role,
             link,
             callerName: name,
@@ -236,8 +226,9 @@ export class NodeParts {
     });
     if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, { admission, pages });
     this.#peers.start();
-    this.#transport.start();
-    void this.#metrics.load().then((metrics) => this.#opened.observeSyncs((ms) => metrics.observeSync(ms)));
+    this.#transport.start(this.#host.onClientWork);
+    if (this.#host.hasMetrics)
+      void this.#metrics.load().then((metrics) => this.#opened.observeSyncs((ms) => metrics.observeSync(ms)));
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
     // opening it.
     this.#reportServing();
@@ -245,7 +236,7 @@ export class NodeParts {
 
   async #openEtcdPort(
     { port, url, noLogin = false }: NonNullable<LoadedNodeConfig['config']['etcdApi']>,
-    { authenticator }: NodeWebSocketServer,
+    { authenticator }: NodeListener,
     shared: Pick<EtcdPortOptions, 'admission' | 'pages'>,
   ): Promise<void> {
     const { config, configuredMembers = config.members, etcdTls: tls = this.#loaded.tls } = this.#loaded;
@@ -288,7 +279,7 @@ export class NodeParts {
     this.#etcd?.replaceCredentials(loaded.etcdTls ?? loaded.tls);
   }
 
-  async stop(whileLocked?: () => Promise<void>): Promise<void> {
+  async stop(whileLocked?: (folder: ClaimedFolder) => Promise<void>): Promise<void> {
     this.#transport.stop();
     this.#guard.stop();
     this.#credentials.stop();
@@ -296,8 +287,7 @@ export class NodeParts {
     this.#replica.stop();
     this.#publisher.stop();
     this.#trace.stop();
-    this.#loop.stop();
-    this.#openFiles.stop();
+    this.#process.stop();
     this.#clients.stop();
     this.#forwarder.close();
     this.#peers.close();
@@ -308,6 +298,7 @@ export class NodeParts {
 
   /** An unexpected error in a handler affects only its own call, but a violated invariant stops the node. */
   readonly #onBug = (error: unknown): void => {
+    this.#host.probe?.onBug(error);
     if (error instanceof InvariantViolation) this.#hooks.onFatal(error);
   };
 
@@ -324,7 +315,7 @@ export class NodeParts {
       outdatedDisk: this.#hooks.outdatedDisk,
       reloadFailure: this.#reloadFailure,
       snapshotFailure: this.#reporter.snapshotFailure,
-      isOutOfFiles: this.#openFiles.isExhausted || undefined,
+      isOutOfFiles: this.#process.isOutOfFiles || undefined,
     });
   }
 
@@ -332,7 +323,29 @@ export class NodeParts {
     const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
     const { pollMs } = this.#limits.connections;
     const listClients = (): ReturnType<ClientTable['list']> => this.#clients.list(this.#api.watches.countByClient());
-    return this.#metrics.measure(createPublicRpcHandlers({ ...this.#api, credentials, listClients, pollMs, trace: this.#trace }));
+    return this.#metrics.measure(
+      createPublicRpcHandlers({ ...this.#api, clock: this.#host.clock, credentials, listClients, pollMs, trace: this.#trace }),
+    );
+  }
+
+  #serviceOptions(startedAt: Millis): ReplicaServiceOptions {
+    return {
+      id: this.id,
+      cluster: this.#loaded.config.clusterName,
+      version: this.#host.version,
+      dataDir: this.#loaded.dataDir,
+      replica: this.#replica,
+      logStore: this.#opened.logStore,
+      links: () => this.#peers.links(),
+      urlOf: (peer) => this.#peers.urlOf(peer),
+      host: this.#host,
+      process: this.#process,
+      clock: this.#opened.faults.clock,
+      growth: this.#growth,
+      startedAt,
+      certificateEndsAt: () => this.#credentials.certificateEndsAt,
+      failures: () => this.#failures(),
+    };
   }
 
   #createStatusReader(parts: ReplicaServiceOptions): () => MemberStatus {
@@ -348,21 +361,24 @@ export class NodeParts {
 
   #createForwarder(): LeaderForwarder {
     const credentials = this.#credentials;
-    return new LeaderForwarder({
-      self: this.id,
-      get token() {
-        return credentials.current.tokens.client;
+    return new LeaderForwarder(
+      {
+        self: this.id,
+        get token() {
+          return credentials.current.tokens.client;
+        },
+        get peerToken() {
+          return credentials.current.tokens.peer;
+        },
+        get tls() {
+          const { tls } = credentials.current;
+          return tls && { ca: tls.ca };
+        },
+        fate: (from, to) => this.#opened.faults.links.fate(from, to),
+        log: this.#wireLog,
       },
-      get peerToken() {
-        return credentials.current.tokens.peer;
-      },
-      get tls() {
-        const { tls } = credentials.current;
-        return tls && { ca: tls.ca };
-      },
-      fate: (from, to) => this.#opened.faults.links.fate(from, to),
-      log: this.#wireLog,
-    });
+      this.#host,
+    );
   }
 
   #createPeers(random: RandomSource): PeerTransport {
@@ -370,6 +386,7 @@ export class NodeParts {
     const configuredUrl = (node: string): string | undefined => configuredMembers.find(({ id }) => id === node)?.url;
     const credentials = this.#credentials;
     return new PeerTransport({
+      host: this.#host,
       self: this.id,
       clusterId: config.clusterId,
       leases: config.leaseReads === true,
@@ -391,7 +408,7 @@ export class NodeParts {
       random: random.fork('peers'),
       log: this.#wireLog,
       onMessage: (message) => this.#replica.receive(message),
-      onDrop: (message) => this.#trace.tracer.dropped(message, 'no-connection'),
+      onDrop: (message) => this.#onDrop(message, 'no-connection'),
       memberList: () => this.#replica.memberList,
       onPeerMembers: (peer, list) => this.#replica.onPeerMembers(peer, list),
       onPeerOpen: (peer) => this.#replica.peerOpened(peer),
@@ -399,7 +416,7 @@ export class NodeParts {
       onPeerClosed: (peer) => this.#replica.peerClosed(peer),
       isCut: (peer) => this.#opened.faults.links.isCut(peer),
       onRoundTrip: (peer, ms) => this.#metrics.loaded?.observeRoundTrip(peer, ms),
-      isOutOfFiles: () => this.#openFiles.isExhausted,
+      isOutOfFiles: () => this.#process.isOutOfFiles,
       onDialFailed: (peer) => this.#metrics.loaded?.countPeerFailure(peer),
     });
   }
@@ -410,6 +427,7 @@ export class NodeParts {
     if (
       this.#hasCampaigned ||
       this.#hooks.isNewCluster !== true ||
+      this.#hooks.campaignsAtOnce === false ||
       members[0]?.id !== this.id ||
       1 + reached <= members.length / 2
     )
@@ -429,21 +447,22 @@ export class NodeParts {
     });
   }
 
-  #createTransport(): HeartbeatRepeater {
-    const parts = { config: this.#loaded.config, links: this.#opened.faults.links, trace: this.#trace };
-    return createRaftTransport(this.#peers, { ...parts, replica: () => this.#replica });
+  #onDrop(message: RaftMessage, reason: DropReason): void {
+    this.#trace.tracer.dropped(message, reason);
+    this.#host.probe?.onDrop(message, reason);
   }
 
   #createReplica(random: RandomSource, recovered: RecoveredNodeState): KvReplica {
     const { config } = this.#loaded;
-    const divergence = readDivergenceFile(this.#loaded.dataDir);
+    const { files, probe, randomHex } = this.#host;
+    const divergence = readDivergenceFile(files, this.#loaded.dataDir);
     if (divergence !== null) this.#log('error', describeStateDivergence(this.id, divergence), { ...divergence });
     const { electionMs = LIMITS.electionMs, historyChanges = config.etcdApi && LIMITS.etcdHistoryChanges } = config;
     const voters = config.members.map(({ id }) => asNodeId(id));
-    return new KvReplica({
+    const options: ReplicaOptions = {
       id: this.id,
       configuration: initialMembership(config),
-      version: readProgramVersion(),
+      version: this.#host.version,
       recovered,
       clock: this.#opened.faults.clock,
       random: random.fork('raft'),
@@ -457,13 +476,14 @@ export class NodeParts {
       refusesGrowth: (dataBytes) => this.#growth.refuses(dataBytes),
       transport: this.#transport,
       tracer: this.#trace.tracer,
-      incarnation: randomInt(MAX_INCARNATION),
-      isNewCluster: this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartMark(this.#loaded.dataDir)),
+      incarnation: Number.parseInt(randomHex(INCARNATION_BYTES), 16),
+      isNewCluster:
+        this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartMark(files, this.#loaded.dataDir)),
       heartbeatMs: config.heartbeatMs ?? LIMITS.heartbeatMs,
       electionMs,
       ...(config.leaseReads === true ? { leaseMs: electionMs * LIMITS.leaseShare } : {}),
       divergence,
-      knownFeatures: readFeatures(this.#loaded.dataDir),
+      knownFeatures: readFeatures(files, this.#loaded.dataDir),
       onFeatures: (known) => this.#opened.features.set(encodeFeatures(known)),
       onMembers: (members, isCommitted) => this.#membership.follow(members, isCommitted, this.#server),
       onDivergence: (divergence) => this.#reporter.onDivergence(divergence),
@@ -481,14 +501,15 @@ export class NodeParts {
         this.#publisher.changed();
       },
       onFatal: (error) => void this.#onReplicaFailed(error),
-    });
+    };
+    return new KvReplica(probe?.adjustReplica(options) ?? options);
   }
 
   /** The replica has stopped. If its files are gone, the process stays, since it has the only copy of the data. */
   async #onReplicaFailed(error: Error): Promise<void> {
     if (error instanceof StorageError) {
       // The first check may have begun before the files were removed.
-      await Promise.race([this.#guard.checkFiles().then(() => this.#guard.checkFiles()), pause(LAST_CHECK_MS)]);
+      await Promise.race([this.#guard.checkFiles().then(() => this.#guard.checkFiles()), sleep(this.#host.clock, LAST_CHECK_MS)]);
       if (this.#guard.isHalted) return;
     }
     this.#hooks.onFatal(error);

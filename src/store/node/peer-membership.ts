@@ -2,9 +2,10 @@
  * Updates a node's connections when the cluster members change: the peers' ids and URLs, and the host names under which this node
  * accepts connections.
  */
+
 import type { NodeId } from '../../base/brand.ts';
 import type { PeerTransport } from '../net/peers/peer-transport.ts';
-import type { NodeWebSocketServer } from '../net/server.ts';
+import type { NodeHost, NodeListener } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import { MembersFileWriter } from './members-file.ts';
 import type { NodeLogger } from './node-log.ts';
@@ -16,10 +17,15 @@ export class PeerMembership {
   readonly #peers: PeerTransport;
   readonly #file: MembersFileWriter | null;
 
-  constructor({ config, configuredMembers = config.members, folder }: LoadedNodeConfig, peers: PeerTransport, log: NodeLogger) {
+  constructor(
+    host: NodeHost,
+    { config, configuredMembers = config.members, folder }: LoadedNodeConfig,
+    peers: PeerTransport,
+    log: NodeLogger,
+  ) {
     this.#config = { ...config, members: [...config.members, ...configuredMembers] };
     this.#peers = peers;
-    this.#file = folder === undefined ? null : new MembersFileWriter(folder, configuredMembers, log);
+    this.#file = folder === undefined ? null : new MembersFileWriter(host, folder, configuredMembers, log);
   }
 
   async close(): Promise<void> {
@@ -35,7 +41,7 @@ export class PeerMembership {
   }
 
   /** Updates the node's connections to a new list of cluster members. `server` is null until the node listens on its port. */
-  follow(members: Members, isCommitted: boolean, server: NodeWebSocketServer | null): void {
+  follow(members: Members, isCommitted: boolean, server: NodeListener | null): void {
     const options = this.serverOptions(members);
     this.#peers.replaceMembers(members);
     server?.replaceMembers(options.members, options.hostNames);

@@ -1,4 +1,5 @@
-import { asWallClockTime, type NodeId } from '../../base/brand.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { type CancelTimer, type Clock, realClock } from '../../base/clock.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import { type MemberStatus, type NodeEvent, type NodeEventTopic, problemSignature } from '../replica/status.ts';
 
@@ -33,13 +34,15 @@ export class NodeEventPublisher {
   readonly #changeListeners = new Set<() => void>();
   #past: NodeEvent[] = [];
   #seq = 0;
-  #timer: NodeJS.Timeout | null = null;
+  readonly #clock: Clock;
+  #cancelStatuses: CancelTimer | null = null;
   #lastPrint: Fingerprint = { standing: '', positions: '' };
   #lastSent = 0;
   #sent = { appliedIndex: 0, period: 0 };
   #happened = Number.NEGATIVE_INFINITY;
 
-  constructor(node: NodeId, status: () => MemberStatus) {
+  constructor(node: NodeId, status: () => MemberStatus, clock: Clock = realClock) {
+    this.#clock = clock;
     this.#node = node;
     this.#status = status;
   }
@@ -49,13 +52,13 @@ export class NodeEventPublisher {
     for (const event of this.#past) if (topics.includes(event.topic)) listener(event);
     if (topics.includes('status')) listener(this.#statusEvent(this.#status()));
     // Changes from the time without a watcher are not sent.
-    if (this.#timer === null) this.#lastPrint = fingerprintOf(this.#status());
-    this.#timer ??= setInterval(() => this.#publishStatus(), STATUS_EVERY_MS);
+    if (this.#cancelStatuses === null) this.#lastPrint = fingerprintOf(this.#status());
+    this.#cancelStatuses ??= this.#clock.every(STATUS_EVERY_MS, () => this.#publishStatus());
     return () => {
       this.#watchers.delete(listener);
-      if (this.#watchers.size > 0 || this.#timer === null) return;
-      clearInterval(this.#timer);
-      this.#timer = null;
+      if (this.#watchers.size > 0 || this.#cancelStatuses === null) return;
+      this.#cancelStatuses();
+      this.#cancelStatuses = null;
     };
   }
 
@@ -63,12 +66,12 @@ export class NodeEventPublisher {
     // Sends the status at once after a role change, so that consoles see the result of an election immediately.
     if (event.type === 'role' && this.#watchers.size > 0) this.#publishStatus();
     this.#seq += 1;
-    this.#publish({ topic: 'raft', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), event });
+    this.#publish({ topic: 'raft', seq: this.#seq, node: this.#node, time: this.#clock.wallTime(), event });
   }
 
   fault(text: string): void {
     this.#seq += 1;
-    this.#publish({ topic: 'fault', seq: this.#seq, node: this.#node, time: asWallClockTime(Date.now()), text });
+    this.#publish({ topic: 'fault', seq: this.#seq, node: this.#node, time: this.#clock.wallTime(), text });
   }
 
   onChange(listener: () => void): () => void {
@@ -83,12 +86,12 @@ export class NodeEventPublisher {
   stop(): void {
     this.#changeListeners.clear();
     this.#watchers.clear();
-    if (this.#timer !== null) clearInterval(this.#timer);
-    this.#timer = null;
+    this.#cancelStatuses?.();
+    this.#cancelStatuses = null;
   }
 
   #publish(event: NodeEvent): void {
-    this.#happened = performance.now();
+    this.#happened = this.#clock.now();
     this.#past.push(event);
     if (this.#past.length > 2 * REPLAYED_EVENTS) this.#past = this.#past.slice(-REPLAYED_EVENTS);
     this.#send(event);
@@ -101,14 +104,14 @@ export class NodeEventPublisher {
   #publishStatus(): void {
     const status = this.#status();
     const print = fingerprintOf(status);
-    const now = performance.now();
+    const now = this.#clock.now();
     const { standing, positions } = this.#lastPrint;
     if (print.standing !== standing) this.#happened = now;
     const isActive = now - this.#happened < ACTIVE_MS;
     const pause = print.positions === positions ? REPEAT_EVERY_MS : isActive ? 0 : RUNNING_EVERY_MS;
     // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire early.
     if (print.standing === standing && now - this.#lastSent + STATUS_EVERY_MS / 2 < pause) return;
-    const period = Math.floor(Date.now() / BUSY_EVERY_MS);
+    const period = Math.floor(this.#clock.wallTime() / BUSY_EVERY_MS);
     const applied = status.appliedIndex - this.#sent.appliedIndex;
     const isBusy = !isActive && applied >= BUSY_ENTRIES.least && applied < BUSY_ENTRIES.most;
     if (isBusy && period === this.#sent.period) return;
@@ -119,7 +122,7 @@ export class NodeEventPublisher {
   }
 
   #statusEvent(status: MemberStatus): NodeEvent {
-    return { topic: 'status', node: this.#node, time: asWallClockTime(Date.now()), status };
+    return { topic: 'status', node: this.#node, time: this.#clock.wallTime(), status };
   }
 }
 

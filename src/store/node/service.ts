@@ -30,7 +30,7 @@ import { toProposal } from '../replica/proposal.ts';
 import type { KvReplica } from '../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
 import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/waiting.ts';
-import type { EventLoopDelayMonitor } from './health.ts';
+import type { NodeHost, ProcessMonitor } from './host.ts';
 import type { NodeEventPublisher } from './publisher.ts';
 
 const MIN_REPORTED_WAIT_MS = 1_000;
@@ -54,7 +54,8 @@ export interface ReplicaServiceOptions {
   readonly links: () => readonly PeerConnectionStatus[];
   /** The URL at which this node is connected to a peer; null if it is not. */
   readonly urlOf?: (peer: NodeId) => string | null;
-  readonly loop: EventLoopDelayMonitor;
+  readonly host: Pick<NodeHost, 'clock'>;
+  readonly process: Pick<ProcessMonitor, 'usage'>;
   /** The node's clock, by which the deadlines of requests are measured. Injected clock faults affect it. */
   readonly clock: ReplicaClock;
   readonly growth: Pick<StorageGrowthGuard, 'quotaBytes' | 'shortage'>;
@@ -73,18 +74,16 @@ export function collectMemberStatus(options: ReplicaServiceOptions): MemberStatu
     version: options.version,
     cluster: options.cluster,
     links: options.links().map((link) => withMove(link, replica.members.recordedUrl(link.peer))),
-    loopDelay: options.loop.delay(),
+    ...options.process.usage(),
     sync: options.logStore.syncTimes(),
-    memoryBytes: process.memoryUsage.rss(),
-    processor: processorTime(),
     ...(options.logStore.isFull ? { fullDisk: { dir: options.dataDir } } : {}),
     dataBytes: replica.machine.dataBytes,
     ...(options.growth.quotaBytes === null ? {} : { quotaBytes: options.growth.quotaBytes }),
     ...(shortage === null ? {} : { shortage }),
     ...(certificateEndsAt === null ? {} : { certificateEndsAt }),
     ...options.failures(),
-    wallTime: Date.now(),
-    uptimeMs: asMillis(Math.round(performance.now() - options.startedAt)),
+    wallTime: options.host.clock.wallTime(),
+    uptimeMs: asMillis(Math.round(options.host.clock.now() - options.startedAt)),
   };
 }
 
@@ -114,11 +113,6 @@ export function replicaStatus(
     ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
     ...(commitMs < MIN_REPORTED_WAIT_MS ? {} : { commitWaitMs: Math.round(commitMs) }),
   };
-}
-
-function processorTime() {
-  const { user, system } = process.cpuUsage();
-  return { userMs: user / 1_000, systemMs: system / 1_000 };
 }
 
 interface ServiceOptions extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {

@@ -1,19 +1,16 @@
 /** Starts one node: opens its disk, then its other parts. Starts it again with an empty disk if its data are outdated. */
 
-import { rm } from 'node:fs/promises';
 import type { NodeId } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
-import { countNodesHere } from './capacity.ts';
 import { writeFirstStartMark } from './data/first-start-mark.ts';
 import { closeNodeStorage, openNodeStorage } from './data/open-disk.ts';
 import { logDamageFoundInStorage, refuseNewClusterWithData } from './data/recovered-state.ts';
 import { setDataAside } from './data/set-aside.ts';
+import type { NodeHost } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
-import { MemoryLimitMonitor } from './memory-limits.ts';
-import { createNodeLogger } from './node-log.ts';
 import { NodeParts, type NodeStartOptions, type PartsOptions } from './node-parts.ts';
 import { createQuietLogger } from './quiet-log.ts';
-import { systemClock } from './real-clock.ts';
+import { createRealHost } from './real-host.ts';
 
 export interface RunningNode {
   readonly id: NodeId;
@@ -28,11 +25,15 @@ export interface RunningNode {
   stop(): Promise<void>;
 }
 
+export function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
+  return startNode(createRealHost(), loaded, hooks);
+}
+
 /**
- * Starts a node. Rejects with StorageError, DirectoryLockHeldError, InsecureListenError or a system error, after closing
+ * Starts a node, real or simulated. Rejects with StorageError, DirectoryLockHeldError, InsecureListenError or a system error, after closing
  * everything it had opened.
  */
-export async function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
+export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
   let config = loaded;
   let isStopping = false;
   let refilled: Promise<void> = Promise.resolve();
@@ -41,17 +42,21 @@ export async function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: No
     await started;
     if (isStopping) return;
     let keptIn = '';
-    await node.stop(async () => {
-      // A simulated power loss would bring the old data back.
-      if (config.operationLog !== null) await rm(config.operationLog, { force: true });
-      keptIn = await setDataAside(config.dataDir);
+    await node.stop(async (folder) => {
+      keptIn = await setDataAside(host, await folder.stopRecording(), config.dataDir);
     });
-    node = await startParts(config, { ...hooks, acceptLoss: false, isNewCluster: false, onRefill, outdatedDisk: { keptIn } });
+    node = await startParts(host, config, {
+      ...hooks,
+      acceptLoss: false,
+      isNewCluster: false,
+      onRefill,
+      outdatedDisk: { keptIn },
+    });
   };
   const onRefill = (): void => {
     refilled = refilled.then(refill).catch((error) => hooks.onFatal(toError(error)));
   };
-  const started = startParts(loaded, { ...hooks, onRefill });
+  const started = startParts(host, loaded, { ...hooks, onRefill });
   let node = await started;
   return {
     id: node.id,
@@ -73,14 +78,14 @@ export async function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: No
   };
 }
 
-async function startParts(loaded: LoadedNodeConfig, hooks: PartsOptions): Promise<NodeParts> {
-  const startedAt = systemClock.now();
-  const log = createQuietLogger(createNodeLogger(loaded.config.id), loaded.config.logLevel);
+async function startParts(host: NodeHost, loaded: LoadedNodeConfig, hooks: PartsOptions): Promise<NodeParts> {
+  const startedAt = host.clock.now();
+  const log = createQuietLogger(host.createLogger(loaded.config.id), loaded.config.logLevel, () => host.clock.now());
   for (const warning of loaded.warnings ?? []) log('warn', warning);
   if (hooks.outdatedDisk !== undefined)
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
-  const memory = new MemoryLimitMonitor(countNodesHere(loaded.config));
-  const { opened, recovered } = await openNodeStorage(loaded, hooks.acceptLoss ?? false, log, memory.fileBytes);
+  const memory = host.monitorMemory(loaded.config);
+  const { opened, recovered } = await openNodeStorage(host, loaded, hooks.acceptLoss ?? false, log, memory.fileBytes);
   logDamageFoundInStorage(log, recovered);
   let node: NodeParts | null = null;
   try {
@@ -88,7 +93,7 @@ async function startParts(loaded: LoadedNodeConfig, hooks: PartsOptions): Promis
       refuseNewClusterWithData(loaded, recovered);
       writeFirstStartMark(opened.faults.disk, loaded.dataDir, log);
     }
-    node = new NodeParts(loaded, { opened, recovered, memory }, log, hooks, startedAt);
+    node = new NodeParts(host, loaded, { opened, recovered, memory }, log, hooks, startedAt);
     await node.open();
     const { entries, hardState, snapshot, tornBytes } = recovered;
     const from = snapshot?.snapshot.last.index ?? 0;

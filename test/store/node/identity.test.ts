@@ -1,4 +1,5 @@
 /** Real nodes in this process, through the cases of docs/decisions/0015-identity.md. */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -6,6 +7,7 @@ import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
 import { createSeed, writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
 import { KvStateMachine } from '../../../src/store/kv/machine.ts';
 import { readFeatures } from '../../../src/store/node/data/features-file.ts';
+import { realFiles } from '../../../src/store/node/data/file-reader.ts';
 import {
   add,
   CLUSTER,
@@ -118,7 +120,7 @@ it('moves a stopped cluster to the addresses in node.json, for every later start
 
 it('grants the first lease with one node down and the others restarted', async () => {
   await create(THREE);
-  for (const id of THREE) await eventually(() => expect(readFeatures(join(root, id, 'data')).size).toBe(2));
+  for (const id of THREE) await eventually(() => expect(readFeatures(realFiles, join(root, id, 'data')).size).toBe(2));
   await stop(...THREE);
   await start('n1', 'n2');
   expect(await eventually(() => call('n1', 'lease.grant', { ttlMs: 60_000 }))).toHaveProperty('lease');

@@ -10,6 +10,7 @@ import {
   MembersFileWriter,
   readMembersFile,
 } from '../../../src/store/node/members-file.ts';
+import { createRealHost } from '../../../src/store/node/real-host.ts';
 
 const at = (...names: readonly string[]): MembersFileContents['members'] =>
   names.map((name) => ({ id: name, url: `wss://${name}.example:7000/` }));
@@ -51,7 +52,7 @@ describe('members.json', () => {
 
   it('has the newest list after any series of quick changes', async () => {
     const log = vi.fn();
-    const writer = new MembersFileWriter(folder, at('n1'), log);
+    const writer = new MembersFileWriter(createRealHost(), folder, at('n1'), log);
     for (const count of [1, 2, 3]) {
       const members = at('n1', 'n2', 'n3').slice(0, count);
       writer.update(new Map(members.map(({ id, url }) => [asNodeId(id), url])));
@@ -64,7 +65,7 @@ describe('members.json', () => {
 
   it('logs a failure to write it', async () => {
     const log = vi.fn();
-    new MembersFileWriter(join(folder, 'missing'), at('n1'), log).update(new Map());
+    new MembersFileWriter(createRealHost(), join(folder, 'missing'), at('n1'), log).update(new Map());
     await vi.waitFor(() => expect(log).toHaveBeenCalledWith('warn', expect.stringContaining('node.json'), expect.anything()));
     expect(readMembersFile(join(folder, 'missing'))).toBeNull();
   });

@@ -1,6 +1,5 @@
 /** Reads disk.json, the history of the node's own disk, and peer-disks.json, what it has seen of the others' disks. */
-import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -13,6 +12,7 @@ import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import { haltSchema } from '../../wire/status-schema.ts';
+import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../node-log.ts';
 import { isNodeStateEmpty } from './recovered-state.ts';
 
@@ -27,11 +27,12 @@ export interface OwnDisk {
 
 /** A data folder, and the cluster that it serves. A separated copy has a new id, and starts both files again. */
 export interface DataPlace {
+  readonly host: Pick<NodeHost, 'files' | 'randomHex'>;
   readonly dataDir: string;
   readonly clusterId: string;
 }
 
-export const createId = (): string => randomBytes(8).toString('hex');
+export const createId = ({ host }: DataPlace): string => host.randomHex(8);
 
 /** Adds this start to the history of the disk. Peers learn of it only once it is durable. */
 export async function beginRun(disk: Disk, place: DataPlace, recovered: RecoveredNodeState, log: NodeLogger): Promise<OwnDisk> {
@@ -40,10 +41,10 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
     ? null
     : read(place, DISK_FILE, z.object({ history: diskHistorySchema(), halt: haltSchema().optional() }));
   if (stored?.halt !== undefined) return stored;
-  const history = stored?.history ?? { disk: createId(), beganEmpty: isEmpty, runs: [] };
+  const history = stored?.history ?? { disk: createId(place), beganEmpty: isEmpty, runs: [] };
   const run = {
     number: (history.runs.at(-1)?.number ?? 0) + 1,
-    id: createId(),
+    id: createId(place),
     term: recovered.hardState.term,
     index: recovered.offset.index + recovered.entries.length,
   };
@@ -69,9 +70,9 @@ export const encodePeerDisks = ({ clusterId }: DataPlace, known: ReadonlyMap<Nod
   `${JSON.stringify({ clusterId, peers: Object.fromEntries(known) })}\n`;
 
 /** Returns null for a file that is missing, damaged or of another cluster. */
-function read<T>({ dataDir, clusterId }: DataPlace, name: string, schema: z.ZodType<T>): T | null {
+function read<T>({ host, dataDir, clusterId }: DataPlace, name: string, schema: z.ZodType<T>): T | null {
   try {
-    const stored = JSON.parse(readFileSync(join(dataDir, name), 'utf8'));
+    const stored = JSON.parse(host.files.read(join(dataDir, name)).toString());
     return stored.clusterId === clusterId ? schema.parse(stored) : null;
   } catch {
     return null;

@@ -2,7 +2,7 @@
  * Records in the data directory that a node's state differs from the majority's, so that the node stays stopped after a
  * restart. The record is gone once the node gets an empty data directory.
  */
-import { readFileSync } from 'node:fs';
+
 import { join } from 'node:path';
 import { asLogIndex, asNodeId } from '../../../base/brand.ts';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -10,14 +10,15 @@ import type { StateDivergence } from '../../replica/divergence.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
+import type { FileReader } from './file-reader.ts';
 
 const NAME = 'diverged.json';
 
 /** Null if there is no such file. An unreadable one counts as a divergence, since it exists for no other reason. */
-export function readDivergenceFile(dataDir: string): StateDivergence | null {
+export function readDivergenceFile(files: FileReader, dataDir: string): StateDivergence | null {
   let text: string;
   try {
-    text = readFileSync(join(dataDir, NAME), 'utf8');
+    text = files.read(join(dataDir, NAME)).toString();
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     text = '';

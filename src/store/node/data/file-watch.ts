@@ -3,10 +3,11 @@
  * gone at the next start. Only certain evidence counts: a file that cannot be examined, for lack of descriptors for example, is
  * taken for unchanged.
  */
-import { open, stat } from 'node:fs/promises';
+
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import type { Halt } from '../../replica/halt.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
+import type { FileReader } from './file-reader.ts';
 
 const SAMPLE_BYTES = 64;
 const GONE: readonly string[] = ['ENOENT', 'ENOTDIR', 'ESTALE'];
@@ -19,11 +20,13 @@ interface FileState {
 }
 
 export class FileWatch {
+  readonly #files: FileReader;
   readonly #needed: () => readonly NeededFile[];
   readonly #seen = new Map<string, FileState>();
   #checking: Promise<Halt | null> | null = null;
 
-  constructor(needed: () => readonly NeededFile[]) {
+  constructor(files: FileReader, needed: () => readonly NeededFile[]) {
+    this.#files = files;
     this.#needed = needed;
   }
 
@@ -51,8 +54,7 @@ export class FileWatch {
 
   async #compare({ path, isOpen, endBytes }: NeededFile): Promise<boolean> {
     const before = this.#seen.get(path);
-    const { dev, ino, size } = await stat(path, { bigint: true });
-    const [inode, sizeBytes] = [`${dev}:${ino}`, Number(size)];
+    const { inode, sizeBytes } = await this.#files.stat(path);
     // Some file systems number a file differently each time it is looked up, unless it is open.
     if (isOpen && before !== undefined && before.inode !== inode) return false;
     if (sizeBytes < (endBytes ?? before?.sizeBytes ?? 0)) return false;
@@ -60,19 +62,13 @@ export class FileWatch {
       this.#seen.set(path, { inode, sizeBytes, sample: null });
       return true;
     }
-    const handle = await open(path, 'r');
-    try {
-      const read = async (position: number): Promise<Buffer> =>
-        (await handle.read(Buffer.alloc(SAMPLE_BYTES), 0, SAMPLE_BYTES, position)).buffer;
-      const position = endBytes - SAMPLE_BYTES;
-      const bytes = await read(position);
-      const old = before?.sample ?? null;
-      if (old !== null && !old.bytes.equals(old.position === position ? bytes : await read(old.position))) return false;
-      // The size would include the zeros ahead of the log's end, which a full disk cuts off.
-      this.#seen.set(path, { inode, sizeBytes: endBytes, sample: { position, bytes } });
-      return true;
-    } finally {
-      await handle.close();
-    }
+    const read = (position: number): Promise<Buffer> => this.#files.readAt(path, position, SAMPLE_BYTES);
+    const position = endBytes - SAMPLE_BYTES;
+    const bytes = await read(position);
+    const old = before?.sample ?? null;
+    if (old !== null && !old.bytes.equals(old.position === position ? bytes : await read(old.position))) return false;
+    // The size would include the zeros ahead of the log's end, which a full disk cuts off.
+    this.#seen.set(path, { inode, sizeBytes: endBytes, sample: { position, bytes } });
+    return true;
   }
 }

@@ -3,15 +3,16 @@
  * else, the node has acknowledged nothing, and need not ask other members whether it lost data
  * (docs/decisions/0005-repair.md). A replaced disk has no mark.
  */
-import { existsSync } from 'node:fs';
+
 import { join } from 'node:path';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import type { NodeLogger } from '../node-log.ts';
+import type { FileReader } from './file-reader.ts';
 
 export const FIRST_START_FILE = 'first-start';
 
-export const hasFirstStartMark = (dataDir: string): boolean => existsSync(join(dataDir, FIRST_START_FILE));
+export const hasFirstStartMark = (files: FileReader, dataDir: string): boolean => files.exists(join(dataDir, FIRST_START_FILE));
 
 /**
  * Marks the data directory in the background, because an operator has confirmed that the cluster is new. If the mark is missing,

@@ -3,26 +3,18 @@
  * the reverse order.
  */
 
-import { randomInt } from 'node:crypto';
-import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { createSeededRandom } from '../../../base/random.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../../replica/ports.ts';
 import type { StorageOpenProgress } from '../../storage/directory-context.ts';
 import { LOG_PREALLOCATION_BYTES } from '../../storage/directory-context.ts';
-import type { DirectoryLock } from '../../storage/lock.ts';
-import { nodeFsDisk } from '../../storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../storage/open-log-store.ts';
 import type { LogSegmentSizeLimits } from '../../storage/wal/segment-writer.ts';
 import { NodeFaultInjector } from '../faults/node-faults.ts';
-import { DiskOperationLog } from '../faults/operation-log.ts';
-import { OperationRecordingDisk } from '../faults/recorded-disk.ts';
+import type { ClaimedFolder, NodeHost } from '../host.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../load-config.ts';
 import { type NodeLogger, STARTUP_LOG_PREFIX } from '../node-log.ts';
-import { systemClock } from '../real-clock.ts';
-import { acquireDataDirLock } from './data-lock.ts';
 import { beginRun, DISK_FILE, type OwnDisk, PEER_DISKS_FILE } from './disk-files.ts';
 import { FEATURES_FILE } from './features-file.ts';
 import { LatestFile } from './latest-file.ts';
@@ -40,7 +32,7 @@ const PROGRESS_EVERY_MS = 1_000;
 export const RECOVERY_JOURNAL = '.recover.json';
 
 export interface NodeStorageHandles {
-  readonly lock: DirectoryLock;
+  readonly folder: ClaimedFolder;
   readonly faults: NodeFaultInjector;
   readonly logStore: RaftLogStore;
   readonly snapshots: SnapshotStore;
@@ -60,35 +52,31 @@ export interface RecoveredNodeStorage {
 }
 
 export async function openNodeStorage(
-  { config, dataDir, operationLog }: LoadedNodeConfig,
+  host: NodeHost,
+  loaded: LoadedNodeConfig,
   acceptLoss: boolean,
   log: NodeLogger,
   maxFileBytes: number | null = null,
 ): Promise<RecoveredNodeStorage> {
-  if (existsSync(`${dataDir}/${RECOVERY_JOURNAL}`))
+  const { config, dataDir } = loaded;
+  const { clock } = host;
+  if (host.files.exists(`${dataDir}/${RECOVERY_JOURNAL}`))
     throw new NodeConfigError(`raftkv-tui recover has not finished in ${dataDir}: run the same command again`);
-  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
-  const lock = await acquireDataDirLock(dataDir);
-  if (!lock.coversContainers)
-    log('warn', 'the file system supports no sockets: use this directory in one container only', { dataDir });
+  const folder = await host.claimFolder(loaded, log);
   const self = asNodeId(config.id);
-  const disk =
-    operationLog === null
-      ? nodeFsDisk
-      : new OperationRecordingDisk(nodeFsDisk, DiskOperationLog.open(operationLog, dataDir), dataDir);
-  const random = createSeededRandom(randomInt(2 ** 32));
-  const faults = new NodeFaultInjector({ self, random, clock: systemClock, disk, enabled: config.faults?.enabled === true });
+  const enabled = config.faults?.enabled === true;
+  const faults = new NodeFaultInjector({ self, random: host.createRandom(), clock, disk: folder.disk, enabled });
   const latest = (name: string): LatestFile =>
     new LatestFile(faults.disk, dataDir, name, ({ message }) => log('warn', `cannot write ${name}`, { error: message }));
   const files = { features: latest(FEATURES_FILE), ownDiskFile: latest(DISK_FILE), peerDisksFile: latest(PEER_DISKS_FILE) };
   return new Promise((resolve, reject) => {
     const { dataClusterId: clusterId = config.clusterId, members } = config;
     const alone = members.length === 1;
-    const pause = (again: () => void): void => void setTimeout(again, ROOM_PAUSE_MS);
-    const markPause = (again: () => void): void => void setTimeout(again, MARK_PAUSE_MS);
-    const onProgress = progressLogger(log);
+    const pause = (again: () => void): void => void clock.after(ROOM_PAUSE_MS, again);
+    const markPause = (again: () => void): void => void clock.after(MARK_PAUSE_MS, again);
+    const onProgress = progressLogger(host, log);
     const identity = { clusterId, nodeId: self };
-    const watchPause = (again: () => void): void => void setTimeout(again, WATCH_PAUSE_MS).unref();
+    const watchPause = (again: () => void): void => void clock.inBackground(WATCH_PAUSE_MS, again);
     let onSync: (milliseconds: number) => void = () => {};
     const observeSyncs = (listener: typeof onSync): void => {
       onSync = listener;
@@ -107,12 +95,12 @@ export async function openNodeStorage(
       onProgress,
       onSync: (milliseconds: number) => onSync(milliseconds),
     };
-    openRaftLogStore(options, (error, value) => {
-      if (value === null) return void lock.release().finally(() => reject(error));
+    openRaftLogStore(host.probe?.adjustStorage(options) ?? options, (error, value) => {
+      if (value === null) return void folder.release().finally(() => reject(error));
       const { store: logStore, snapshots, neededFiles, recovered } = value;
-      beginRun(faults.disk, { dataDir, clusterId: config.clusterId }, recovered, log).then(
+      beginRun(faults.disk, { host, dataDir, clusterId: config.clusterId }, recovered, log).then(
         (ownDisk) =>
-          resolve({ opened: { lock, faults, ...files, logStore, snapshots, neededFiles, ownDisk, observeSyncs }, recovered }),
+          resolve({ opened: { folder, faults, ...files, logStore, snapshots, neededFiles, ownDisk, observeSyncs }, recovered }),
         reject,
       );
     });
@@ -126,32 +114,37 @@ function segmentSizesWithin(maxFileBytes: number): LogSegmentSizeLimits {
 }
 
 /** `whileLocked` runs after the last write, before the lock is released. */
-export async function closeNodeStorage(opened: NodeStorageHandles, whileLocked?: () => Promise<void>): Promise<void> {
-  const { lock, logStore, faults, features, ownDiskFile, peerDisksFile } = opened;
+export async function closeNodeStorage(
+  opened: NodeStorageHandles,
+  whileLocked?: (folder: ClaimedFolder) => Promise<void>,
+): Promise<void> {
+  const { folder, logStore, faults, features, ownDiskFile, peerDisksFile } = opened;
   // Ends all injected faults before the storage is closed, since an injected disk hang would block the close.
   faults.set(NO_ACTIVE_FAULT_RULES);
   faults.stop();
   await new Promise<void>((resolve) => logStore.close(() => resolve()));
   await Promise.all([features.written, ownDiskFile.written, peerDisksFile.written]);
-  await whileLocked?.();
-  await lock.release();
+  await whileLocked?.(folder);
+  await folder.release();
 }
 
 /** Returns a callback that logs the progress of reading a large store, for the launcher that waits for this node. */
-function progressLogger(log: NodeLogger): (progress: StorageOpenProgress) => void {
-  let loggedAt = systemClock.now();
+function progressLogger({ clock, files }: NodeHost, log: NodeLogger): (progress: StorageOpenProgress) => void {
+  let loggedAt = clock.now();
   let isSlow = false;
   return (progress) => {
-    const isDue = systemClock.now() - loggedAt >= PROGRESS_EVERY_MS;
+    const isDue = clock.now() - loggedAt >= PROGRESS_EVERY_MS;
     if (progress.reading === 'snapshot' && isDue) {
-      loggedAt = systemClock.now();
+      loggedAt = clock.now();
       isSlow = true;
       const { file, readBytes } = progress;
-      const sizeBytes = statSync(file, { throwIfNoEntry: false })?.size ?? readBytes;
-      const percent = Math.round((100 * readBytes) / Math.max(1, sizeBytes));
-      log('info', `${STARTUP_LOG_PREFIX}: loading snapshot ${percent} %`, { file, readBytes, sizeBytes });
+      const report = ({ sizeBytes }: { readonly sizeBytes: number }): void => {
+        const percent = Math.round((100 * readBytes) / Math.max(1, sizeBytes));
+        log('info', `${STARTUP_LOG_PREFIX}: loading snapshot ${percent} %`, { file, readBytes, sizeBytes });
+      };
+      files.stat(file).then(report, () => report({ sizeBytes: readBytes }));
     } else if (progress.reading === 'nothing' && isDue) {
-      loggedAt = systemClock.now();
+      loggedAt = clock.now();
       log('info', `${STARTUP_LOG_PREFIX}: creating its directory, ${progress.steps} of ${progress.of} steps`);
     } else if (progress.reading === 'log' && (isSlow || isDue)) {
       log('info', `${STARTUP_LOG_PREFIX}: reading the log`, { segments: progress.segments, bytes: progress.bytes });

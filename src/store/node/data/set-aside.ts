@@ -1,10 +1,11 @@
 /** Empties an outdated data folder without deleting anything. It works inside the folder, which may be a mount point. */
-import { existsSync } from 'node:fs';
+
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import type { Disk } from '../../storage/disk.ts';
 import { DURABLE_MARK_FILE } from '../../storage/durable-mark.ts';
 import { HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
-import { nodeFsDisk } from '../../storage/node-disk.ts';
+import type { NodeHost } from '../host.ts';
 import { DISK_FILE } from './disk-files.ts';
 import { FIRST_START_FILE } from './first-start-mark.ts';
 
@@ -12,12 +13,12 @@ import { FIRST_START_FILE } from './first-start-mark.ts';
 const ORDER = [FIRST_START_FILE, 'snap', 'wal', DURABLE_MARK_FILE, ...HARD_STATE_FILE_NAMES, DISK_FILE];
 
 /** Returns the folder with the old data. The caller holds the lock, and has closed the log. */
-export async function setDataAside(dataDir: string): Promise<string> {
-  const keptIn = join(dataDir, `old-${new Date().toISOString().replace(/[:.]/g, '-')}`);
-  await promisify(nodeFsDisk.makeDir)(keptIn);
-  for (const name of ORDER.filter((each) => existsSync(join(dataDir, each)))) {
-    await promisify(nodeFsDisk.rename)(join(dataDir, name), join(keptIn, name));
-    for (const dir of [keptIn, dataDir]) await promisify(nodeFsDisk.syncDir)(dir);
+export async function setDataAside({ clock, files }: NodeHost, disk: Disk, dataDir: string): Promise<string> {
+  const keptIn = join(dataDir, `old-${new Date(clock.wallTime()).toISOString().replace(/[:.]/g, '-')}`);
+  await promisify(disk.makeDir).call(disk, keptIn);
+  for (const name of ORDER.filter((each) => files.exists(join(dataDir, each)))) {
+    await promisify(disk.rename).call(disk, join(dataDir, name), join(keptIn, name));
+    for (const dir of [keptIn, dataDir]) await promisify(disk.syncDir).call(disk, dir);
   }
   return keptIn;
 }

@@ -8,6 +8,7 @@ import { readNodeConfigFromFolder, recoverNode } from '../../../../src/ops/clust
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { openNodeStorage } from '../../../../src/store/node/data/open-disk.ts';
 import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
+import { createRealHost } from '../../../../src/store/node/real-host.ts';
 import { writeNode } from './written-node.ts';
 
 let root = '';
@@ -50,7 +51,9 @@ it('keeps the node from starting after a failure halfway, and continues when rep
   };
   await expect(recover(hideConfig)).rejects.toThrow('ENOENT');
   fs.renameSync(at('hidden'), at('node.json'));
-  await expect(openNodeStorage(await loadNodeConfig(at('node.json')), false, () => {})).rejects.toThrow('has not finished');
+  await expect(openNodeStorage(createRealHost(), await loadNodeConfig(at('node.json')), false, () => {})).rejects.toThrow(
+    'has not finished',
+  );
   const result = await recover();
   expect(result).toMatchObject({ keys: 3, lastIndex: 3, clusterId: (await readStoppedNodeData(at())).owner.clusterId });
   expect((await loadNodeConfig(at('node.json'))).config).toMatchObject({ clusterId: result?.clusterId, members: [{ id: 'n1' }] });

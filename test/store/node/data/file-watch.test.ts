@@ -1,4 +1,5 @@
 /** A real log with several segments and snapshots, and what people and programs do to its files. */
+
 import {
   chmodSync,
   cpSync,
@@ -18,6 +19,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
+import { realFiles } from '../../../../src/store/node/data/file-reader.ts';
 import { FileWatch } from '../../../../src/store/node/data/file-watch.ts';
 import { nodeFsDisk } from '../../../../src/store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
@@ -59,7 +61,7 @@ async function open() {
     await promisify(store.compact.bind(store))(asLogIndex(upTo));
   };
   const file = (folder: string, at: number): string => join(dir, folder, readdirSync(join(dir, folder)).toSorted().at(at) ?? '');
-  return { dir, append, snapshot, file, watch: new FileWatch(neededFiles) };
+  return { dir, append, snapshot, file, watch: new FileWatch(realFiles, neededFiles) };
 }
 
 type Log = Awaited<ReturnType<typeof open>>;

@@ -1,0 +1,96 @@
+/**
+ * Everything that a node needs from the world around it. `startNode` assembles a node from its configuration and a host, and the
+ * node touches nothing else. real-host.ts is the host of a process, and the simulator has one for each simulated process.
+ */
+import type { Clock } from '../../base/clock.ts';
+import type { RandomSource } from '../../base/random.ts';
+import type { FaultyRaftTransport } from '../fault/faulty-transport.ts';
+import type { AuthenticatedCaller } from '../net/handshake.ts';
+import type { PeerHost } from '../net/peers/peer-socket.ts';
+import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
+import type { NodeWebSocketServer, NodeWebSocketServerOptions } from '../net/server.ts';
+import type { FrameSocket } from '../net/socket.ts';
+import type { RaftMessage } from '../raft/messages.ts';
+import type { ReplicaOptions } from '../replica/options.ts';
+import type { ReplicaClock } from '../replica/ports.ts';
+import type { KvReplica } from '../replica/replica.ts';
+import type { MemberStatus } from '../replica/status.ts';
+import type { DropReason } from '../replica/trace.ts';
+import type { Disk } from '../storage/disk.ts';
+import type { RaftLogStoreOptions } from '../storage/open-log-store.ts';
+import type { Resources } from './capacity.ts';
+import type { NodeConfig } from './config.ts';
+import type { FileReader } from './data/file-reader.ts';
+import type { NodeFaultInjector } from './faults/node-faults.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
+import type { MemoryLimitMonitor } from './memory-limits.ts';
+import type { NodeLogger } from './node-log.ts';
+import type { TraceClock } from './trace/trace-publisher.ts';
+
+export interface NodeHost extends PeerHost {
+  readonly clock: Clock & ReplicaClock;
+  readonly traceClock: TraceClock;
+  readonly version: string;
+  /** Whether the node counts its calls for Prometheus. Loading that library takes real time. */
+  readonly hasMetrics: boolean;
+  readonly files: FileReader;
+  /** Writes the files beside node.json. */
+  readonly configDisk: Disk;
+  readonly probe?: NodeProbe;
+  /** Returns a source with a new seed. */
+  createRandom(): RandomSource;
+  /** Returns `bytes` random bytes as hexadecimal digits. */
+  randomHex(bytes: number): string;
+  createLogger(node: string): NodeLogger;
+  /** Creates the data folder if it is missing, and keeps other processes out of it. */
+  claimFolder(loaded: LoadedNodeConfig, log: NodeLogger): Promise<ClaimedFolder>;
+  listen(options: ListenOptions): Promise<NodeListener>;
+  /** Called before the node loads its data. */
+  monitorMemory(config: NodeConfig): MemoryMonitor;
+  /** Called after the node has loaded its data. */
+  monitorProcess(config: NodeConfig, log: NodeLogger): ProcessMonitor;
+}
+
+export interface ClaimedFolder {
+  readonly disk: Disk;
+  /** Removes the record from which an injected power loss would bring old contents back. Returns a disk that keeps none. */
+  stopRecording(): Promise<Disk>;
+  release(): Promise<void>;
+}
+
+export interface ListenOptions extends Omit<NodeWebSocketServerOptions, 'onConnection'> {
+  readonly onConnection: (socket: FrameSocket, identity: AuthenticatedCaller, isInternal: boolean) => void;
+}
+
+export type NodeListener = Pick<
+  NodeWebSocketServer,
+  'authenticator' | 'close' | 'port' | 'replaceCredentials' | 'replaceMembers'
+>;
+
+export type MemoryMonitor = Pick<MemoryLimitMonitor, 'fileBytes' | 'uses'>;
+
+export interface ProcessMonitor {
+  readonly resources: Resources;
+  readonly isOutOfFiles: boolean;
+  usage(): Pick<MemberStatus, 'loopDelay' | 'memoryBytes' | 'processor'>;
+  stop(): void;
+}
+
+/** Lets the simulator observe a node from inside, and give it limits that node.json does not offer. */
+export interface NodeProbe {
+  adjustStorage(options: RaftLogStoreOptions): RaftLogStoreOptions;
+  adjustReplica(options: ReplicaOptions): ReplicaOptions;
+  /** Called before the node listens, and again when it has started over with an empty disk. */
+  onAssembled(parts: ProbedParts): void;
+  onDrop(message: RaftMessage, reason: DropReason): void;
+  /** Called with an unexpected error of an RPC handler, which a real node survives. */
+  onBug(error: unknown): void;
+}
+
+export interface ProbedParts {
+  readonly replica: KvReplica;
+  readonly faults: NodeFaultInjector;
+  readonly transport: FaultyRaftTransport;
+  readonly handlers: ReadonlyMap<string, RpcHandler>;
+  readonly status: () => MemberStatus;
+}

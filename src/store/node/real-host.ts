@@ -1,0 +1,87 @@
+/** The host of a node that is a process of its own: the machine's clock, files, sockets and memory. */
+import { randomBytes, randomInt } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { realClock } from '../../base/clock.ts';
+import { openFileLimit } from '../../base/platform.ts';
+import { createSeededRandom } from '../../base/random.ts';
+import { readProgramVersion } from '../../base/text/program-version.ts';
+import { dialWebSocket } from '../net/connect.ts';
+import { onClientWork } from '../net/long-turn.ts';
+import { startWebSocketServer } from '../net/server.ts';
+import { nodeFsDisk } from '../storage/node-disk.ts';
+import { countNodesHere } from './capacity.ts';
+import type { NodeConfig } from './config.ts';
+import { acquireDataDirLock } from './data/data-lock.ts';
+import { realFiles } from './data/file-reader.ts';
+import { DiskOperationLog } from './faults/operation-log.ts';
+import { OperationRecordingDisk } from './faults/recorded-disk.ts';
+import { EventLoopDelayMonitor } from './health.ts';
+import type { ClaimedFolder, NodeHost, ProcessMonitor } from './host.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
+import { MemoryLimitMonitor } from './memory-limits.ts';
+import { createNodeLogger, type NodeLogger } from './node-log.ts';
+import { OpenFileMonitor } from './open-files.ts';
+import { systemClock } from './real-clock.ts';
+import { createTraceClock } from './trace/trace-clock.ts';
+
+export function createRealHost(): NodeHost {
+  return {
+    clock: { ...realClock, soon: systemClock.soon },
+    traceClock: createTraceClock(),
+    version: readProgramVersion(),
+    hasMetrics: true,
+    files: realFiles,
+    configDisk: nodeFsDisk,
+    createRandom: () => createSeededRandom(randomInt(2 ** 32)),
+    randomHex: (bytes) => randomBytes(bytes).toString('hex'),
+    createLogger: createNodeLogger,
+    claimFolder,
+    dial: dialWebSocket,
+    listen: startWebSocketServer,
+    onClientWork,
+    monitorMemory: (config) => new MemoryLimitMonitor(countNodesHere(config)),
+    monitorProcess,
+  };
+}
+
+async function claimFolder({ dataDir, operationLog }: LoadedNodeConfig, log: NodeLogger): Promise<ClaimedFolder> {
+  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  const lock = await acquireDataDirLock(dataDir);
+  if (!lock.coversContainers)
+    log('warn', 'the file system supports no sockets: use this directory in one container only', { dataDir });
+  const release = (): Promise<void> => lock.release();
+  if (operationLog === null) return { disk: nodeFsDisk, stopRecording: async () => nodeFsDisk, release };
+  return {
+    disk: new OperationRecordingDisk(nodeFsDisk, DiskOperationLog.open(operationLog, dataDir), dataDir),
+    stopRecording: () => rm(operationLog, { force: true }).then(() => nodeFsDisk),
+    release,
+  };
+}
+
+function monitorProcess(config: NodeConfig, log: NodeLogger): ProcessMonitor {
+  const loop = new EventLoopDelayMonitor();
+  const openFiles = new OpenFileMonitor(log);
+  const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+  return {
+    resources: {
+      files: openFileLimit(),
+      memoryBytes: machineBytes / Math.max(1, countNodesHere(config)),
+      heapBytes: getHeapStatistics().heap_size_limit,
+    },
+    get isOutOfFiles() {
+      return openFiles.isExhausted;
+    },
+    usage: () => {
+      const { user, system } = process.cpuUsage();
+      const processor = { userMs: user / 1_000, systemMs: system / 1_000 };
+      return { loopDelay: loop.delay(), memoryBytes: process.memoryUsage.rss(), processor };
+    },
+    stop: () => {
+      loop.stop();
+      openFiles.stop();
+    },
+  };
+}
