@@ -39,10 +39,11 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   if (program === undefined) return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
   const run = (await LOADERS[program.name]()) as (invocation: CliCommandInvocation) => Promise<number>;
   if (effectOf(spec, args) === 'reads') return run(invocation);
-  const { assertClusterNotReadOnly } = await import('../ops/terminal/write-access.ts');
+  const { admitProgram } = await import('../ops/commands/gate.ts');
+  const { readOnlyReasonOf } = await import('../ops/terminal/write-access.ts');
   const name = await clusterOnDisk(spec, args, globals.cluster);
-  if (name !== null) assertClusterNotReadOnly(io.env, name);
-  return run({ ...invocation, io: { ...io, open: openWritable(io.open) } });
+  const open = admitProgram(io.open, name === null ? undefined : readOnlyReasonOf(io.env, name));
+  return run({ ...invocation, io: { ...io, open } });
 }
 
 /** `--quiet` does not hide the warning. The flag is refused for this store, whose certificates are always verified. */
@@ -81,17 +82,6 @@ async function clusterOnDisk(spec: CommandSpec, args: CommandArgs, selected: str
     return (await readConnectionConfig(selected)).clusterName;
   }
   return spec.cluster === 'local' ? selected : null;
-}
-
-/** Wraps `open` for a command that changes its cluster, so that a read-only one is refused before the command begins. */
-function openWritable(open: CliIo['open']): CliIo['open'] {
-  return async (target, options) => {
-    const { assertWritable } = await import('../ops/cluster/write-gate.ts');
-    const driver = await open(target, options);
-    if (driver.gate?.isOpen === false) await driver.close();
-    assertWritable(driver.gate);
-    return driver;
-  };
 }
 
 function globalsOf(

@@ -47,8 +47,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
   const effect = effectOf(spec, args);
   const action = spec.action?.(context, args) ?? null;
   try {
-    if (effect !== 'reads' && readOnlyReason !== undefined) throw new ClusterError(readOnlyReason);
-    if (effect !== 'reads') assertWritable(driver.gate);
+    if (effect !== 'reads') assertMayChange(readOnlyReason, driver);
     if (action !== null) assertForced(driver, action);
     const unsupported = action && driver.faultLimits?.explainAction(action);
     if (unsupported) throw new ClusterError(`${unsupported}.`);
@@ -88,6 +87,28 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     }
   };
   return { spec, effect, action, consequence, question, run };
+}
+
+/**
+ * Admits a command of program-commands.ts that changes its cluster. Such a command opens the cluster itself, so it gets an `open`
+ * that refuses a read-only one. `readOnlyReason` is for the cluster whose files it changes without a driver.
+ */
+export function admitProgram<Args extends unknown[]>(
+  open: (...args: Args) => Promise<ClusterDriver>,
+  readOnlyReason: string | undefined,
+): typeof open {
+  assertMayChange(readOnlyReason);
+  return async (...args) => {
+    const driver = await open(...args);
+    if (driver.gate?.isOpen === false) await driver.close();
+    assertMayChange(readOnlyReason, driver);
+    return driver;
+  };
+}
+
+function assertMayChange(readOnlyReason: string | undefined, driver?: ClusterDriver): void {
+  if (readOnlyReason !== undefined) throw new ClusterError(readOnlyReason);
+  assertWritable(driver?.gate);
 }
 
 export function fixedResult(result: CommandResult): PreparedCommand {

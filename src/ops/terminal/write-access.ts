@@ -1,16 +1,19 @@
 /** Protects clusters from changes: `config set read-only NAME` refuses all writes to that cluster. */
-import type { ClusterDriver } from '../cluster/driver.ts';
+import type { ClusterDriver, WriteProtection } from '../cluster/driver.ts';
 import { createWriteProtection, withWriteGate } from '../cluster/write-gate.ts';
 import { readUserSettings } from './settings-file.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const isPinned = (env: Environment, name: string): boolean => readUserSettings(env).readOnly?.(name) === true;
-
-/** For commands that change a local cluster without a driver. Throws if the preferences make it read-only. */
-export function assertClusterNotReadOnly(env: Environment, name: string): void {
-  createWriteProtection({ isOpen: true, pinned: isPinned(env, name) ? name : null }).setOpen(true);
+function protectionOf(env: Environment, name: string, isOpen = true): WriteProtection {
+  return createWriteProtection({ isOpen, pinned: readUserSettings(env).readOnly?.(name) === true ? name : null });
 }
+
+export const readOnlyReasonOf = (env: Environment, name: string): string | undefined =>
+  protectionOf(env, name).pinned ?? undefined;
+
+/** For `start`, which finds out only while it runs whether it changes the cluster. */
+export const assertClusterNotReadOnly = (env: Environment, name: string): void => protectionOf(env, name).setOpen(true);
 
 /** Finds the read-only cluster of this machine that serves one of `urls`. Members of etcd do not report that name. */
 export async function findPinnedLocalName(
@@ -34,5 +37,5 @@ export function protectWrites(
     name = driver.status().name,
   }: { readonly env: Environment; readonly isOpen: boolean; readonly name?: string | undefined },
 ): ClusterDriver {
-  return withWriteGate(driver, createWriteProtection({ isOpen, pinned: isPinned(env, name) ? name : null }));
+  return withWriteGate(driver, protectionOf(env, name, isOpen));
 }
