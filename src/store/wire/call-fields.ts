@@ -4,8 +4,8 @@
  */
 import { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
+import { keyRangeBoundSchema, kvValueSchema, nonNegativeIntSchema, positiveIntSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { keyRangeBoundSchema, kvValueSchema, nonNegativeIntSchema, positiveIntSchema } from './fields.ts';
 
 export const commonRpcParamSchemas = {
   deadlineMs: positiveIntSchema

@@ -1,8 +1,8 @@
 /** The RPC method with which a follower forwards a call of etcd's API. */
 import { z } from 'zod';
+import { nonNegativeIntSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { commonRpcParamSchemas } from './call-fields.ts';
-import { nonNegativeIntSchema } from './fields.ts';
 import { method } from './lazy-method.ts';
 
 const WRITES = ['Put', 'DeleteRange', 'Txn', 'Compact', 'LeaseGrant', 'LeaseRevoke'] as const;

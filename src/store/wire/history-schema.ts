@@ -1,8 +1,5 @@
 /** Schemas for keys with their versions, and for the change events that watchers receive over RPC. */
 import { z } from 'zod';
-import { LIMITS } from '../../base/limits.ts';
-import { lazyValue } from '../../base/once.ts';
-import { keyRangeParamSchemas, rejectKeyCombinedWithRange } from './call-fields.ts';
 import {
   kvKeySchema,
   logIndexSchema,
@@ -11,7 +8,10 @@ import {
   revisionSchema,
   shortTextSchema,
   wallClockTimeSchema,
-} from './fields.ts';
+} from '../../base/field-schemas.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import { keyRangeParamSchemas, rejectKeyCombinedWithRange } from './call-fields.ts';
 
 /** `z.object` ignores unknown fields, so that clients accept results of later releases, which may have more. */
 export const keyValueSchema = lazyValue(() =>

@@ -1,10 +1,10 @@
 /** Schemas of the RPC methods for leases. A lease id is a positive integer. */
 import { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
+import { millisecondsSchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { commonRpcParamSchemas, WRITE_CALL_ERROR_KINDS, writeParamsSchema } from './call-fields.ts';
-import { millisecondsSchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
 import { method } from './lazy-method.ts';
 
 const leaseId = positiveIntSchema.describe('The id of a lease.');

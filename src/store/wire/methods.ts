@@ -2,18 +2,6 @@
 
 import { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
-import { LIMITS } from '../../base/limits.ts';
-import { lazyValue } from '../../base/once.ts';
-import {
-  commonRpcParamSchemas,
-  keyRangeParamSchemas,
-  kvValueParamSchemas,
-  requireExactlyOneValueField,
-  WRITE_CALL_ERROR_KINDS,
-  writeParamsSchema,
-} from './call-fields.ts';
-import { ETCD_METHOD_SPECS } from './etcd-methods.ts';
-import { activeFaultRulesSchema, eventLoopStallMsSchema } from './fault-schema.ts';
 import {
   finiteNumberSchema,
   keyRangeBoundSchema,
@@ -26,7 +14,19 @@ import {
   raftTermSchema,
   revisionSchema,
   shortTextSchema,
-} from './fields.ts';
+} from '../../base/field-schemas.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import { activeFaultRulesSchema, eventLoopStallMsSchema } from '../fault/plan-schema.ts';
+import {
+  commonRpcParamSchemas,
+  keyRangeParamSchemas,
+  kvValueParamSchemas,
+  requireExactlyOneValueField,
+  WRITE_CALL_ERROR_KINDS,
+  writeParamsSchema,
+} from './call-fields.ts';
+import { ETCD_METHOD_SPECS } from './etcd-methods.ts';
 import {
   keyValueSchema,
   keyVersionSchema,

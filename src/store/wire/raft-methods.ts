@@ -1,8 +1,5 @@
 /** Schemas of the Raft messages between peers, with the names of the Raft paper (figure 2). All are notifications. */
 import { z } from 'zod';
-import { LIMITS } from '../../base/limits.ts';
-import { lazyValue } from '../../base/once.ts';
-import { RAFT_DISK_DATA_STATES, VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
 import {
   createBoundedTextSchema,
   logIndexSchema,
@@ -10,7 +7,10 @@ import {
   nonNegativeIntSchema,
   positiveIntSchema,
   raftTermSchema,
-} from './fields.ts';
+} from '../../base/field-schemas.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import { RAFT_DISK_DATA_STATES, VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
 import { method } from './lazy-method.ts';
 
 const routed = { from: nodeIdSchema, to: nodeIdSchema, term: raftTermSchema };

@@ -1,9 +1,8 @@
-/** Schemas of the status that a node reports, for validation by clients. store/replica/status.ts defines the types. */
+/**
+ * Schemas of the status that a node reports. The client publishes their types, and programs compile against those without zod, so
+ * store/replica/status.ts spells them out. test/store/wire/published-types.test.ts keeps the two the same.
+ */
 import { z } from 'zod';
-import { lazyValue } from '../../base/once.ts';
-import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
-import { HALT_CAUSES } from '../replica/halt.ts';
-import type { NodeEvent } from '../replica/status.ts';
 import {
   finiteNumberSchema,
   logIndexSchema,
@@ -14,7 +13,10 @@ import {
   revisionSchema,
   shortTextSchema,
   wallClockTimeSchema,
-} from './fields.ts';
+} from '../../base/field-schemas.ts';
+import { lazyValue } from '../../base/once.ts';
+import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
+import { HALT_CAUSES } from '../replica/halt.ts';
 
 const roleField = z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'learner']);
 const refusalField = z.enum(VOTE_REFUSAL_REASONS);
@@ -261,13 +263,12 @@ export const raftEventSchema = lazyValue(() =>
 
 const numbered = { seq: nonNegativeIntSchema, node: nodeIdSchema, time: wallClockTimeSchema };
 
-export const nodeEventSchema = lazyValue(
-  () =>
-    z.discriminatedUnion('topic', [
-      z.object({ topic: z.literal('raft'), ...numbered, event: raftEventSchema() }),
-      z.object({ topic: z.literal('status'), node: nodeIdSchema, time: wallClockTimeSchema, status: memberStatusSchema() }),
-      z.object({ topic: z.literal('fault'), ...numbered, text: shortTextSchema }),
-    ]) satisfies z.ZodType<NodeEvent>,
+export const nodeEventSchema = lazyValue(() =>
+  z.discriminatedUnion('topic', [
+    z.object({ topic: z.literal('raft'), ...numbered, event: raftEventSchema() }),
+    z.object({ topic: z.literal('status'), node: nodeIdSchema, time: wallClockTimeSchema, status: memberStatusSchema() }),
+    z.object({ topic: z.literal('fault'), ...numbered, text: shortTextSchema }),
+  ]),
 );
 
 export const nodeEventTopicSchema = z.enum(['raft', 'status', 'fault']);

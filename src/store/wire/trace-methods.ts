@@ -1,8 +1,6 @@
 /** The RPC method and the notification of the message trace. */
+
 import { z } from 'zod';
-import { LIMITS } from '../../base/limits.ts';
-import { lazyValue } from '../../base/once.ts';
-import { MESSAGE_KINDS, type TraceRecord } from '../replica/trace.ts';
 import {
   finiteNumberSchema,
   logIndexSchema,
@@ -10,10 +8,13 @@ import {
   nonNegativeIntSchema,
   raftTermSchema,
   shortTextSchema,
-} from './fields.ts';
+} from '../../base/field-schemas.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { lazyValue } from '../../base/once.ts';
+import { MESSAGE_KINDS, type TraceRecord } from '../replica/trace.ts';
 import { method } from './lazy-method.ts';
 
-export const traceRecordsSchema = lazyValue(() => {
+export const traceRecordSchema = lazyValue(() => {
   const word = z.string().max(64);
   const stamp = {
     time: finiteNumberSchema.describe('Milliseconds since 1970 on the reporting node.'),
@@ -36,7 +37,7 @@ export const traceRecordsSchema = lazyValue(() => {
     lastTerm: raftTermSchema,
     commitIndex: logIndexSchema,
   });
-  const record = z.discriminatedUnion('type', [
+  return z.discriminatedUnion('type', [
     z.object({ type: z.literal('sent'), ...stamp, message }),
     z.object({ type: z.literal('dropped'), ...stamp, message, reason: word }),
     z.object({ type: z.literal('received'), ...stamp, message, verdict: word, receiver }),
@@ -49,8 +50,9 @@ export const traceRecordsSchema = lazyValue(() => {
       reason: shortTextSchema,
     }),
   ]);
-  return z.array<z.ZodType<TraceRecord>>(record).max(LIMITS.traceRecords);
 });
+
+export const traceRecordsSchema = lazyValue(() => z.array<z.ZodType<TraceRecord>>(traceRecordSchema()).max(LIMITS.traceRecords));
 
 export const TRACE_METHOD_SPECS = {
   'trace.subscribe': method({

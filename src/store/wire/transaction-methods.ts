@@ -1,5 +1,6 @@
 /** Schemas of the RPC methods for transactions and compaction. */
 import { z } from 'zod';
+import { kvKeySchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import {
@@ -10,7 +11,6 @@ import {
   WRITE_CALL_ERROR_KINDS,
   writeParamsSchema,
 } from './call-fields.ts';
-import { kvKeySchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from './fields.ts';
 import { keyValueSchema } from './history-schema.ts';
 import { method } from './lazy-method.ts';
 

@@ -1,8 +1,8 @@
 /** The RPC methods with which `backup` and `export` read one revision. */
 import { z } from 'zod';
+import { keyRangeBoundSchema, nodeIdSchema, nonNegativeIntSchema, revisionSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { commonRpcParamSchemas } from './call-fields.ts';
-import { keyRangeBoundSchema, nodeIdSchema, nonNegativeIntSchema, revisionSchema } from './fields.ts';
 import { keyValueSchema } from './history-schema.ts';
 import { method } from './lazy-method.ts';
 

@@ -28,7 +28,7 @@ export const WIRE_BUGS: readonly Bug[] = [
     source: '#39: JavaScript',
     edits: [
       {
-        file: 'store/wire/fields.ts',
+        file: 'base/field-schemas.ts',
         find: 'nonNegativeIntSchema = z\n  .int()',
         replace: 'nonNegativeIntSchema = z\n  .number().refine(Number.isInteger)',
       },

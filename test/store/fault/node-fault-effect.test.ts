@@ -10,7 +10,7 @@ import {
 } from '../../../src/store/fault/node-fault-effect.ts';
 import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../../src/store/fault/node-faults.ts';
 import { parseFault } from '../../../src/store/fault/parse-fault.ts';
-import { activeFaultRulesSchema } from '../../../src/store/wire/fault-schema.ts';
+import { activeFaultRulesSchema } from '../../../src/store/fault/plan-schema.ts';
 
 const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
 

@@ -2,9 +2,9 @@ import { Buffer } from 'node:buffer';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RPC_ERRORS } from '../../../src/base/errors.ts';
+import { exceedsUtf8Bytes } from '../../../src/base/field-schemas.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../../src/store/wire/check.ts';
-import { exceedsUtf8Bytes } from '../../../src/store/wire/fields.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../../src/store/wire/methods.ts';
 import { getOpenRpcDocument } from '../../../src/store/wire/openrpc.ts';
 

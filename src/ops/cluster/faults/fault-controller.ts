@@ -13,12 +13,8 @@ import {
   type LastingFaultAction,
   listNodesAffectedByFault,
 } from '../../../store/fault/cluster-faults.ts';
-import {
-  type ActiveFaultRules,
-  MAX_LINK_FAULT_RULES,
-  MAX_NODE_FAULT_RULES,
-  NO_ACTIVE_FAULT_RULES,
-} from '../../../store/fault/plan.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
 import type { ClusterActionResult, NodeProcessState, RepairAction } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS } from './active-fault.ts';

@@ -6,8 +6,8 @@ import { findJsonSyntaxProblem } from '../../../base/json-problem.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
-import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan.ts';
-import { clientFaultSchema, clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/wire/fault-schema.ts';
+import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
+import { clientFaultSchema, clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/fault/plan-schema.ts';
 import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/active-fault.ts';
 import { isClusterName } from './home.ts';
 

@@ -5,60 +5,9 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
-import type { TraceRecord } from '../../../store/replica/trace.ts';
-import type {
-  ClusterEvent,
-  ClusterStatus,
-  DatabaseSize,
-  EtcdMemberAlarm,
-  NodeProcessState,
-  ObservedNode,
-  StoredFault,
-} from '../driver.ts';
+import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { toStoredFault } from '../faults/active-fault.ts';
-import type { RecordedChecks } from './recorded-checks.ts';
-
-/** The fields of the cluster status that changed. A key frame holds all fields, so reading can start there. */
-export interface RecordingFrame {
-  /** When this frame of the recording was written, in wall-clock milliseconds since 1970. */
-  readonly time: number;
-  readonly key?: true | undefined;
-  readonly cluster?:
-    | {
-        readonly name: string;
-        readonly dir: string | null;
-        readonly leader: NodeId | null;
-        readonly term: ClusterStatus['term'];
-        readonly order: readonly NodeId[];
-        readonly databases?: ClusterStatus['databases'];
-      }
-    | undefined;
-  readonly nodes?: readonly RecordedNodeChange[] | undefined;
-  readonly faults?: readonly StoredFault[] | undefined;
-  readonly events?: readonly ClusterEvent[] | undefined;
-  readonly checks?: RecordedChecks | undefined;
-  /** A part of the message trace. These frames come last and hold nothing else. */
-  readonly trace?: { readonly records: readonly TraceRecord[]; readonly omitted: number } | undefined;
-}
-
-export interface RecordedNodeChange {
-  readonly id: NodeId;
-  readonly url?: string | undefined;
-  readonly pid?: number | null | undefined;
-  readonly state?: NodeProcessState | undefined;
-  /** When the node's newest data arrived, as wall-clock time: monotonic times mean nothing to another process. */
-  readonly seen?: number | null | undefined;
-  /** The fields of the node's status that changed since the previous frame of the recording; null if its status is unknown. */
-  readonly status?: object | null | undefined;
-  /** Present if it changed since the previous frame. Null: the node has no database file, or none is known. */
-  readonly database?: DatabaseSize | null | undefined;
-  readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
-  readonly silence?: string | null | undefined;
-  readonly unknown?: string | null | undefined;
-  readonly exitReason?: string | null | undefined;
-  /** Optional fields that the node's status has lost since the previous frame. */
-  readonly gone?: readonly string[] | undefined;
-}
+import type { RecordedNodeChange, RecordingFrame } from './read-frame.ts';
 
 export class FrameEncoder {
   #last: ClusterStatus | null = null;
@@ -114,7 +63,7 @@ export class FrameEncoder {
     ];
   }
 
-  #statusChange(id: NodeId, status: MemberStatus | null): object | null {
+  #statusChange(id: NodeId, status: MemberStatus | null): Record<string, unknown> | null {
     if (status === null) return null;
     const known = this.#fields.get(id) ?? new Map<string, unknown>();
     this.#fields.set(id, known);

@@ -1,34 +1,39 @@
-/** Restores cluster statuses from recorded lines. Recordings are untrusted: every line is validated. */
+/** The format of a recording's lines, and how they restore cluster statuses. Recordings are untrusted: every line is validated. */
 
 import { z } from 'zod';
+import {
+  type Inferred,
+  nodeIdSchema,
+  nonNegativeIntSchema,
+  raftTermSchema,
+  shortTextSchema,
+} from '../../../base/field-schemas.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
-import { nodeIdSchema, nonNegativeIntSchema, raftTermSchema, shortTextSchema } from '../../../store/wire/fields.ts';
 import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
-import type { ClusterEvent, ClusterStatus, ObservedNode, StoredFault } from '../driver.ts';
+import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';
-import type { RecordedNodeChange, RecordingFrame } from './frame.ts';
 import { recordedChecksSchema } from './recorded-checks.ts';
 
+/** Wall-clock milliseconds since 1970. */
 const time = z.number();
 const words = z.string().max(16_384);
 /** The kind of a recorded fault may be any short text: kinds that only newer versions know are shown by their command. */
 const faultKind = z.custom<ClusterFaultKind>((value) => typeof value === 'string' && value.length <= 32);
 
-const storedFault = lazyValue(
-  () =>
-    z.object({
-      id: nonNegativeIntSchema,
-      kind: faultKind,
-      command: words,
-      nodes: z.array(nodeIdSchema).max(64),
-      since: time,
-      until: time.nullable(),
-      owner: shortTextSchema,
-      former: z.object({ command: words, until: time.nullable() }).optional(),
-    }) satisfies z.ZodType<StoredFault>,
+const storedFault = lazyValue(() =>
+  z.object({
+    id: nonNegativeIntSchema,
+    kind: faultKind,
+    command: words,
+    nodes: z.array(nodeIdSchema).max(64),
+    since: time,
+    until: time.nullable(),
+    owner: shortTextSchema,
+    former: z.object({ command: words, until: time.nullable() }).optional(),
+  }),
 );
 
 const event = lazyValue(() =>
@@ -46,29 +51,33 @@ const event = lazyValue(() =>
     .transform(({ raft, ...event }): ClusterEvent => (raft === undefined ? event : { ...event, raft })),
 );
 
-const nodeChange = lazyValue(
-  () =>
-    z.object({
-      id: nodeIdSchema,
-      url: shortTextSchema.optional(),
-      pid: z.int().nullable().optional(),
-      state: z.enum(['up', 'down', 'paused']).optional(),
-      seen: time.nullable().optional(),
-      status: z.looseObject({}).nullable().optional(),
-      database: z
-        .object({ usedBytes: nonNegativeIntSchema, allocatedBytes: nonNegativeIntSchema, quotaBytes: z.number().nullable() })
-        .nullable()
-        .optional(),
-      alarms: z
-        .array(z.enum(['no-space', 'corrupt']))
-        .max(8)
-        .optional(),
-      silence: words.nullable().optional(),
-      unknown: words.nullable().optional(),
-      exitReason: words.nullable().optional(),
-      gone: z.array(shortTextSchema).max(64).optional(),
-    }) satisfies z.ZodType<RecordedNodeChange>,
+/** What has changed about a node since the previous frame. Null: the value is unknown now, or does not exist. */
+const nodeChange = lazyValue(() =>
+  z.object({
+    id: nodeIdSchema,
+    url: shortTextSchema.optional(),
+    pid: z.int().nullable().optional(),
+    state: z.enum(['up', 'down', 'paused']).optional(),
+    /** When the node's newest data arrived, as wall-clock time: monotonic times mean nothing to another process. */
+    seen: time.nullable().optional(),
+    /** Only the fields that changed. */
+    status: z.looseObject({}).nullable().optional(),
+    database: z
+      .object({ usedBytes: nonNegativeIntSchema, allocatedBytes: nonNegativeIntSchema, quotaBytes: z.number().nullable() })
+      .nullable()
+      .optional(),
+    alarms: z
+      .array(z.enum(['no-space', 'corrupt']))
+      .max(8)
+      .optional(),
+    silence: words.nullable().optional(),
+    unknown: words.nullable().optional(),
+    exitReason: words.nullable().optional(),
+    /** Optional fields that the node's status has lost. */
+    gone: z.array(shortTextSchema).max(64).optional(),
+  }),
 );
+export type RecordedNodeChange = Inferred<typeof nodeChange>;
 
 const databases = lazyValue(() =>
   z.object({
@@ -82,28 +91,30 @@ const databases = lazyValue(() =>
   }),
 );
 
-const frame = lazyValue(
-  () =>
-    z.object({
-      time,
-      key: z.literal(true).optional(),
-      cluster: z
-        .object({
-          name: shortTextSchema,
-          dir: shortTextSchema.nullable(),
-          leader: nodeIdSchema.nullable(),
-          term: raftTermSchema,
-          order: z.array(nodeIdSchema).max(64),
-          databases: databases().optional(),
-        })
-        .optional(),
-      nodes: z.array(nodeChange()).max(64).optional(),
-      faults: z.array(storedFault()).max(1_024).optional(),
-      events: z.array(event()).max(LIMITS.eventRing).optional(),
-      checks: recordedChecksSchema().optional(),
-      trace: z.object({ records: traceRecordsSchema(), omitted: nonNegativeIntSchema }).optional(),
-    }) satisfies z.ZodType<RecordingFrame>,
+/** The fields of the cluster status that changed. A key frame holds all fields, so reading can start there. */
+const frame = lazyValue(() =>
+  z.object({
+    time,
+    key: z.literal(true).optional(),
+    cluster: z
+      .object({
+        name: shortTextSchema,
+        dir: shortTextSchema.nullable(),
+        leader: nodeIdSchema.nullable(),
+        term: raftTermSchema,
+        order: z.array(nodeIdSchema).max(64),
+        databases: databases().optional(),
+      })
+      .optional(),
+    nodes: z.array(nodeChange()).max(64).optional(),
+    faults: z.array(storedFault()).max(1_024).optional(),
+    events: z.array(event()).max(LIMITS.eventRing).optional(),
+    checks: recordedChecksSchema().optional(),
+    /** A part of the message trace. These frames come last and hold nothing else. */
+    trace: z.object({ records: traceRecordsSchema(), omitted: nonNegativeIntSchema }).optional(),
+  }),
 );
+export type RecordingFrame = Inferred<typeof frame>;
 
 export function parseRecordingFrame(line: string): RecordingFrame {
   return frame().parse(JSON.parse(line));

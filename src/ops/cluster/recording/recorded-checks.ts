@@ -1,9 +1,9 @@
 /** The recorded form of check results: counters and verdicts without the fixed descriptions of the invariants. */
 import { z } from 'zod';
+import { type Inferred, nonNegativeIntSchema, wallClockTimeSchema } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import { CLUSTER_INVARIANTS } from '../../../store/raft/invariants/invariant-list.ts';
-import { nonNegativeIntSchema, wallClockTimeSchema } from '../../../store/wire/fields.ts';
 import type { InvariantCheckResult, SafetyChecks } from '../driver.ts';
 
 /** Minimum interval in milliseconds at which changed counters of the cluster's checks are recorded. */
@@ -46,7 +46,7 @@ export const recordedChecksSchema = lazyValue(() => {
     }),
   });
 });
-export type RecordedChecks = z.infer<ReturnType<typeof recordedChecksSchema>>;
+export type RecordedChecks = Inferred<typeof recordedChecksSchema>;
 
 /**
  * Decides which frames of a recording contain check results: all key frames, frames with a changed verdict, and about once a

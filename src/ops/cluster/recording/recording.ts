@@ -3,7 +3,8 @@
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../driver.ts';
 import { EMPTY_MESSAGE_TRACE, MessageLog, type MessageTrace, recordsOf } from '../trace/message-log.ts';
-import { FrameEncoder, type RecordingFrame } from './frame.ts';
+import { FrameEncoder } from './frame.ts';
+import type { RecordingFrame } from './read-frame.ts';
 import { applyRecordingFrame, parseRecordingFrame } from './read-frame.ts';
 import { ChecksRecorder, decodeRecordedChecks } from './recorded-checks.ts';
 

@@ -7,7 +7,7 @@ import {
   parseClientEnd,
 } from '../../../store/fault/client-faults.ts';
 import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
-import { MAX_CLIENT_NAME_LENGTH } from '../../../store/fault/plan.ts';
+import { MAX_CLIENT_NAME_LENGTH } from '../../../store/fault/plan-limits.ts';
 import type { CommandContext } from '../command.ts';
 import { nodeScope } from '../common-args.ts';
 import { parseNodeSet } from '../node-set.ts';

@@ -16,7 +16,7 @@ import {
   type NodeFaultDescriptor,
   type NodeFaultOption,
 } from '../../../store/fault/node-faults.ts';
-import { MAX_LOST_REPLIES } from '../../../store/fault/plan.ts';
+import { MAX_LOST_REPLIES } from '../../../store/fault/plan-limits.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';

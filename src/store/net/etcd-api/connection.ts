@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
-import { MAX_CLIENT_NAME_LENGTH } from '../../fault/plan.ts';
+import { MAX_CLIENT_NAME_LENGTH } from '../../fault/plan-limits.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import { ANONYMOUS, nameClient } from '../clients/client-name.ts';
 import type { ClientTable } from '../clients/client-table.ts';

@@ -3,10 +3,10 @@
  * connection. Older releases ignore all three (docs/decisions/0017-one-disk.md).
  */
 import { z } from 'zod';
+import { nonNegativeIntSchema } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { DISK_ROOMS } from '../../replica/full-disk.ts';
 import { HALT_CAUSES } from '../../replica/halt.ts';
-import { nonNegativeIntSchema } from '../../wire/fields.ts';
 
 export const DISK_HEADERS = {
   claim: 'x-raftkv-disk',

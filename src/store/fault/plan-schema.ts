@@ -1,17 +1,17 @@
-/** Schema of a node's fault plan in RPC calls, built from the fault descriptors of store/fault/node-faults.ts. */
+/** The schemas of the fault plan. Those of disks and clocks are built from node-faults.ts. plan.ts has their types. */
 import { z } from 'zod';
+import { nodeIdSchema, nonNegativeIntSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
-import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOption } from '../fault/node-faults.ts';
+import { MESSAGE_KINDS } from '../replica/trace.ts';
+import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOption } from './node-faults.ts';
 import {
   MAX_CLIENT_FAULT_RULES,
   MAX_CLIENT_NAME_LENGTH,
   MAX_LINK_FAULT_RULES,
   MAX_LOST_REPLIES,
   MAX_NODE_FAULT_RULES,
-} from '../fault/plan.ts';
-import { MESSAGE_KINDS } from '../replica/trace.ts';
-import { nodeIdSchema, nonNegativeIntSchema } from './fields.ts';
+} from './plan-limits.ts';
 
 const nodeOrAll = z.union([nodeIdSchema, z.literal('*')]);
 const probability = z.number().min(0).max(1);
@@ -19,36 +19,47 @@ const delay = z.number().min(0).max(60_000);
 const span = lazyValue(() =>
   z.tuple([delay, delay]).refine(([min, max]) => min <= max, 'the minimum delay must not exceed the maximum'),
 );
+/** When a rule expires, in milliseconds since 1970 on the real clock, which no clock fault changes. Null: when it is healed. */
 const until = nonNegativeIntSchema.nullable();
 
+/**
+ * A rule for messages from one node to another, applied by the sender. If several rules match, a message must survive each
+ * `drop`, delays add up, and each `duplicate` may copy it.
+ */
 export const linkFaultSchema = lazyValue(() =>
   z.strictObject({
     from: nodeOrAll,
     to: nodeOrAll,
     drop: probability,
+    /** Drawn uniformly for each message, so messages may overtake each other. */
     delayMs: span(),
     duplicate: probability,
+    /** Absent: all kinds of Raft messages, and forwarded calls. */
     only: z.enum(MESSAGE_KINDS).optional(),
     until,
   }),
 );
 
+/** A rule for the link between clients and nodes. The node that a client is connected to applies it. */
 export const clientFaultSchema = lazyValue(() => {
   const scope = {
-    // It becomes part of a file name.
+    /** Lets the fault's count continue when the plan is sent again. It becomes part of a file name. */
     id: z
       .string()
       .max(40)
       .regex(/^[\w-]+$/),
+    /** Null: all clients. */
     client: z.string().max(MAX_CLIENT_NAME_LENGTH).nullable(),
     nodes: z.array(nodeIdSchema).max(32),
     until,
   };
+  /** The events of a watch travel with the replies. */
   const direction = z.enum(['requests', 'replies']);
   const count = z.int().min(1).max(MAX_LOST_REPLIES).nullable();
   return z.discriminatedUnion('effect', [
     z.strictObject({ ...scope, effect: z.literal('cut'), direction }),
     z.strictObject({ ...scope, effect: z.literal('delay'), direction, delayMs: span() }),
+    // Loses a share of the replies to committed writes, at most `count` on all nodes together.
     z.strictObject({ ...scope, effect: z.literal('lose-reply'), share: probability, count }),
   ]);
 });
@@ -90,12 +101,14 @@ function describeRules(kind: NodeFaultKind): string {
   return `{${names.join(', ')}}: ${options.map(([, { inPlan }]) => inPlan).join('; ')}`;
 }
 
+/** The complete set of rules. The console, the command line and the admin RPC all set it. */
 export const activeFaultRulesSchema = lazyValue(() =>
   z
     .strictObject({
       links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES).default([]),
       disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
       clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
+      /** Absent if there are none, since nodes before release 0.4.0 reject a plan with this field. */
       clients: z.array(clientFaultSchema()).max(MAX_CLIENT_FAULT_RULES).optional(),
     })
     .describe(

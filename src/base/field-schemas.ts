@@ -1,8 +1,14 @@
-/** Schemas of single values that many RPC methods share. */
+/** Schemas of single values that RPC methods, fault plans and recordings share. */
 import { z } from 'zod';
-import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '../../base/brand.ts';
-import type { ErrorKind } from '../../base/errors.ts';
-import { LIMITS } from '../../base/limits.ts';
+import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from './brand.ts';
+import type { ErrorKind } from './errors.ts';
+import { LIMITS } from './limits.ts';
+
+type DeepReadonly<T> = T extends string | number | boolean ? T : ReadonlyObject<T>;
+type ReadonlyObject<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
+
+/** The type of the values that a lazily built schema accepts. */
+export type Inferred<Lazy extends () => z.ZodType> = DeepReadonly<z.output<ReturnType<Lazy>>>;
 
 /** Valid names of nodes: 1 to 32 letters, digits, `_` and `-`, beginning with a letter or digit. */
 const NODE_ID_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
