@@ -20,7 +20,14 @@ import type { LocalClientOptions, RaftKvClient } from '../client-library.ts';
 
 const RELEASE_MS = 2_000;
 
-type Method<Name extends keyof RaftKvClient> = RaftKvClient[Name];
+const NODE_METHODS = ['status', 'members', 'logRows', 'usage', 'subscribe', 'trace', 'admin'] as const;
+
+/**
+ * The methods that work on both engines. A new method of `RaftKvClient` must be implemented here, or listed as refused. In a
+ * `history` on etcd, a deletion has no origin.
+ */
+type SharedClient = Omit<RaftKvClient, (typeof NODE_METHODS)[number] | 'replaceMembers' | 'history'> & Pick<KvClient, 'history'>;
+type Method<Name extends keyof SharedClient> = SharedClient[Name];
 
 export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOptions): RaftKvClient {
   // etcd keeps no list of clients, so a name has no effect.
@@ -30,14 +37,12 @@ export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOp
     throw invalidInput(
       `'${foreign}' is an option of this store's protocol. On etcd, client() takes only defaultDeadlineMs and clientName`,
     );
-  // The cast: the private fields of the two classes differ.
-  return new EtcdTestClient(
-    listLocalMembers(file),
-    checkDuration('defaultDeadlineMs', defaultDeadlineMs),
-  ) as unknown as RaftKvClient;
+  const client: SharedClient = new EtcdTestClient(listLocalMembers(file), checkDuration('defaultDeadlineMs', defaultDeadlineMs));
+  // The published type of `client()` is the class. The methods that it has beyond the shared ones are added below, and refuse.
+  return client as RaftKvClient;
 }
 
-class EtcdTestClient extends KvClient {
+class EtcdTestClient extends KvClient implements SharedClient {
   readonly #renewer = new LeaseRenewer(this);
   readonly #locks = new Locks(this);
   readonly #transport: EtcdTransport;
@@ -100,7 +105,6 @@ function refusal(method: string, reason: string): ClusterError {
 
 const refuse = (method: string, reason: string): Promise<never> => Promise.reject(refusal(method, reason));
 
-const NODE_METHODS = ['status', 'members', 'logRows', 'usage', 'subscribe', 'trace', 'admin'] as const;
 const NODE_ADVICE = "it uses this store's own protocol. Use cluster.run('status'), or another command";
 
 Object.assign(EtcdTestClient.prototype, Object.fromEntries(NODE_METHODS.map((name) => [name, () => refuse(name, NODE_ADVICE)])), {
