@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import Conf from 'conf';
 import { errorMessageOf } from '../base/cluster-error.ts';
+import { alignTextColumns } from '../base/text/columns.ts';
 import { editedText } from '../base/text/edited-text.ts';
 import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -70,7 +71,7 @@ function withVerb(args: readonly string[]): readonly string[] {
 
 async function show({ io, globals }: CliCommandInvocation, store: Conf<Values>): Promise<void> {
   const names = Object.keys(USER_SETTING_SCHEMAS).filter(isName);
-  const lines = alignColumns([
+  const lines = alignTextColumns([
     ...names.map((each) => [each, String(store.get(each) ?? '(not set)'), USER_SETTING_SCHEMAS[each].summary]),
     ['keys.ACTION', '', 'keys of the console, as in config keys.undo z,Ctrl-X; config keys lists them all'],
   ]);
@@ -85,18 +86,8 @@ async function showKeys({ io, globals }: CliCommandInvocation, store: Conf<Value
   await printLinesOrJson(
     io,
     globals,
-    [...alignColumns(rows), ...problems],
+    [...alignTextColumns(rows), ...problems],
     Object.fromEntries(rows.map(([name, shown]) => [name, shown])),
-  );
-}
-
-function alignColumns(rows: readonly (readonly string[])[]): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
-  return rows.map((row) =>
-    row
-      .map((text, column) => text.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
   );
 }
 

@@ -1,13 +1,22 @@
 import { clamp } from '../numbers.ts';
 
-export function alignTextColumns(rows: readonly (readonly string[])[], right: readonly number[] = []): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
-  return rows.map((row) =>
-    row
-      .map((cell, i) => (right.includes(i) ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0)))
-      .join('  ')
-      .trimEnd(),
-  );
+type Rows = readonly (readonly string[])[];
+type Measure = (text: string) => number;
+
+const lengthOf: Measure = (text) => text.length;
+
+export function measureColumns(rows: Rows, measure = lengthOf): readonly number[] {
+  return (rows[0] ?? []).map((_, i) => rows.reduce((max, row) => Math.max(max, measure(row[i] ?? '')), 0));
+}
+
+/** `right` lists the columns that are aligned to the right. */
+export function alignTextColumns(rows: Rows, right: readonly number[] = [], measure = lengthOf): readonly string[] {
+  const widths = measureColumns(rows, measure);
+  const pad = (cell: string, i: number): string => {
+    const padding = ' '.repeat(Math.max(0, (widths[i] ?? 0) - measure(cell)));
+    return right.includes(i) ? padding + cell : cell + padding;
+  };
+  return rows.map((row) => row.map(pad).join('  ').trimEnd());
 }
 
 const BAR_CELLS = 24;

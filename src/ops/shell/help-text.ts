@@ -1,5 +1,6 @@
 /** Formats help texts from the registry of commands. */
 
+import { alignTextColumns } from '../../base/text/columns.ts';
 import type { CommandGroup, CommandSpec } from '../commands/command.ts';
 import { listFlags } from '../commands/flag.ts';
 import { formatCommandUsage, formatFlag } from '../commands/parse-arguments.ts';
@@ -25,13 +26,12 @@ export function formatCommandHelp(spec: CommandSpec): readonly string[] {
     ...spec.params.map((param) => [param.name.toUpperCase(), param.summary] as const),
     ...listFlags(spec.flags).map((flag) => [formatFlag(flag), flag.summary] as const),
   ];
-  const width = Math.max(0, ...rows.map(([left]) => left.length)) + 2;
   const aliases = spec.aliases.length === 0 ? [] : [`also: ${spec.aliases.join(', ')}`];
   return [
     formatCommandUsage(spec),
     spec.summary,
     ...aliases,
-    ...rows.map(([left, right]) => `  ${left.padEnd(width)}${right}`),
+    ...alignTextColumns(rows).map((line) => `  ${line}`),
     ...spec.examples.map((example) => `  > ${example}`),
   ];
 }
