@@ -96,7 +96,8 @@ export function finishCommand(state: State, message: Message & { type: 'finished
   // A command is listed before its effects, which may be reported before it ends.
   const time = state.transcript.find(({ id }) => id === message.id)?.wall ?? state.wall;
   const text = failed ? `${change}: ${result.lines[0] ?? 'failed'}` : change;
-  return recordChange(shown, text, { severity: failed ? 'error' : 'info', fault: injectedFaultId(result), time });
+  const severity = failed ? 'error' : 'info';
+  return recordChange(shown, text, { severity, fault: injectedFaultId(result), time, action: message.action?.type });
 }
 
 /** A short result appears on the status line and a longer one in a panel, unless the command was typed in the shell. */
@@ -131,10 +132,10 @@ function showResult(state: State, message: Message & { type: 'finished' }): Stat
 export function recordChange(
   state: State,
   text: string,
-  { severity = 'info', fault = null, time = state.wall }: Partial<ClusterEvent> = {},
+  { severity = 'info', fault = null, time = state.wall, action }: Partial<ClusterEvent> = {},
 ): State {
   // In virtual time the driver lists the commands, since a step back takes them away.
-  return state.debug === null ? addOwnEvent(state, { time, kind: 'command', severity, text, fault }) : state;
+  return state.debug === null ? addOwnEvent(state, { time, kind: 'command', severity, text, fault, action }) : state;
 }
 
 /** Asks first only if quitting would stop nodes or an unfinished torture run, or lose a run of the debugger. */

@@ -220,8 +220,8 @@ export class EffectRunner {
     const { moment } = this.#deps.state();
     const context = { ...this.#context(effect.marked, effect.cursor), emit: batcher.emit };
     const prepared = parseShellLineToCommand(line, context, 'console');
-    const finish = (result: CommandResult, change: string | null = null): void =>
-      this.#deps.dispatch({ type: 'finished', id, line, result, where, change });
+    const finish = (result: CommandResult, change: string | null = null, action: ClusterAction | null = null): void =>
+      this.#deps.dispatch({ type: 'finished', id, line, result, where, change, action });
     if (!prepared.ok) return defer(() => finish(prepared.problem));
     const { action, question, spec } = prepared.command;
     const consequence = effect.isConfirmed ? null : await question('prompt');
@@ -232,15 +232,8 @@ export class EffectRunner {
     if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
     const result = await this.#serialize(action, () => runTypedLine(prepared.command, line, context));
     batcher.flush();
-    finish(
-      markAsPast(result, spec, moment),
-      changes
-        ? redactCommand(
-            nameChange(line, action),
-            this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values',
-          )
-        : null,
-    );
+    const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
+    finish(markAsPast(result, spec, moment), changes ? redactCommand(nameChange(line, action), hidesValues) : null, action);
   }
 
   /** Healing waits for the faults that were asked for before it. */
@@ -262,7 +255,7 @@ export class EffectRunner {
     const result = await this.#serialize(action, () => runAction(this.#deps.driver, action)).catch((error: unknown) =>
       commandResultFromError(error, true),
     );
-    this.#deps.dispatch({ type: 'finished', id, line, result, where, change: nameChange(line, action) });
+    this.#deps.dispatch({ type: 'finished', id, line, result, where, change: nameChange(line, action), action });
   }
 
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {

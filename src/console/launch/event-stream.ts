@@ -1,6 +1,8 @@
 /** Prints the events of a cluster as lines until it is interrupted. */
+
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import { toPublishedEvent } from '../../ops/cluster/driver.ts';
 import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { clusterStatusJson, formatClusterStatus } from '../../ops/commands/status-report.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
@@ -25,7 +27,7 @@ export async function streamEvents(io: CliIo, driver: ClusterDriver, plain: bool
 
 export function formatEventLine(event: ClusterEvent, plain: boolean): string {
   if (plain) return eventText(event);
-  return stringifyTerminalSafeJson({ type: 'event', ...event });
+  return stringifyTerminalSafeJson({ type: 'event', ...toPublishedEvent(event) });
 }
 
 function eventText(event: ClusterEvent): string {

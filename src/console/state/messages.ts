@@ -63,7 +63,12 @@ export type Message =
   | (Question & { readonly type: 'ask' })
   | { readonly type: 'output'; readonly id: number; readonly lines: readonly string[] }
   /** `change` is the command as the event list shows it; null if the command only reads. */
-  | (Command & { readonly type: 'finished'; readonly result: CommandResult; readonly change: string | null })
+  | (Command & {
+      readonly type: 'finished';
+      readonly result: CommandResult;
+      readonly change: string | null;
+      readonly action?: ClusterAction | null;
+    })
   /** `moment` is null if there is none in the direction of `move`. The recording starts at `begins`. */
   | { readonly type: 'moment'; readonly move: TimeStep; readonly moment: Moment | null; readonly begins?: number | null }
   | { readonly type: 'writable'; readonly on: boolean }

@@ -4,6 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
+import { actionTypeOf } from '../../ops/explain/node-texts.ts';
 import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
 
 /** Commits this soon after a fault may be earlier proposals, so they do not contradict a forecast that writes stop. */
@@ -15,6 +16,7 @@ const GRACE_MS = 1_000;
 const SETTLED_MS = 2_500;
 /** Shorter gaps between commits are not blamed on a fault, because statuses arrive only five times a second. */
 const STEADY_GAP_MS = 400;
+const INTERFERING_ACTIONS = ['transfer', 'campaign', 'restart', 'resume', 'stop', 'stall', 'rot'];
 
 export interface PredictionOutcome {
   /**
@@ -86,9 +88,7 @@ function growthTimes(samples: readonly CommitSample[], of: 'commit' | 'revision'
 function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   if (isRaftEventOfType(event, 'transfer')) return true;
   if (event.kind === 'process') return event.node !== null && !fault.nodes.includes(event.node);
-  return (
-    event.kind === 'command' && event.fault === null && /^(?:transfer|elect|restart|resume|stop|stall|rot)\b/.test(event.text)
-  );
+  return event.kind === 'command' && event.fault === null && INTERFERING_ACTIONS.includes(actionTypeOf(event) ?? '');
 }
 
 function contradictions(seen: Observation): readonly string[] {

@@ -1,8 +1,10 @@
 /** Writes the results of a torture run to its folder: the history continuously, then report, events and drawings. */
+
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { encodeRecordedOperation, type RecordedOperation } from '../../check/history.ts';
+import { toPublishedEvent } from '../../ops/cluster/driver.ts';
 import type { TortureReport } from './report.ts';
 import type { TortureResult } from './result.ts';
 
@@ -38,7 +40,7 @@ export class TortureResultWriter {
     await Promise.all([
       put('report.json', `${JSON.stringify(report, null, 2)}\n`),
       put('report.txt', `${lines.join('\n')}\n`),
-      put('events.ndjson', result.events.map((event) => `${JSON.stringify(event)}\n`).join('')),
+      put('events.ndjson', result.events.map((event) => `${JSON.stringify(toPublishedEvent(event))}\n`).join('')),
       ...result.counterexamples.map(({ page }, at) => (page === null ? null : put(`culprit-${at + 1}.html`, page))),
     ]);
   }

@@ -206,9 +206,14 @@ export interface ClusterEvent {
   readonly text: string;
   /** Id of the fault that this event reports, which the command `heal` accepts; null for other events. */
   readonly fault: number | null;
+  /** The type of the `ClusterAction` that a fault or a command stands for. Older recordings have only the text. */
+  readonly action?: string | undefined;
   /** The Raft event that `text` describes, if a node reported one. Longer explanations for the user are derived from it. */
   readonly raft?: RaftEvent;
 }
+
+/** An event as it is printed for programs, in the shape that releases have fixed. */
+export const toPublishedEvent = ({ action: _, ...event }: ClusterEvent): ClusterEvent => event;
 
 export type RepairAction =
   | { readonly type: 'restart' | 'resume'; readonly nodes: readonly NodeId[] }

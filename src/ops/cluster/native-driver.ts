@@ -254,14 +254,14 @@ export class NativeDriver implements ClusterDriver {
   async #rot(local: LocalDriverOptions, action: Extract<ClusterAction, { readonly type: 'rot' }>): Promise<ClusterActionResult> {
     await local.guard?.stand();
     const result = await local.faults.rot(action);
-    this.#watch.reportFault(`rot ${action.nodes.join(',')}`);
+    this.#watch.reportFault('rot', `rot ${action.nodes.join(',')}`);
     return result;
   }
 
   async #stall(local: LocalDriverOptions, nodes: readonly NodeId[], ms: number): Promise<ClusterActionResult> {
     await Promise.all(nodes.map((node) => local.admin.admin(node, 'fault.stall', { ms }, { retry: false })));
     const text = `stall ${nodes.join(',')} ${ms}ms`;
-    this.#watch.reportFault(text);
+    this.#watch.reportFault('stall', text);
     return { text, fault: null };
   }
 

@@ -1,8 +1,11 @@
 /**
- * Parses the facts that nodes report only as text. Nodes of older releases and recordings have the same texts, so the
- * patterns here must keep matching them. Errors of the system are recognized by their codes.
+ * Reads facts that are reported as sentences. Where a field stands beside the sentence, the pattern serves only older nodes and
+ * recordings, so it must keep matching their texts. Errors of the system are recognized by the codes that they quote.
  */
+
+import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
+import type { ClusterEvent } from '../cluster/driver.ts';
 
 const NO_RESPONSE = /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
 
@@ -21,13 +24,23 @@ export function reachesHaltedPeer({ failure, peer }: MemberStatus['links'][numbe
 export const withoutTlsHint = (failure: string): string => failure.replace(/: if it speaks (?:no )?TLS.*$/, '');
 
 /** The nodes whose response a node with an empty disk waits for. */
-export function listAwaited({ waitsFor = '' }: MemberStatus): readonly string[] {
-  return /waits for (.+) to answer$/.exec(waitsFor)?.[1]?.split(', ') ?? [];
+export function listAwaited({ awaitedPeers, waitsFor = '' }: MemberStatus): readonly string[] {
+  return awaitedPeers ?? /waits for (.+) to answer$/.exec(waitsFor)?.[1]?.split(', ') ?? [];
 }
 
-export function shortageKind({ detail }: NonNullable<MemberStatus['shortage']>): 'quota' | 'memory' {
-  return detail.includes('quota') ? 'quota' : 'memory';
+export function shortageKind({ kind, detail }: NonNullable<MemberStatus['shortage']>): 'quota' | 'memory' {
+  return kind ?? (detail.includes('quota') ? 'quota' : 'memory');
 }
+
+/** The type of the action behind a fault or a command. From a text alone, only the types that callers ask for are found. */
+export function actionTypeOf({ action, text }: ClusterEvent): string | undefined {
+  if (action !== undefined) return action;
+  const [word] = /^(?:transfer|elect|restart|resume|stop|stall|rot|lose-reply)\b/.exec(text) ?? [];
+  if (word !== undefined) return word === 'elect' ? 'campaign' : word;
+  return / "?client(?:s\b|:)/.test(text) ? 'client-link' : undefined;
+}
+
+export const isClientFaultEvent = (event: ClusterEvent): boolean => isClientFaultAction({ type: actionTypeOf(event) ?? '' });
 
 export function exitCause(exitReason: string): 'read-only' | 'disk-full' | 'port-in-use' | 'damaged' | null {
   if (exitReason.includes('--accept-data-loss')) return 'damaged';

@@ -3,7 +3,6 @@
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
-import { isClientFaultCommand } from '../../store/fault/client-faults.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import {
@@ -14,6 +13,7 @@ import {
   formatTimeBetween,
   isRaftEventOfType,
 } from './explanation-context.ts';
+import { isClientFaultEvent } from './node-texts.ts';
 
 /** Why a node refused its vote, as the rest of a sentence that begins with `it` or `each`. */
 export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, string>> = {
@@ -99,7 +99,7 @@ function endOfLeadership(
 
 function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
   if (event.kind === 'fault')
-    return event.severity === 'warn' && !isClientFaultCommand(event.text) && event.text.split(/[^\w.-]+/).includes(leader);
+    return event.severity === 'warn' && !isClientFaultEvent(event) && event.text.split(/[^\w.-]+/).includes(leader);
   if (event.node !== leader) return false;
   if (event.kind === 'process') return event.severity !== 'info';
   if (isRaftEventOfType(event, 'transfer')) return event.raft.state === 'sent';

@@ -1,8 +1,9 @@
 /** Explains what caused an event, from the events recorded before it. */
-import { isClientFaultCommand } from '../../store/fault/client-faults.ts';
+
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { type ExplanationContext, formatTimeBetween, isRaftEventOfType } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
+import { isClientFaultEvent } from './node-texts.ts';
 import { explainElectionWin, VOTE_REFUSAL_EXPLANATIONS } from './why-election.ts';
 import { explainBlockedLink, explainUnheardLeader } from './why-silent.ts';
 
@@ -31,9 +32,9 @@ export function explainClusterEventCause(fullContext: ExplanationContext, event:
 }
 
 function faultBefore({ events }: ExplanationContext, event: ClusterEvent): readonly string[] {
+  const isNear = ({ seq, time }: ClusterEvent): boolean => seq !== event.seq && event.time - time <= NEAR_MS;
   const cause = events.findLast(
-    ({ kind, time, severity, seq, text }) =>
-      kind === 'fault' && severity === 'warn' && !isClientFaultCommand(text) && seq !== event.seq && event.time - time <= NEAR_MS,
+    (each) => each.kind === 'fault' && each.severity === 'warn' && !isClientFaultEvent(each) && isNear(each),
   );
   return cause === undefined ? [] : [`${formatTimeBetween(cause.time, event.time)} before: ${cause.text}.`];
 }

@@ -67,9 +67,6 @@ export function isClientFaultAction<Action extends { readonly type: string }>(
   return Object.hasOwn(CLIENT_FAULTS, action.type);
 }
 
-/** Whether a command is that of a client fault. Events have only this text. */
-export const isClientFaultCommand = (command: string): boolean => /^lose-reply\b| "?client(?:s\b|:)/.test(command);
-
 export const formatClientEnd = (client: string | null): string =>
   client === null ? 'clients' : quoteWordIfNeeded(`client:${client}`);
 

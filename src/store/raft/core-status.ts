@@ -8,7 +8,7 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
   const { log, timer, term, votedFor, commitIndex } = state;
   const role = state.roleName(handler.role);
   const { votes, peers, transferTo } = handler;
-  const { isSilent, reason: waitsFor } = state.emptyDisk;
+  const { isSilent, reason: waitsFor, awaitedPeers } = state.emptyDisk;
   const { learners, outgoing, voters } = state.shownConfiguration;
   const hasTimer = role !== 'leader' && role !== 'learner' && !isSilent;
   return {
@@ -26,6 +26,7 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
     durableIndex: state.durability.durableIndex,
     repairing: state.repairing || state.emptyDisk.isSilent,
     ...(waitsFor === null ? {} : { waitsFor }),
+    ...(awaitedPeers.length > 0 && { awaitedPeers }),
     election: hasTimer ? { elapsedMs: timer.elapsedMs(now), timeoutMs: timer.timeoutMs } : null,
     votes: votes && { granted: [...votes.granted], refused: [...votes.refused] },
     peers,

@@ -113,6 +113,12 @@ export class EmptyDiskVoteRecovery {
     hellos.requestAgain();
   }
 
+  get awaitedPeers(): readonly NodeId[] {
+    if (this.#isConfirmed) return [];
+    const configuration = this.#configurationOf(this.#state.hellos.answers);
+    return isVoter(configuration, this.#state.id) ? this.#silent(configuration) : [];
+  }
+
   /** Explains in a sentence why the node does not take part in the cluster yet; null if it does. */
   get reason(): string | null {
     if (this.#isConfirmed) return null;

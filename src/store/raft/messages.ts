@@ -348,6 +348,8 @@ export interface RaftStatus {
   readonly repairing: boolean;
   /** Explains in a sentence why this node does not take part in the cluster yet; absent if it does. */
   readonly waitsFor?: string | undefined;
+  /** The members whose answers a node with an empty disk waits for; absent if there are none. */
+  readonly awaitedPeers?: readonly NodeId[] | undefined;
   /** Time that the election timer has run, and after which it expires; null for a leader. */
   readonly election: { readonly elapsedMs: Millis; readonly timeoutMs: Millis } | null;
   readonly votes: { readonly granted: readonly NodeId[]; readonly refused: readonly NodeId[] } | null;

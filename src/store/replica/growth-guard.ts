@@ -67,6 +67,7 @@ export class StorageGrowthGuard {
     const refusesWrites = dataBytes >= quotaBytes;
     return {
       refusesWrites,
+      kind: 'quota',
       detail: `The data of ${id} uses ${formatByteSize(dataBytes)} of a quota of ${formatByteSize(quotaBytes)}`,
     };
   }
@@ -90,6 +91,6 @@ export class StorageGrowthGuard {
     if (worst === undefined || shareOf(worst) < WARN_RATIO * REFUSE_RATIO) return null;
     const { limit, limitBytes, usedBytes } = worst;
     const detail = `${this.#options.id} uses ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
-    return { refusesWrites: shareOf(worst) >= REFUSE_RATIO, detail };
+    return { refusesWrites: shareOf(worst) >= REFUSE_RATIO, kind: 'memory', detail };
   }
 }

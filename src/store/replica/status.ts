@@ -31,6 +31,8 @@ export interface LogTailTerms {
 export interface StorageLimitWarning {
   /** True if the node refuses writes because of this storage limit. Deletes are still accepted. */
   readonly refusesWrites: boolean;
+  /** Absent from older nodes. */
+  readonly kind?: 'quota' | 'memory' | undefined;
   /** Describes which storage limit is near or reached, and how much of it is used; without a full stop. */
   readonly detail: string;
 }

@@ -86,12 +86,13 @@ const roomFields = () => ({
   dataBytes: nonNegativeIntSchema.optional().describe('The approximate memory of keys and values.'),
   quotaBytes: nonNegativeIntSchema.optional().describe('The quota, if there is one.'),
   shortage: z
-    .object({ refusesWrites: z.boolean(), detail: shortTextSchema })
+    .object({ refusesWrites: z.boolean(), kind: z.enum(['quota', 'memory']).optional(), detail: shortTextSchema })
     .optional()
     .describe('Only while the data are near a quota or a limit of memory, or beyond it.'),
 });
 
 const problemFields = () => ({
+  awaitedPeers: nodeIds.optional().describe('The members whose answers a node with an empty disk waits for.'),
   isOutOfFiles: z.boolean().optional().describe('Only while the process has no file descriptor left.'),
   halted: haltSchema()
     .extend({ detail: shortTextSchema })

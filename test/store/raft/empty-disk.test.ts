@@ -52,6 +52,7 @@ describe('a node with an empty disk', () => {
       term: 0,
       repairing: true,
       waitsFor: 'n3 has an empty disk and waits for n2 to answer',
+      awaitedPeers: [N2],
       election: null,
     });
     expect(cluster.node(N3).disk.isEmpty).toBe(true);

@@ -35,6 +35,7 @@ describe('a node whose data grow', () => {
     const refusals = [10, 79, 81, 99, 100, 120, 90, 10].map((mib) => guard.refuses(mib * MIB));
     expect(refusals).toEqual([false, false, false, false, true, true, false, false]);
     expect(heard).toEqual([false, true, false, null]);
+    expect(guard.shortage(90 * MIB)?.kind).toBe('quota');
     expect(guard.shortage(90 * MIB)?.detail).toBe('The data of n1 uses 90 MiB of a quota of 100 MiB');
   });
 
@@ -50,6 +51,7 @@ describe('a node whose data grow', () => {
         [false, true, null],
       ]);
       use(0.9);
+      expect(guard.shortage(99 * MIB)?.kind).toBe('memory');
       expect(guard.shortage(99 * MIB)?.detail).toBe('n1 uses 90 MiB of 100 MiB, the memory of this machine');
     }
   });

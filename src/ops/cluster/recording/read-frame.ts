@@ -46,6 +46,7 @@ const event = lazyValue(() =>
       severity: z.enum(['info', 'warn', 'error']),
       text: words,
       fault: nonNegativeIntSchema.nullable(),
+      action: shortTextSchema.optional(),
       raft: raftEventSchema().optional(),
     })
     .transform(({ raft, ...event }): ClusterEvent => (raft === undefined ? event : { ...event, raft })),

@@ -4,7 +4,6 @@ import type { NodeId } from '../../../base/brand.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
-import type { RaftEvent } from '../../../store/raft/messages.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/divergence.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
@@ -177,8 +176,8 @@ export class ClusterMonitor {
   }
 
   /** Reports an event for a fault that ends immediately, and so is not in the fault ledger. */
-  reportFault(text: string): void {
-    this.#emit(null, 'fault', 'warn', text);
+  reportFault(action: 'rot' | 'stall', text: string): void {
+    this.#emit(null, 'fault', 'warn', text, { action });
   }
 
   async #pollAll(): Promise<void> {
@@ -208,14 +207,14 @@ export class ClusterMonitor {
   }
 
   #reportFaults(old: readonly ActiveFault[], now: readonly ActiveFault[]): void {
-    for (const fault of now) {
+    for (const { id, kind, label, since } of now) {
       // The event for a new fault has the time of injection: effects of the fault may be reported before the ledger is read.
-      if (!old.some(({ id }) => id === fault.id)) this.#emit(null, 'fault', 'warn', fault.label, fault.id, fault.since);
+      if (!old.some((each) => each.id === id)) this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind });
     }
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
       const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
-      this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, fault.id);
+      this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, { fault: fault.id });
     }
   }
 
@@ -238,7 +237,7 @@ export class ClusterMonitor {
       ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
     );
     if (killed !== undefined || dir === null) {
-      return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, null, killed?.since);
+      return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, { time: killed?.since ?? Date.now() });
     }
     const last = findCrashReasonLine(await readLastLogFileLines(dir, id, LOG_LINES));
     this.#emit(id, 'process', 'error', `ended (pid ${pid})${last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`}`);
@@ -277,13 +276,14 @@ export class ClusterMonitor {
         const lists = statuses.node(event.node)?.status?.configuration;
         const voters = lists === undefined ? statuses.status.nodes.length : new Set([...lists.voters, ...lists.outgoing]).size;
         const words = this.#words.describe(event.node, event.time, event.event, voters);
-        if (words !== null) this.#emit(event.node, words.kind, words.severity, words.text, null, event.time, event.event);
+        if (words !== null)
+          this.#emit(event.node, words.kind, words.severity, words.text, { time: event.time, raft: event.event });
         return;
       }
       case 'fault':
         // A node reports that a fault affects it. For a local cluster this is ignored: the fault ledger reports the fault once,
         // with its command.
-        if (dir === null) this.#emit(event.node, 'fault', 'info', event.text, null, event.time);
+        if (dir === null) this.#emit(event.node, 'fault', 'info', event.text, { time: event.time });
     }
   }
 
@@ -292,7 +292,7 @@ export class ClusterMonitor {
     if (id !== status.leader || term < status.term) return;
     const text = this.#configuration === null ? null : describeMemberChange(this.#configuration, configuration);
     this.#configuration = configuration;
-    if (text !== null) this.#emit(id, 'log', 'info', text, null, time);
+    if (text !== null) this.#emit(id, 'log', 'info', text, { time });
   }
 
   #reportDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {
@@ -306,21 +306,10 @@ export class ClusterMonitor {
     kind: ClusterEvent['kind'],
     severity: ClusterEvent['severity'],
     text: string,
-    fault: number | null = null,
-    time: number = Date.now(),
-    raft?: RaftEvent,
+    details: Partial<Pick<ClusterEvent, 'fault' | 'time' | 'action' | 'raft'>> = {},
   ): void {
     this.#seq += 1;
-    const event: ClusterEvent = {
-      seq: this.#seq,
-      time,
-      node,
-      kind,
-      severity,
-      text,
-      fault,
-      ...(raft === undefined ? {} : { raft }),
-    };
+    const event: ClusterEvent = { seq: this.#seq, time: Date.now(), node, kind, severity, text, fault: null, ...details };
     this.#past.push(event);
     if (this.#past.length > 2 * REMEMBERED_EVENTS) this.#past = this.#past.slice(-REMEMBERED_EVENTS);
     for (const listener of [...this.#listeners]) listener(event);

@@ -3,9 +3,11 @@ import { asNodeId } from '../../../../src/base/brand.ts';
 import type { DriverCapability } from '../../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../../src/ops/cluster/faults/active-fault.ts';
 import { predictActionConsequence } from '../../../../src/ops/explain/consequence.ts';
+import { isClientFaultEvent } from '../../../../src/ops/explain/node-texts.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
-import { isClientFaultAction, isClientFaultCommand } from '../../../../src/store/fault/client-faults.ts';
+import { isClientFaultAction } from '../../../../src/store/fault/client-faults.ts';
 import { formatFaultCommand, listLinksCutByFault } from '../../../../src/store/fault/cluster-faults.ts';
+import { fakeEvent } from '../../../support/fake-picture.ts';
 import { fakeCluster } from '../fake-cluster.ts';
 
 async function run(line: string, capabilities: readonly DriverCapability[] = ['link-faults', 'client-faults']) {
@@ -28,7 +30,7 @@ it.each([
   if (action === undefined || !isClientFaultAction(action)) throw new Error('not a fault of clients');
   const status = driver.status();
   expect(formatFaultCommand(action)).toBe(command);
-  expect(isClientFaultCommand(command)).toBe(true);
+  expect(isClientFaultEvent(fakeEvent(1, command))).toBe(true);
   const stored = { id: 1, kind: action.type, command, nodes: action.nodes, since: 0, until: null, owner: 'cli' };
   expect(parseStoredFault(stored).action).toEqual(action);
   expect(
