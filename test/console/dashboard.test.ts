@@ -1,11 +1,10 @@
 /** The first view at three sizes, in five situations. UPDATE_GOLDENS=1 rewrites the screens. */
 
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { plainText } from '../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, selectTheme, toAnsi, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
-import { expectGolden } from '../support/golden.ts';
+import { expectScreen } from '../support/golden.ts';
 import { playScene, type SCENES } from '../support/played-scenes.ts';
 import { FakeOutput } from '../support/screen.ts';
 import { searchSample } from '../support/search-size.ts';
@@ -35,8 +34,8 @@ it.each(process.env['UPDATE_GOLDENS'] === '1' ? CASES : searchSample(CASES, 2))(
     const terminal = new FakeOutput(columns, rows);
     const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) => toAnsi(row, selectTheme('dark', false)));
     await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));
-    const file = `dashboard-${name}-${columns}x${rows}.golden.txt`;
-    expectGolden(text, join(import.meta.dirname, 'goldens', file));
-    expectGolden(terminal.styled, join(import.meta.dirname, 'goldens', 'colour', file));
+    const file = `dashboard-${name}-${columns}x${rows}`;
+    expectScreen(text, file);
+    expectScreen(terminal.styled, `colour/${file}`);
   },
 );

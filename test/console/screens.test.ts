@@ -1,6 +1,5 @@
 /** Every view at three sizes, as a terminal shows it. UPDATE_GOLDENS=1 rewrites the pictures; read the difference. */
 
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../src/base/brand.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
@@ -16,11 +15,10 @@ import { fakeChecks, NO_TRAFFIC } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../support/fake-picture.ts';
 import { HOSTILE, sceneDriver, tellScene } from '../support/fake-scene.ts';
-import { expectGolden } from '../support/golden.ts';
+import { expectGolden, expectScreen } from '../support/golden.ts';
 import { searchSample } from '../support/search-size.ts';
 import { strayBytes } from '../support/terminal-bytes.ts';
 
-const golden = (name: string): string => join(import.meta.dirname, 'goldens', `${name}.golden.txt`);
 const zone = process.env['TZ'];
 beforeAll(() => {
   process.env['TZ'] = 'UTC';
@@ -60,21 +58,24 @@ function tornTraffic(): Partial<LinearizabilityStatus> {
 
 /** The words are the same in colour and without, so both are held against one picture; each has one of its styles besides. */
 const ALL_LOOKS = SIZES.flatMap(([columns, rows]) => [
-  { columns, rows, poll: 'colour', noColor: false },
-  { columns, rows, poll: 'mono', noColor: true },
+  { columns, rows, look: 'colour', noColor: false },
+  { columns, rows, look: 'mono', noColor: true },
 ]);
 const LOOKS = process.env['UPDATE_GOLDENS'] === '1' ? ALL_LOOKS : searchSample(ALL_LOOKS, 3);
 
-describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, rows, poll: observe, noColor }) => {
+describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, rows, look, noColor }) => {
   it('draws every view', async () => {
     const driver = sceneDriver();
     const bench = new ConsoleBench(driver, columns, rows, { noColor });
+    const edges: string[] = [];
     const shows = (text: string, name: string): void => {
+      const lines = text.split('\n');
+      edges.push(`${name}\n${lines[0]}\n${lines.at(-1)}`);
       // How long a put took is measured, and differs.
       const steady = (shown: string): string =>
         name === 'shell' ? shown.replace(/(?<=T1 {2})[\d.]+ ms(⟧?) +/, (all, end) => `2.0 ms${end}`.padEnd(all.length)) : shown;
-      expectGolden(steady(text), golden(`${name}-${columns}x${rows}`));
-      expectGolden(steady(bench.output.styled), golden(`${observe}/${name}-${columns}x${rows}`));
+      expectScreen(steady(text), `${name}-${columns}x${rows}`);
+      expectScreen(steady(bench.output.styled), `${look}/${name}-${columns}x${rows}`);
     };
     await bench.output.until(has('4/5 up', 'fault'));
     tellScene(driver);
@@ -113,6 +114,7 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
     shows(await bench.type('\x10isol', has('PALETTE', 'isol_', ':isolate')), 'palette');
     await bench.type('\x1b', (text) => !text.includes('PALETTE'));
     shows(await bench.type('\r', (text) => text.includes('NODE n2') && !text.includes('LEADER')), 'node');
+    expectGolden(edges.join('\n\n'), `headers-and-footers-${columns}x${rows}`);
     await bench.type('\x1b', has('LEADER'));
     await bench.type('d', () => !bench.output.alternate);
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
@@ -132,7 +134,7 @@ const version = (value: string, at: number, session: number): KeyVersion => ({
   origin: { index: asLogIndex(at + 4), time: asWallClockTime(FAKE_NOW - (1_284 - at) * 60_000), session },
 });
 
-describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, rows, poll: observe, noColor }) => {
+describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, rows, look, noColor }) => {
   it('shows its versions, what changed, and what each node has of it', async () => {
     const driver = new FakeDriver(withNode(fakeClusterStatus(5), 'n4', { state: 'down' }));
     const newest = version('{"people":129942,"river":"Donau","twin":["Neu-Ulm"]}', 1_284, 7);
@@ -158,8 +160,8 @@ describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, row
     });
     const bench = new ConsoleBench(driver, columns, rows, { noColor });
     const shows = (text: string, name: string): void => {
-      expectGolden(text, golden(`${name}-${columns}x${rows}`));
-      expectGolden(bench.output.styled, golden(`${observe}/${name}-${columns}x${rows}`));
+      expectScreen(text, `${name}-${columns}x${rows}`);
+      expectScreen(bench.output.styled, `${look}/${name}-${columns}x${rows}`);
     };
     await bench.output.until(has('4/5 up'));
     await bench.type('4', has('KEYS 1 of 1', 'city:ulm'));
@@ -194,10 +196,10 @@ describe.each(SIZES)('a fault and its forecast at %ix%i', (columns, rows) => {
     driver.emit(won('n2', 96));
     bench.clock.pass(400);
     driver.setClusterStatus(withNode(driver.status(), 'n2', {}, { role: 'leader' }));
-    expectGolden(await bench.output.until(has('n2 leads term 2 after 96 ms', 'as predicted')), golden(`predicted-${size}`));
+    expectScreen(await bench.output.until(has('n2 leads term 2 after 96 ms', 'as predicted')), `predicted-${size}`);
     await driver.act({ type: 'heal', fault: 1 });
-    expectGolden(await bench.output.until(has('ENDED 1')), golden(`predicted-ended-${size}`));
-    expectGolden(await bench.type('5\r', has('EVENT', 'Predicted: n1 drops out')), golden(`predicted-event-${size}`));
+    expectScreen(await bench.output.until(has('ENDED 1')), `predicted-ended-${size}`);
+    expectScreen(await bench.type('5\r', has('EVENT', 'Predicted: n1 drops out')), `predicted-event-${size}`);
   });
 });
 
@@ -237,14 +239,14 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
     await bench.output.until(has('run is starting', 'read-only'));
     show({ progress: PROGRESS, end: null });
     const size = `${columns}x${rows}`;
-    expectGolden(await bench.output.until(has('epoch 12: recovering', 'active faults')), golden(`torture-${size}`));
+    expectScreen(await bench.output.until(has('epoch 12: recovering', 'active faults')), `torture-${size}`);
     await bench.type('5', has('Torture, epoch 12: recovering (isolate n1'));
     await bench.type('W', has('Read-only: a torture run'));
     show({ progress: { ...PROGRESS, violations: ['n3 lied\x1b[2J'] }, end: null });
     await bench.type('9', has('n3 lied', 'violations 1'), 10_000);
     for (const [name, end] of ENDS) {
       show({ progress: { ...PROGRESS, faults: [], violations: end.problems }, end });
-      expectGolden(await bench.output.until(has(end.text, 'raftkv-torture-a1b2c3')), golden(`torture-${name}-${size}`));
+      expectScreen(await bench.output.until(has(end.text, 'raftkv-torture-a1b2c3')), `torture-${name}-${size}`);
     }
     await bench.type('q', () => !bench.output.alternate);
     expect(await bench.ended).toEqual({ exitCode: 0, reason: '' });
@@ -267,7 +269,7 @@ describe('the console', () => {
   it('shows a healthy cluster in ASCII', async () => {
     const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3, [1, 1, 1, 2], 4)), 80, 24, { ascii: true, noColor: true });
     const text = await bench.output.until(has('3/3 up', 'All nodes follow n1'));
-    expectGolden(text, golden('healthy-ascii-80x24'));
+    expectScreen(text, 'healthy-ascii-80x24');
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
     bench.input.write('d');
     await bench.ended;

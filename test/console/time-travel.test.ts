@@ -18,7 +18,7 @@ import { consoleState, press, send } from '../support/console-state.ts';
 import { fakeChecks } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../support/fake-picture.ts';
-import { expectGolden } from '../support/golden.ts';
+import { expectScreen } from '../support/golden.ts';
 
 const zone = process.env['TZ'];
 beforeAll(() => {
@@ -208,9 +208,9 @@ describe('the past on the screen', () => {
       driver.emit(won(2, 5_100, 'n2', 2));
       await bench.output.until(has('won term 2', 'n2 leads'));
       await bench.type('<', has('n2 leads', 'PAST', 'step 2 of 2'));
-      expectGolden(
+      expectScreen(
         await bench.type('<', has('n1 leads', 'Showing 12:04:31.320', 'step 1 of 2', 'PAST')),
-        join(import.meta.dirname, 'goldens', `past-${columns}x${rows}.golden.txt`),
+        `past-${columns}x${rows}`,
       );
       await bench.type('4', has('KEYS', 'as of rev'));
       await bench.type('8', has('SHELL'));

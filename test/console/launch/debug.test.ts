@@ -14,12 +14,10 @@ import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { ConsoleBench, has, StandingClock } from '../../support/console-bench.ts';
-import { expectGolden } from '../../support/golden.ts';
+import { expectScreen } from '../../support/golden.ts';
 import { RUNS_FULL_SEARCHES } from '../../support/search-size.ts';
 
 const stepOf = (text: string): string => /step [\d,/]+/.exec(text)?.[0] ?? '';
-const golden = (text: string, name: string): void =>
-  expectGolden(text, join(import.meta.dirname, `../goldens/${name}.golden.txt`));
 
 async function open(cluster: string | Timeline, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
   const session = new DebugSession(typeof cluster === 'string' ? await Timeline.open(`cluster ${cluster}`) : cluster);
@@ -92,7 +90,7 @@ describe('the debugger', () => {
     for (const words of ['n1>n3 pre-vote', 'n3>n1 pre-vote', 'n3>n1 pre-vote-reply', 'n1>n3 pre-vote-reply'])
       await flight(words, 'D');
     for (const words of ['n1>n3 vote', 'n3>n1 vote']) await flight(`${words} !reply`, 'D');
-    golden(await filter('!n2 election'), 'debug-split-vote-80x24');
+    expectScreen(await filter('!n2 election'), 'debug-split-vote-80x24');
     await filter('refused');
     await type('\r\r', 'RequestVote from n', 'in term 2 it has voted for n', 'candidateId', 'lastLogIndex');
     await type('\x1b', 'WHAT HAPPENED', 'Esc nodes');
@@ -110,7 +108,7 @@ describe('the debugger', () => {
     await until('x = kept on n2,n3');
     await move('H');
     await until('x = kept on all');
-    golden(await filter('n1 append'), 'debug-repair-80x24');
+    expectScreen(await filter('n1 append'), 'debug-repair-80x24');
     expect(await filter('replaced')).toContain('n1 deletes its conflicting entries');
     await type('4', 'kept');
     await replay();
@@ -154,7 +152,7 @@ describe('the debugger', () => {
     await on(5, 't');
     await until('n2,n3,n4,n5 agree');
     await until('x is absent on n2,n3,n4,n5');
-    golden(await filter('replaced'), 'debug-figure-8-80x24');
+    expectScreen(await filter('replaced'), 'debug-figure-8-80x24');
     await replay();
   });
 
@@ -264,7 +262,7 @@ describe('the debugger', () => {
     const { move, bench } = await open('5 without sessions', 120, 40, { ascii: true, noColor: true });
     await move(':cut n2 n5 --both\r');
     const text = await move('llt');
-    golden(text, 'debug-cards-ascii-120x40');
+    expectScreen(text, 'debug-cards-ascii-120x40');
     expect(text).toMatch(/^[\n -~]*$/);
     expect(bench.output.styled).not.toMatch(/⟦[^:]*\d/);
   });

@@ -1,14 +1,12 @@
 /** The console on an engine with database files, at two sizes: the screen alone must tell who leads, who lags and why, what is full, and what is next. */
 
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { ConsoleBench, has } from '../../../support/console-bench.ts';
 import { statusOfFullDatabase } from '../../../support/fake-databases.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
-import { expectGolden } from '../../../support/golden.ts';
+import { expectScreen } from '../../../support/golden.ts';
 
-const golden = (name: string): string => join(import.meta.dirname, '../../goldens', `${name}.golden.txt`);
 const zone = process.env['TZ'];
 beforeAll(() => {
   process.env['TZ'] = 'UTC';
@@ -31,9 +29,9 @@ describe.each([
     const overview = await bench.output.until(
       has('LEADER', '32,427', 'WRITES STOPPED', 'compact; defragment all; disarm', 'read-only', 'n2 alarm NOSPACE'),
     );
-    expectGolden(overview, golden(`databases-${columns}x${rows}`));
+    expectScreen(overview, `databases-${columns}x${rows}`);
     const replication = await bench.type('2', has('REPLICATION from n1', 'IN FLIGHT'));
-    expectGolden(replication, golden(`replication-${columns}x${rows}`));
+    expectScreen(replication, `replication-${columns}x${rows}`);
     bench.input.write('q');
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
   });

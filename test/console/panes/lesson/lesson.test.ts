@@ -1,6 +1,5 @@
 /** A lesson beside the views: its pane at three sizes in both languages, its keys, and what they leave alone. */
 
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { wrapMultilingualText } from '../../../../src/base/text/cell-width.ts';
@@ -17,10 +16,9 @@ import type { LessonPage } from '../../../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../../../src/lab/lesson/text.ts';
 import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environment.ts';
 import { consoleState, press, send } from '../../../support/console-state.ts';
-import { expectGolden } from '../../../support/golden.ts';
+import { expectScreen } from '../../../support/golden.ts';
 import { choosing, learn } from '../../../support/learner.ts';
 
-const golden = (name: string): string => join(import.meta.dirname, '../../goldens', `${name}.golden.txt`);
 const zone = process.env['TZ'];
 beforeAll(() => {
   process.env['TZ'] = 'UTC';
@@ -88,7 +86,7 @@ describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
     for (const shown of wanted) {
       if (shown === undefined) throw new Error('the page is missing');
       const state = send(consoleState({ columns, rows }), { type: 'lesson', shown }).state;
-      expectGolden(text(state), golden(`lesson-${shown.kind}-${language}-${columns}x${rows}`));
+      expectScreen(text(state), `lesson-${shown.kind}-${language}-${columns}x${rows}`);
     }
     for (const shown of pages) {
       for (const glyphs of [UTF8_GLYPHS, ASCII_GLYPHS]) {
@@ -115,7 +113,7 @@ it('draws the skip list in the middle of its search', async () => {
   });
   const middle = frames.find(({ caption }) => caption.startsWith('Comparison 2'));
   if (middle === undefined) throw new Error('the search is not drawn step by step');
-  expectGolden(text(send(consoleState(), { type: 'lesson', shown: middle }).state), golden('lesson-search-80x24'));
+  expectScreen(text(send(consoleState(), { type: 'lesson', shown: middle }).state), 'lesson-search-80x24');
 });
 
 describe('the keys of a lesson', () => {

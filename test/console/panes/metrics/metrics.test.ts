@@ -1,6 +1,5 @@
 /** The plots at three sizes, with marks on the axis. UPDATE_GOLDENS=1 rewrites the pictures. */
 
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { plainText, rowWidth } from '../../../../src/console/drawing/rows.ts';
@@ -12,7 +11,7 @@ import type { State } from '../../../../src/console/state/state.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { consoleState } from '../../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../../../support/fake-picture.ts';
-import { expectGolden } from '../../../support/golden.ts';
+import { expectScreen } from '../../../support/golden.ts';
 import { FakeOutput } from '../../../support/screen.ts';
 
 const zone = process.env['TZ'];
@@ -70,8 +69,7 @@ it.each([
 ])('metrics at %ix%i', async (columns, rows) => {
   const drawn = renderFrame(state(columns, rows), UTF8_GLYPHS).rows;
   for (const line of drawn) expect(rowWidth(line)).toBeLessThanOrEqual(columns);
-  const golden = (name: string): string => join(import.meta.dirname, '../../goldens', `${name}.golden.txt`);
-  expectGolden(drawn.map(plainText).join('\n'), golden(`metrics-${columns}x${rows}`));
+  expectScreen(drawn.map(plainText).join('\n'), `metrics-${columns}x${rows}`);
   for (const [glyphs, noColor] of [
     ['colour', false],
     ['mono', true],
@@ -80,7 +78,7 @@ it.each([
     await new Promise<void>((done) => {
       screen.write(drawn.map((row) => toAnsi(row, selectTheme('dark', noColor))).join('\n'), () => done());
     });
-    expectGolden(screen.styled, golden(`${glyphs}/metrics-${columns}x${rows}`));
+    expectScreen(screen.styled, `${glyphs}/metrics-${columns}x${rows}`);
   }
 });
 
