@@ -1,6 +1,7 @@
-/** Writes src/store/etcd-proto/generated/ from the .proto files of the package etcd3: `npm run generate:etcd-proto`. */
+/** Writes src/store/etcd-proto/generated/ from the .proto files of the package etcd3 and of proto/: `npm run generate:etcd-proto`. */
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
 
 export const GENERATED_FOLDER = new URL('../src/store/etcd-proto/generated/', import.meta.url);
@@ -18,9 +19,15 @@ const SCALARS: Readonly<Record<string, string>> = {
 /** Returns the text of each file by its name. */
 export function generateFiles(): Readonly<Record<string, string>> {
   const path = createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto');
-  const root = new protobuf.Root().loadSync(path, { keepCase: true });
-  // etcd 3.6 has added this field, and the package has the definitions of 3.5.
-  root.lookupType('StatusResponse').add(new protobuf.Field('dbSizeQuota', 12, 'int64'));
+  const own = ['lock', 'election', 'downgrade-info'].map((name) => fileURLToPath(new URL(`proto/${name}.proto`, import.meta.url)));
+  const root = new protobuf.Root().loadSync([path, ...own], { keepCase: true });
+  // etcd 3.6 has added these fields, and the package has the definitions of 3.5.
+  const status = root.lookupType('StatusResponse');
+  status
+    .add(new protobuf.Field('storageVersion', 11, 'string'))
+    .add(new protobuf.Field('dbSizeQuota', 12, 'int64'))
+    .add(new protobuf.Field('downgradeInfo', 13, 'DowngradeInfo'));
+  for (const field of status.fieldsArray) field.resolve();
   root.resolveAll();
   const all = root.nestedArray.flatMap((space) => (space as protobuf.Namespace).nestedArray);
   const types = all.filter((item) => item instanceof protobuf.Type);

@@ -4,12 +4,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { credentials } from '@grpc/grpc-js';
 import { Etcd3, EtcdLockFailedError } from 'etcd3';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { EtcdApiStatus } from '../../src/store/replica/status.ts';
+import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { sharedCluster } from './in-home.ts';
 
@@ -80,6 +82,26 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
     expect(await client.tryLock('job')).toBeNull();
     theirs.kill('SIGINT');
     await (await client.lock('job')).release();
+  });
+
+  it('queues in one line with the Lock service and the own client', async () => {
+    const cluster = await shared();
+    const client = await cluster.client();
+    const env = await cluster.etcdEnv();
+    const [ca, key, certificate] = ['CACERT', 'KEY', 'CERT'].map((name) => readFileSync(env[`ETCDCTL_${name}`] ?? ''));
+    const endpoint = (env['ETCDCTL_ENDPOINTS'] ?? '').split(',')[0]?.replace(/^(https:..)?127.0.0.1/, 'localhost') ?? '';
+    const service = new EtcdGrpc(endpoint, {}, credentials.createSsl(ca, key, certificate));
+    onTestFinished(() => service.close());
+    const name = Buffer.from('line');
+    const ours = await client.lock('line');
+    await expect(service.call('Lock', { name }, 300)).rejects.toMatchObject({ code: 4 });
+    const waiting = service.call('Lock', { name });
+    await ours.release();
+    const held = await waiting;
+    expect(await client.tryLock('line')).toBeNull();
+    expect(await shell(cluster, 'timeout -s INT 1 etcdctl lock line echo locked 2>/dev/null || echo waited')).toBe('waited');
+    await service.call('Unlock', held);
+    await (await client.lock('line')).release();
   });
 });
 

@@ -35,11 +35,12 @@ export class EtcdGrpc {
     method: M,
     request: Init<RequestOf<M>>,
     deadlineMs = Number.POSITIVE_INFINITY,
+    signal?: AbortSignal,
   ): Promise<ResponseOf<M>> {
     const options = { deadline: Date.now() + deadlineMs };
     const { path, requestSerialize, responseDeserialize } = grpcMethod(method);
     return new Promise((resolve, reject) => {
-      this.client.makeUnaryRequest(
+      const call = this.client.makeUnaryRequest(
         path,
         requestSerialize,
         responseDeserialize,
@@ -48,6 +49,7 @@ export class EtcdGrpc {
         options,
         (error, response) => (response === undefined ? reject(error) : resolve(response)),
       );
+      signal?.addEventListener('abort', () => call.cancel());
     });
   }
 
@@ -65,6 +67,16 @@ export class EtcdGrpc {
       resume: () => call.resume(),
       cancel: () => call.cancel(),
     };
+  }
+
+  observe(name: Buffer): Pick<EtcdStream<'Observe'>, 'next' | 'cancel'> {
+    const { path, requestSerialize, responseDeserialize } = grpcMethod('Observe');
+    const call = this.client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, { name }, this.#metadata);
+    const responses = on(
+      call.on('error', () => {}),
+      'data',
+    );
+    return { next: async () => (await responses.next()).value?.[0], cancel: () => call.cancel() };
   }
 
   close(): void {

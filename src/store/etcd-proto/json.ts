@@ -101,10 +101,11 @@ function valueFromJson(field: Field, value: unknown, depth: number): unknown {
 
 const isByte = (value: number | null): boolean => value === null || (Number.isInteger(value) && value >= 0 && value < 256);
 
-/** Line breaks are ignored, as in Go: the `base64` command adds one after every 76 characters. */
+/** Padding is optional. Line breaks are ignored, as in Go: the `base64` command adds one after every 76 characters. */
 function isBase64(lines: string): boolean {
   const text = lines.replace(/[\r\n]/g, '');
-  return text.length % 4 === 0 && /^[\w+/-]*={0,2}$/.test(text);
+  const hasValidLength = text.endsWith('=') ? text.length % 4 === 0 : text.length % 4 !== 1;
+  return hasValidLength && /^[\w+/-]*={0,2}$/.test(text);
 }
 
 function camelCase(name: string): string {

@@ -106,7 +106,13 @@ export const LEASE_BUGS: readonly Bug[] = [
     name: 'etcd-range-unconfirmed',
     title: "A linearizable range of etcd's API is answered without a majority's confirmation",
     source: 'dissertation §6.4',
-    edits: [{ file: 'store/net/etcd-api/api.ts', find: 'if (!isSerializable) await this.#catchUp(deadlineMs);', replace: '' }],
+    edits: [
+      {
+        file: 'store/net/etcd-api/api.ts',
+        find: 'if (!isSerializable) await this.#queued(call, (deadlineMs) => this.#catchUp(deadlineMs));',
+        replace: '',
+      },
+    ],
     caught: { by: 'test', file: 'store/net/etcd-api/consistency.test.ts', name: 'a leader that no majority confirms' },
   },
 ];

@@ -56,7 +56,8 @@ describe("etcd's definitions", () => {
   });
 
   it.each([
-    [{ key: 'foo' }, 'key must be base64'],
+    [{ key: 'hello' }, 'key must be base64'],
+    [{ key: 'aw=' }, 'key must be base64'],
     [{ limit: 1.5 }, 'limit must be an integer'],
     [{ limit: '9223372036854775808' }, 'limit must be an integer'],
     [{ sort_order: 'toString' }, 'sort_order must be one of NONE, ASCEND, DESCEND'],

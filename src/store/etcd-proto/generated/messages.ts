@@ -62,7 +62,7 @@ export interface AlarmResponse { readonly header?: ResponseHeader; readonly alar
 export interface DowngradeRequest { readonly action: ('VALIDATE' | 'ENABLE' | 'CANCEL' | number); readonly version: string; }
 export interface DowngradeResponse { readonly header?: ResponseHeader; readonly version: string; }
 export interface StatusRequest { }
-export interface StatusResponse { readonly header?: ResponseHeader; readonly version: string; readonly dbSize: Int64; readonly leader: Int64; readonly raftIndex: Int64; readonly raftTerm: Int64; readonly raftAppliedIndex: Int64; readonly errors: readonly string[]; readonly dbSizeInUse: Int64; readonly isLearner: boolean; readonly dbSizeQuota: Int64; }
+export interface StatusResponse { readonly header?: ResponseHeader; readonly version: string; readonly dbSize: Int64; readonly leader: Int64; readonly raftIndex: Int64; readonly raftTerm: Int64; readonly raftAppliedIndex: Int64; readonly errors: readonly string[]; readonly dbSizeInUse: Int64; readonly isLearner: boolean; readonly storageVersion: string; readonly dbSizeQuota: Int64; readonly downgradeInfo?: DowngradeInfo; }
 export interface AuthEnableRequest { }
 export interface AuthDisableRequest { }
 export interface AuthStatusRequest { }
@@ -97,12 +97,26 @@ export interface AuthUserListResponse { readonly header?: ResponseHeader; readon
 export interface AuthRoleDeleteResponse { readonly header?: ResponseHeader; }
 export interface AuthRoleGrantPermissionResponse { readonly header?: ResponseHeader; }
 export interface AuthRoleRevokePermissionResponse { readonly header?: ResponseHeader; }
+export interface DowngradeInfo { readonly enabled: boolean; readonly targetVersion: string; }
 export interface KeyValue { readonly key: Buffer; readonly create_revision: Int64; readonly mod_revision: Int64; readonly version: Int64; readonly value: Buffer; readonly lease: Int64; }
 export interface Event { readonly type: ('PUT' | 'DELETE' | number); readonly kv?: KeyValue; readonly prev_kv?: KeyValue; }
 export interface UserAddOptions { readonly no_password: boolean; }
 export interface User { readonly name: Buffer; readonly password: Buffer; readonly roles: readonly string[]; readonly options?: UserAddOptions; }
 export interface Permission { readonly permType: ('READ' | 'WRITE' | 'READWRITE' | number); readonly key: Buffer; readonly range_end: Buffer; }
 export interface Role { readonly name: Buffer; readonly keyPermission: readonly Permission[]; }
+export interface LockRequest { readonly name: Buffer; readonly lease: Int64; }
+export interface LockResponse { readonly header?: ResponseHeader; readonly key: Buffer; }
+export interface UnlockRequest { readonly key: Buffer; }
+export interface UnlockResponse { readonly header?: ResponseHeader; }
+export interface LeaderKey { readonly name: Buffer; readonly key: Buffer; readonly rev: Int64; readonly lease: Int64; }
+export interface CampaignRequest { readonly name: Buffer; readonly lease: Int64; readonly value: Buffer; }
+export interface CampaignResponse { readonly header?: ResponseHeader; readonly leader?: LeaderKey; }
+export interface ProclaimRequest { readonly leader?: LeaderKey; readonly value: Buffer; }
+export interface ProclaimResponse { readonly header?: ResponseHeader; }
+export interface LeaderRequest { readonly name: Buffer; }
+export interface LeaderResponse { readonly header?: ResponseHeader; readonly kv?: KeyValue; }
+export interface ResignRequest { readonly leader?: LeaderKey; }
+export interface ResignResponse { readonly header?: ResponseHeader; }
 
 export interface Messages {
   readonly ResponseHeader: ResponseHeader;
@@ -200,10 +214,24 @@ export interface Messages {
   readonly AuthRoleDeleteResponse: AuthRoleDeleteResponse;
   readonly AuthRoleGrantPermissionResponse: AuthRoleGrantPermissionResponse;
   readonly AuthRoleRevokePermissionResponse: AuthRoleRevokePermissionResponse;
+  readonly DowngradeInfo: DowngradeInfo;
   readonly KeyValue: KeyValue;
   readonly Event: Event;
   readonly UserAddOptions: UserAddOptions;
   readonly User: User;
   readonly Permission: Permission;
   readonly Role: Role;
+  readonly LockRequest: LockRequest;
+  readonly LockResponse: LockResponse;
+  readonly UnlockRequest: UnlockRequest;
+  readonly UnlockResponse: UnlockResponse;
+  readonly LeaderKey: LeaderKey;
+  readonly CampaignRequest: CampaignRequest;
+  readonly CampaignResponse: CampaignResponse;
+  readonly ProclaimRequest: ProclaimRequest;
+  readonly ProclaimResponse: ProclaimResponse;
+  readonly LeaderRequest: LeaderRequest;
+  readonly LeaderResponse: LeaderResponse;
+  readonly ResignRequest: ResignRequest;
+  readonly ResignResponse: ResignResponse;
 }

@@ -41,4 +41,11 @@ export const METHODS = {
   RoleDelete: {"service":"Auth","path":"/etcdserverpb.Auth/RoleDelete","request":"AuthRoleDeleteRequest","response":"AuthRoleDeleteResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/auth/role/delete"]},
   RoleGrantPermission: {"service":"Auth","path":"/etcdserverpb.Auth/RoleGrantPermission","request":"AuthRoleGrantPermissionRequest","response":"AuthRoleGrantPermissionResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/auth/role/grant"]},
   RoleRevokePermission: {"service":"Auth","path":"/etcdserverpb.Auth/RoleRevokePermission","request":"AuthRoleRevokePermissionRequest","response":"AuthRoleRevokePermissionResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/auth/role/revoke"]},
+  Lock: {"service":"Lock","path":"/v3lockpb.Lock/Lock","request":"LockRequest","response":"LockResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/lock/lock"]},
+  Unlock: {"service":"Lock","path":"/v3lockpb.Lock/Unlock","request":"UnlockRequest","response":"UnlockResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/lock/unlock"]},
+  Campaign: {"service":"Election","path":"/v3electionpb.Election/Campaign","request":"CampaignRequest","response":"CampaignResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/election/campaign"]},
+  Proclaim: {"service":"Election","path":"/v3electionpb.Election/Proclaim","request":"ProclaimRequest","response":"ProclaimResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/election/proclaim"]},
+  Leader: {"service":"Election","path":"/v3electionpb.Election/Leader","request":"LeaderRequest","response":"LeaderResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/election/leader"]},
+  Observe: {"service":"Election","path":"/v3electionpb.Election/Observe","request":"LeaderRequest","response":"LeaderResponse","requestStream":false,"responseStream":true,"gatewayPaths":["/v3/election/observe"]},
+  Resign: {"service":"Election","path":"/v3electionpb.Election/Resign","request":"ResignRequest","response":"ResignResponse","requestStream":false,"responseStream":false,"gatewayPaths":["/v3/election/resign"]},
 } as const;

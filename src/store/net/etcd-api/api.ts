@@ -1,9 +1,10 @@
 /** etcd's methods, apart from their transport: which node answers each, and what it waits for. */
 
 import { randomUUID } from 'node:crypto';
+import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { pause, poll } from '../../../base/wait.ts';
-import type { RangeRequest, RangeResponse, ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import { pause, poll, setLongTimeout } from '../../../base/wait.ts';
+import type { KeyValue, RangeRequest, RangeResponse, ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type MethodName, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
 import { parseRpcResult } from '../../wire/check.ts';
@@ -11,14 +12,16 @@ import { LeaderCallRouter } from '../api/leader-call.ts';
 import type { PaceRead } from '../api/read-pacer.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { KeyWatchRegistry } from '../api/watches.ts';
-import type { ClientLink } from '../clients/client-link.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { type Call, checkWanted, type Stream, type StreamMethod, timeLeftMs, waitsForTurn } from './call.ts';
 import { EtcdCluster, type EtcdClusterOptions } from './cluster.ts';
-import type { Caller, EtcdConnection } from './connection.ts';
-import { EtcdError, etcdError, ownError, toEtcdError } from './errors.ts';
+import type { EtcdConnection } from './connection.ts';
+import { cancelledError, deadlineError, EtcdError, etcdError, ownError, toEtcdError } from './errors.ts';
 import { type LeaderMethod, prepareLeaderCall } from './leader-calls.ts';
+import { LockService } from './lock-service.ts';
 import { Reading } from './reads.ts';
 import { allRequests, rangeOf, transactionOf } from './requests.ts';
+import { RetryQueue } from './retry-queue.ts';
 import { mapSlices, type PaceStep } from './slices.ts';
 import { WatchStream } from './watch-stream.ts';
 import { hasChangedKeys } from './writes.ts';
@@ -26,7 +29,7 @@ import { hasChangedKeys } from './writes.ts';
 export interface EtcdApiOptions extends EtcdClusterOptions {
   readonly service: NodeKvService;
   readonly watches: Pick<KeyWatchRegistry, 'follow'>;
-  /** The most streams of watches and renewals. A stream costs memory also without a watch. */
+  /** The most streams and waiters for locks. A stream costs memory also without a watch. */
   readonly maxStreams: number;
   readonly pace: PaceRead;
   readonly term: () => number;
@@ -34,25 +37,6 @@ export interface EtcdApiOptions extends EtcdClusterOptions {
   readonly measure: (method: string, call: Promise<unknown>) => void;
   readonly log: NetworkLogger;
   readonly onBug: (error: unknown) => void;
-}
-
-export interface Call {
-  readonly connection: EtcdConnection;
-  readonly caller: Caller;
-  readonly link: ClientLink;
-  readonly deadlineMs: number;
-  /** etcd's `hasleader`: fail immediately without a leader, and end a stream when it is lost. */
-  readonly needsLeader: boolean;
-}
-
-export type StreamMethod = 'Watch' | 'LeaseKeepAlive';
-
-export interface Stream<M extends StreamMethod> {
-  readonly requests: AsyncIterable<RequestOf<M>>;
-  /** Bytes that the client has not taken yet. */
-  readonly bufferedBytes: number;
-  readonly closed: AbortSignal;
-  send(response: Init<ResponseOf<M>>): void;
 }
 
 type Response = { readonly header?: Init<ResponseHeader> | undefined };
@@ -72,12 +56,10 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/^Snapshot/, 'save the keys with: raftkv-tui backup FILE'],
   [/^Hash/, 'nodes compare their data by themselves; see: raftkv-tui doctor'],
   [/^Downgrade/, 'neighbouring releases run together; see: raftkv-tui status'],
-  [/^(?:Lock|Unlock)/, 'use the locks of your client library, or: raftkv-tui lock NAME -- COMMAND'],
-  [/^(?:Campaign|Proclaim|Leader|Observe|Resign)/, 'use the elections of your client library, or: raftkv-tui claim NAME VALUE'],
   [/^/, 'there are no users and roles; log in with a token, or make a certificate with: raftkv-tui certificate NAME'],
 ];
 
-export function unimplemented(method: string): EtcdError {
+function unimplemented(method: string): EtcdError {
   return ownError('unimplemented', `${method} is not supported; ${INSTEAD.find(([pattern]) => pattern.test(method))?.[1]}`);
 }
 
@@ -86,10 +68,14 @@ export class EtcdApi {
   readonly #service: NodeKvService;
   readonly #cluster: EtcdCluster;
   readonly #router: LeaderCallRouter;
+  readonly #locks: LockService;
+  readonly #retries = new RetryQueue();
   readonly #streams = new Set<WatchStream>();
   /** Ends each stream that needs a leader. */
-  readonly #needLeader = new Set<(error: unknown) => void>();
-  #openStreams = 0;
+  readonly #needLeader = new Set<(error: EtcdError) => void>();
+  /** Ends each stream and each wait for a lock. */
+  readonly #open = new Set<(error: EtcdError) => void>();
+  #isStopping = false;
   #firstRevision: Promise<unknown> | null = null;
   /** Whether this process has once applied all that a leader had committed. */
   #hasCaughtUp = false;
@@ -100,6 +86,12 @@ export class EtcdApi {
     this.#options = options;
     this.#service = options.service;
     this.#cluster = new EtcdCluster(options);
+    this.#locks = new LockService({
+      watches: options.watches,
+      leases: () => this.#service.store().leaseIds,
+      run: async (method, request, call) =>
+        this.#note(method, await this.#respond(method, request as never, call), call) as never,
+    });
     // A request is encoded only if it is forwarded.
     this.#router = new LeaderCallRouter(options.self, options.service, {
       call: (leader, name, params, deadlineMs) => {
@@ -157,15 +149,21 @@ export class EtcdApi {
   }
 
   async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
-    if (call.needsLeader && !this.#hasCaughtUp) await this.#waitUntilReady(call.deadlineMs);
+    if (call.needsLeader && !this.#hasCaughtUp) await this.#waitUntilReady(timeLeftMs(call));
     this.#count(method, call);
     const answered = this.#respond(method, request as never, call);
-    this.#options.measure(`etcd.${method}`, answered);
-    const response = await answered;
-    if (hasChangedKeys(method, response)) call.link.noteWrite(Number(response.header?.revision));
-    else if (method === 'LeaseGrant' || method === 'LeaseKeepAlive')
-      call.link.noteLease(String((response as ResponseOf<'LeaseGrant'>).ID));
+    // The wait for a lock says nothing about the speed of the node.
+    if (!waitsForTurn(method)) this.#options.measure(`etcd.${method}`, answered);
+    const response = this.#note(method, await answered, call);
     return { ...response, header: this.header(response.header?.revision) } as Init<ResponseOf<M>>;
+  }
+
+  /** Tells the table of clients who has written a revision or uses a lease. */
+  #note(method: MethodName, response: Response, { link }: Call): Response {
+    if (hasChangedKeys(method, response)) link.noteWrite(Number(response.header?.revision));
+    else if (method === 'LeaseGrant' || method === 'LeaseKeepAlive')
+      link.noteLease(String((response as ResponseOf<'LeaseGrant'>).ID));
+    return response;
   }
 
   /** Encodes a response as one part, or a range of several keys as its head and then slices of its rows. */
@@ -210,7 +208,7 @@ export class EtcdApi {
       case 'LeaseLeases':
         return this.#atLeader(method, request, 'read', call);
       case 'MemberList':
-        if ((request as RequestOf<'MemberList'>).linearizable) await this.#catchUp(call.deadlineMs);
+        if ((request as RequestOf<'MemberList'>).linearizable) await this.#catchUp(timeLeftMs(call));
         return this.#cluster.members(call.connection.isPlain);
       case 'Status':
         // Also without a leader, and among members of an older release.
@@ -222,8 +220,20 @@ export class EtcdApi {
         return {};
       case 'MoveLeader':
         if (call.caller.role !== 'admin') throw etcdError('denied');
-        await this.#cluster.moveLeader(request, call.deadlineMs);
+        await this.#cluster.moveLeader(request, timeLeftMs(call));
         return {};
+      case 'Lock':
+        return this.#whileOpen(call, false, (ended) => this.#locks.lock(request, call, ended));
+      case 'Campaign':
+        return this.#whileOpen(call, false, (ended) => this.#locks.campaign(request, call, ended));
+      case 'Unlock':
+        return this.#locks.unlock(request, call);
+      case 'Proclaim':
+        return this.#locks.proclaim(request, call);
+      case 'Resign':
+        return this.#locks.resign(request, call);
+      case 'Leader':
+        return this.#locks.leader(request, call);
       default:
         throw unimplemented(method);
     }
@@ -242,13 +252,13 @@ export class EtcdApi {
     return (await this.#reading(isSerializable, call)).transaction(request, transaction);
   }
 
-  async #reading(isSerializable: boolean, { connection, deadlineMs }: Call): Promise<Reading> {
+  async #reading(isSerializable: boolean, call: Call): Promise<Reading> {
     if (this.#service.servingError() !== null) throw etcdError('corrupt');
     await this.#begin();
-    if (!isSerializable) await this.#catchUp(deadlineMs);
+    if (!isSerializable) await this.#queued(call, (deadlineMs) => this.#catchUp(deadlineMs));
     return new Reading(
       () => this.#service.store(),
-      (step) => this.#options.pace(connection, step),
+      (step) => this.#options.pace(call.connection, step),
     );
   }
 
@@ -288,7 +298,22 @@ export class EtcdApi {
   ): Promise<Response> {
     const work = prepareLeaderCall(method, request);
     await this.#begin();
-    return this.#route(method, request, effect, call.deadlineMs, work);
+    return this.#queued(call, (deadlineMs) => this.#route(method, request, effect, deadlineMs, work));
+  }
+
+  /** Repeats an attempt that the leader refuses for lack of room, which means that nothing was proposed. */
+  async #queued<Result>(call: Call, attempt: (deadlineMs: number) => Promise<Result>): Promise<Result> {
+    for (const until = performance.now() + LIMITS.requestDeadlineMs; ; await this.#retries.wait()) {
+      checkWanted(call);
+      try {
+        const result = await attempt(timeLeftMs(call));
+        this.#retries.wakeOne();
+        return result;
+      } catch (error) {
+        const isOverloaded = error instanceof RpcError && error.kind === 'OVERLOADED';
+        if (!isOverloaded || performance.now() > until) throw error;
+      }
+    }
   }
 
   async #route<M extends LeaderMethod>(
@@ -325,43 +350,87 @@ export class EtcdApi {
         this.#service.servingError()?.message ?? 'this node is starting, and has not caught up with a leader',
       );
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
-    if (this.#openStreams >= this.#options.maxStreams) {
+    // The deadline ends the stream as a whole, and does not apply to each of its messages.
+    const each = { ...call, needsLeader: false, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false };
+    await this.#whileOpen(call, call.needsLeader, async (ended) => {
+      if (method === 'Observe') return this.#observe(stream as Stream<'Observe'>, each, ended);
+      const { promise, resolve, reject } = Promise.withResolvers<void>();
+      const cleanups: (() => void)[] = [];
+      const life = { cleanups, reject, ended };
+      ended.addEventListener('abort', () => reject(ended.reason));
+      if (method === 'LeaseKeepAlive') this.#keepAlive(stream as Stream<'LeaseKeepAlive'>, each, life).then(resolve, reject);
+      else this.#watch(stream as Stream<'Watch'>, each, life).catch(reject);
+      await promise.finally(() => {
+        for (const cleanup of cleanups.splice(0)) cleanup();
+      });
+    });
+  }
+
+  /**
+   * Runs a call that may last for hours. Its signal aborts, with the error for the client as its reason, when the client cancels,
+   * at the deadline, when the node stops, and with `needsLeader` when the leader is lost.
+   */
+  async #whileOpen<Result>(call: Call, needsLeader: boolean, run: (ended: AbortSignal) => Promise<Result>): Promise<Result> {
+    if (this.#isStopping) throw etcdError('stopped');
+    if (call.isCancelled()) throw cancelledError();
+    if (this.#open.size >= this.#options.maxStreams) {
       const detail = `the node has reached its limit of ${this.#options.maxStreams} streams (the sum of maxWatches and maxConnections)`;
       this.#options.log('warn', `${detail}: new streams are refused`);
       throw ownError('exhausted', detail);
     }
-    this.#openStreams += 1;
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const cleanups: (() => void)[] = [];
-    if (call.needsLeader) this.#needLeader.add(reject);
-    stream.closed.addEventListener('abort', () => resolve());
-    if (stream.closed.aborted) resolve();
-    const quiet = { ...call, needsLeader: false };
-    if (method === 'LeaseKeepAlive') this.#keepAlive(stream as Stream<'LeaseKeepAlive'>, quiet, reject).then(resolve, reject);
-    else this.#watch(stream as Stream<'Watch'>, quiet, { cleanups, reject }).catch(reject);
-    await promise.finally(() => {
-      this.#openStreams -= 1;
-      this.#needLeader.delete(reject);
-      for (const cleanup of cleanups.splice(0)) cleanup();
-    });
+    const ended = new AbortController();
+    const end = (error: EtcdError): void => ended.abort(error);
+    this.#open.add(end);
+    if (needsLeader) this.#needLeader.add(end);
+    call.onClose(() => end(cancelledError()));
+    const leftMs = call.expiresAt - performance.now();
+    const cancelTimer = Number.isFinite(leftMs) ? setLongTimeout(() => end(deadlineError()), leftMs) : null;
+    try {
+      return await run(ended.signal);
+    } finally {
+      cancelTimer?.();
+      this.#open.delete(end);
+      this.#needLeader.delete(end);
+      ended.abort(null);
+    }
   }
 
-  async #keepAlive(stream: Stream<'LeaseKeepAlive'>, call: Call, reject: (error: unknown) => void): Promise<void> {
-    const running = new Set<Promise<unknown>>();
+  /** Ends all streams and waits for locks, with an error after which clients try another node. Waiters keep their keys. */
+  endStreams(): void {
+    this.#isStopping = true;
+    const error = etcdError('stopped');
+    for (const end of this.#open) end(error);
+  }
+
+  async #observe(stream: Stream<'Observe'>, call: Call, ended: AbortSignal): Promise<void> {
     for await (const request of stream.requests) {
-      const renew = () => call.connection.admitMessage(() => this.unary('LeaseKeepAlive', request, call));
-      const done: Promise<unknown> = (call.link.isFaulty ? call.link.arrival(0).then(renew) : renew())
-        .then((response) => stream.send(response), reject)
-        .finally(() => running.delete(done));
-      running.add(done);
-      if (running.size >= KEEP_ALIVES_AT_ONCE) await Promise.race(running);
-      await hasRoom(stream);
+      await call.connection.receive(call.link, 0, () => call.connection.admitMessage(async () => this.#count('Observe', call)));
+      const send = (revision: number, kv: KeyValue): void => stream.send({ header: this.header(revision), kv });
+      return this.#locks.observe(request, call, ended, stream, send);
     }
-    await Promise.all(running);
+    throw ownError('unimplemented', 'this method takes exactly one request');
+  }
+
+  /** Renewals run together, and are answered in the order of their requests. */
+  async #keepAlive(stream: Stream<'LeaseKeepAlive'>, call: Call, { reject, ended }: StreamLife): Promise<void> {
+    const { connection, link } = call;
+    const unanswered: Promise<void>[] = [];
+    for await (const request of stream.requests) {
+      const renew = () => connection.admitMessage(() => this.unary('LeaseKeepAlive', request, call));
+      const renewed = link.isFaulty ? connection.receive(link, 0, renew) : renew();
+      const answered = Promise.all([renewed, unanswered.at(-1)]).then(([response]) => {
+        void unanswered.shift();
+        stream.send(response);
+      });
+      answered.catch(reject);
+      if (unanswered.push(answered) >= KEEP_ALIVES_AT_ONCE) await unanswered[0];
+      await hasRoom(stream, ended);
+    }
+    await unanswered.at(-1);
   }
 
   /** As in etcd, the watches continue after the client has sent its last request. */
-  async #watch(stream: Stream<'Watch'>, call: Call, { cleanups, reject }: StreamLife): Promise<void> {
+  async #watch(stream: Stream<'Watch'>, call: Call, { cleanups, reject, ended }: StreamLife): Promise<void> {
     const watches = new WatchStream(this.#service, this.#options.watches, {
       get bufferedBytes() {
         return stream.bufferedBytes;
@@ -383,8 +452,7 @@ export class EtcdApi {
     };
     const notifyProgress = async (): Promise<void> => {
       isNotifying = true;
-      for (await pause(PROGRESS_MS, stream.closed); isOpen() && !stream.closed.aborted; await pause(PROGRESS_MS, stream.closed))
-        watches.notifyProgress();
+      for (await pause(PROGRESS_MS, ended); !ended.aborted; await pause(PROGRESS_MS, ended)) watches.notifyProgress();
     };
     const receive = async (request: RequestOf<'Watch'>): Promise<void> => {
       await call.connection.admitMessage(async () => {
@@ -401,7 +469,7 @@ export class EtcdApi {
       if (call.link.isFaulty)
         call.link.pass('requests', (key?.length ?? 0) + (range_end?.length ?? 0), () => void receive(request).catch(reject));
       else await receive(request);
-      await hasRoom(stream);
+      await hasRoom(stream, ended);
     }
   }
 }
@@ -409,9 +477,10 @@ export class EtcdApi {
 interface StreamLife {
   readonly cleanups: (() => void)[];
   readonly reject: (error: unknown) => void;
+  readonly ended: AbortSignal;
 }
 
 /** No more requests are read from a client that does not read the responses. */
-async function hasRoom(stream: Pick<Stream<StreamMethod>, 'bufferedBytes' | 'closed'>): Promise<void> {
-  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !stream.closed.aborted) await pause(TICK_MS);
+async function hasRoom(stream: Pick<Stream<StreamMethod>, 'bufferedBytes'>, ended: AbortSignal): Promise<void> {
+  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !ended.aborted) await pause(TICK_MS);
 }

@@ -12,8 +12,10 @@ import type { ClusterMember, NodeAdminService, NodeKvService } from '../api/serv
 import { etcdError, ownError } from './errors.ts';
 import { meaningOf } from './requests.ts';
 
-/** The version that is reported to clients. Kubernetes sends requests for progress from this one on. */
-export const ETCD_VERSION = '3.5.13';
+/** The version that is reported to clients. 3.7 would promise RangeStream, which is not served. */
+export const ETCD_VERSION = '3.6.6';
+/** etcd reports the versions of its cluster and of its storage without a patch level. */
+export const ETCD_MINOR_VERSION = '3.6.0';
 /** How long another member may take to report its status. */
 const REQUEST_MS = 500;
 const LEARN_EVERY_MS = 500;
@@ -83,13 +85,16 @@ export class EtcdCluster {
 
   status(): Init<etcd.StatusResponse> {
     const status = this.#options.service.status();
-    const { leader, dataBytes = 0 } = status;
+    const { leader, dataBytes = 0, quotaBytes } = status;
     // Tools take a size of 0 for a failure.
     const dbSize = Math.max(1, dataBytes);
     const alarms = alarmsOf(status).map((alarm) => `memberID:${this.ids.member_id} alarm:${alarm} `);
     return {
       version: ETCD_VERSION,
+      storageVersion: ETCD_MINOR_VERSION,
+      downgradeInfo: { enabled: false },
       dbSize,
+      dbSizeQuota: quotaBytes ?? 0,
       dbSizeInUse: dbSize,
       leader: leader === null ? 0 : this.#idOf(leader),
       raftIndex: status.commitIndex,

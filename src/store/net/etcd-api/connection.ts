@@ -11,7 +11,7 @@ import type { ConnectionTable } from '../connection-table.ts';
 import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake.ts';
 import type { CallAdmissionController } from '../rpc/call-admission.ts';
 import type { ConnectionQueue } from '../rpc/connection-queue.ts';
-import { CODES, EtcdError, etcdError, ownError } from './errors.ts';
+import { CODES, cancelledError, EtcdError, etcdError, ownError } from './errors.ts';
 
 export interface Caller {
   readonly role: 'client' | 'admin';
@@ -35,13 +35,14 @@ const MAX_OWN_NAMES = 16;
 /** A character takes up to four bytes, and each byte three characters. */
 const MAX_NAME_HEADER_LENGTH = 12 * MAX_CLIENT_NAME_LENGTH;
 const NO_FRAME = Buffer.alloc(0);
-/** The store's own client repeats a call that admission control refuses. etcd's clients do not, so it queues again here. */
-const MAX_WAIT_MS = LIMITS.requestDeadlineMs;
+/** The store's own client repeats a call that admission control refuses. etcd's clients do not, so their calls wait longer. */
+const EXTRA_WAIT_MS = LIMITS.requestDeadlineMs - LIMITS.maxCallWaitMs;
 
 export class EtcdConnection {
   readonly socket: Socket;
   readonly #rules: LoginRules;
   readonly #table: ConnectionTable;
+  readonly #admission: CallAdmissionController;
   readonly #queue: ConnectionQueue;
   /** The calls that wait for admission, in the order of the queue's frames. */
   readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
@@ -49,10 +50,11 @@ export class EtcdConnection {
   readonly #tokens = new Map<string, Caller>();
   readonly #links = new Map<Caller | string, ClientLink>();
   #certified: Caller | null = null;
-  readonly #onClose: (() => void)[] = [];
+  readonly #onClose = new Set<() => void>();
   #bytes = 0;
-  /** The items of `#waiting` that are not messages of streams. */
-  #waitingCalls = 0;
+  /** Requests that a fault has delayed and that have not run yet. They outlive the socket. */
+  #lateRequests = 0;
+  #hasEnded = false;
   /** Whether it has a place among the node's connections. */
   isAdmitted = false;
   isPlain = true;
@@ -65,6 +67,7 @@ export class EtcdConnection {
     this.socket = socket;
     this.#rules = rules;
     this.#table = table;
+    this.#admission = admission;
     if (!rules.needsLogin) this.#enterIfRoom();
     // Each call is a stream or request of its own, so there is nothing to pause: the transports limit their number.
     this.#queue = admission.join({
@@ -74,11 +77,21 @@ export class EtcdConnection {
       pause: () => {},
       resume: () => this.#queue.resumed(),
     });
-    socket.once('close', () => {
-      this.#queue.close();
-      for (const run of this.#onClose) run();
-      for (const start of this.#waiting.splice(0)) start(false);
-    });
+    socket.once('close', () => this.#endIfIdle());
+  }
+
+  #endIfIdle(): void {
+    if (!this.isOpen && this.#lateRequests === 0) this.destroy();
+  }
+
+  /** Closes the socket, and drops the calls that have not started. */
+  destroy(): void {
+    this.socket.destroy();
+    this.#hasEnded = true;
+    this.#queue.close();
+    for (const run of this.#onClose) run();
+    this.#onClose.clear();
+    for (const start of this.#waiting.splice(0)) start(false);
   }
 
   get isOpen(): boolean {
@@ -122,8 +135,8 @@ export class EtcdConnection {
       name: nameClient(caller, ownName),
       port: 'etcd',
       isExempt: false,
-      terminate: () => this.socket.destroy(),
-      whenClosed: (run) => (this.isOpen ? this.#onClose.push(run) : run()),
+      terminate: () => this.destroy(),
+      whenClosed: (run) => (this.#hasEnded ? run() : void this.#onClose.add(run)),
     });
     this.#links.set(key, link);
     return link;
@@ -176,29 +189,50 @@ export class EtcdConnection {
     return [...this.#tokens].some(([token, { role }]) => this.#rules.tokens.roleOf(`Bearer ${token}`) !== role);
   }
 
-  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after about `maxWaitMs`. */
-  admit<Result>(bytes: number, run: () => Promise<Result>, maxWaitMs: number = MAX_WAIT_MS): Promise<Result> {
-    if (this.#queue.admits()) return this.#run(bytes, run);
-    if (!this.isOpen) return Promise.reject(etcdError('stopped'));
-    const until = performance.now() + maxWaitMs;
-    const isCall = Number.isFinite(maxWaitMs);
-    if (isCall) this.#waitingCalls += 1;
-    return new Promise((resolve, reject) => {
-      this.#waiting.push((isAdmitted) => {
-        if (isCall) this.#waitingCalls -= 1;
-        const leftMs = until - performance.now();
-        if (isAdmitted) resolve(this.#run(bytes, run));
-        else if (leftMs <= 0 || (isCall && this.#waitingCalls > LIMITS.inflightPerConnection))
-          reject(etcdError('tooManyRequests'));
-        else resolve(Promise.resolve().then(() => this.admit(bytes, run, leftMs)));
-      });
-      this.#queue.hold(NO_FRAME);
+  /**
+   * Passes a request through the faults of its link, and runs it when it arrives. A delayed request is like one in the network:
+   * it arrives even if its caller has closed the connection meanwhile. Rejects if the link has lost it.
+   */
+  async receive<Result>(link: ClientLink, bytes: number, run: (delayMs: number) => Promise<Result>): Promise<Result> {
+    const sentAt = performance.now();
+    const arrival = Promise.withResolvers<boolean>();
+    let hasArrived = false;
+    link.pass('requests', bytes, () => {
+      hasArrived = true;
+      arrival.resolve(true);
     });
+    if (hasArrived) return run(0);
+    if (this.#hasEnded) throw cancelledError();
+    const lose = (): void => arrival.resolve(false);
+    this.#onClose.add(lose);
+    this.#lateRequests += 1;
+    try {
+      if (!(await arrival.promise)) throw cancelledError();
+      return await run(performance.now() - sentAt);
+    } finally {
+      this.#onClose.delete(lose);
+      this.#lateRequests -= 1;
+      this.#endIfIdle();
+    }
   }
 
-  /** For a message of a stream, whose refusal would end all its watches or leases. */
+  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after about 5 s. */
+  admit<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {
+    return this.#admit(bytes, run, () => Promise.reject(etcdError('tooManyRequests')));
+  }
+
+  /** For a message of a stream, whose refusal would end all its watches or leases. It waits without a limit. */
   admitMessage<Result>(run: () => Promise<Result>): Promise<Result> {
-    return this.admit(0, run, Number.POSITIVE_INFINITY);
+    return this.#admit(0, run, () => Promise.resolve().then(() => this.admitMessage(run)));
+  }
+
+  #admit<Result>(bytes: number, run: () => Promise<Result>, onRefused: () => Promise<Result>): Promise<Result> {
+    if (this.#queue.admits()) return this.#run(bytes, run);
+    if (this.#hasEnded) return Promise.reject(etcdError('stopped'));
+    return new Promise((resolve) => {
+      this.#waiting.push((isAdmitted) => resolve(isAdmitted ? this.#run(bytes, run) : onRefused()));
+      this.#queue.hold(NO_FRAME, this.#admission.now() + EXTRA_WAIT_MS);
+    });
   }
 
   async #run<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {

@@ -4,7 +4,10 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { KvCommandRefusalReason } from '../../kv/commands.ts';
 
 export const CODES = {
+  cancelled: 1,
+  unknown: 2,
   invalid: 3,
+  deadline: 4,
   notFound: 5,
   denied: 7,
   exhausted: 8,
@@ -17,6 +20,8 @@ export const CODES = {
 } as const;
 
 const KINDS: Readonly<Record<number, ErrorKind>> = {
+  [CODES.cancelled]: 'NO_QUORUM',
+  [CODES.deadline]: 'NO_QUORUM',
   [CODES.notFound]: 'LEASE_NOT_FOUND',
   [CODES.denied]: 'FORBIDDEN',
   [CODES.exhausted]: 'TOO_LARGE',
@@ -66,6 +71,10 @@ export function etcdError(name: keyof typeof KNOWN): EtcdError {
   const [code, text] = KNOWN[name];
   return new EtcdError(code, `etcdserver: ${text}`);
 }
+
+/** These two have the texts of Go's contexts, as in etcd. */
+export const cancelledError = (): EtcdError => new EtcdError(CODES.cancelled, 'context canceled');
+export const deadlineError = (): EtcdError => new EtcdError(CODES.deadline, 'context deadline exceeded');
 
 /** An error that etcd does not have. */
 export function ownError(code: keyof typeof CODES, text: string): EtcdError {

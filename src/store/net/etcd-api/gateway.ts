@@ -9,16 +9,19 @@ import type { ClientLink } from '../clients/client-link.ts';
 import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
 import type { HandshakeAuthenticator } from '../handshake.ts';
 import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
-import { type Call, type EtcdApi, type StreamMethod, unimplemented } from './api.ts';
-import { ETCD_VERSION } from './cluster.ts';
+import type { EtcdApi } from './api.ts';
+import { type Call, expiryOf, isStream, type StreamMethod } from './call.ts';
+import { ETCD_MINOR_VERSION, ETCD_VERSION } from './cluster.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
-import { CODES, etcdError, ownError } from './errors.ts';
+import { CODES, cancelledError, etcdError, ownError } from './errors.ts';
 import { ObjectScanner, splitObjects } from './json-objects.ts';
 import { answerProbe, type ProbedNode } from './probes.ts';
-import { isWrite } from './writes.ts';
+import type { RequestBudget, Reservation } from './request-budget.ts';
+import { answerUnary } from './unary-call.ts';
 
 const HTTP_STATUS: Readonly<Record<number, number>> = {
   3: 400,
+  4: 504,
   5: 404,
   7: 403,
   8: 429,
@@ -34,6 +37,7 @@ const MAX_BODY_BYTES = (4 / 3) * LIMITS.recordBytes + LIMITS.syntaxBytes;
 
 export interface GatewayParts {
   readonly api: EtcdApi;
+  readonly budget: RequestBudget;
   readonly authenticator: Pick<HandshakeAuthenticator, 'judgePage'>;
   readonly pages: HttpPageHandler;
   readonly node: ProbedNode;
@@ -71,8 +75,9 @@ export async function serveGateway(
     if (exchange.link !== null) exchange.link.counters.errors += 1;
     const { code, message } = error instanceof MalformedJsonError ? ownError('invalid', error.message) : parts.api.explain(error);
     const status = HTTP_STATUS[code] ?? 500;
+    // etcd 3.6 calls the field `code`, and earlier releases `grpc_code`.
     if (response.headersSent)
-      reply(0, () => response.end(`${JSON.stringify({ error: { grpc_code: code, http_code: status, message } })}\n`));
+      reply(0, () => response.end(`${JSON.stringify({ error: { code, grpc_code: code, http_code: status, message } })}\n`));
     else send(status, { error: message, message, code });
   }
   // The rest of the body is dropped, so that the client can finish sending and read the response.
@@ -81,7 +86,7 @@ export async function serveGateway(
 
 /** Resolves with a page, or with the status and JSON of the response; with null after a stream. */
 async function route(
-  { api, authenticator, node, pages }: GatewayParts,
+  { api, authenticator, budget, node, pages }: GatewayParts,
   connection: EtcdConnection,
   request: IncomingMessage,
   response: ServerResponse,
@@ -90,7 +95,8 @@ async function route(
   const access = authenticator.judgePage(request);
   if (!access.ok) throw ownError('denied', access.hint);
   const [path = '', query] = (request.url ?? '').split('?');
-  if (path === '/version') return [200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION.replace(/\d+$/, '0') }];
+  if (path === '/version')
+    return [200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_MINOR_VERSION, storage: ETCD_MINOR_VERSION }];
   if (path === '/metrics') return readMetrics(pages, connection, request.headers.authorization);
   const probe = await answerProbe(node, path, new URLSearchParams(query));
   if (probe !== null) return probe;
@@ -110,17 +116,52 @@ async function route(
   const caller = connection.login(authorization);
   const link = connection.linkOf(caller, request.headers[CLIENT_NAME_HEADER]);
   exchange.link = link;
-  const call = { connection, caller, link, deadlineMs: LIMITS.requestDeadlineMs, needsLeader: hasLeader === 'true' };
-  if (method === 'Watch' || method === 'LeaseKeepAlive') return serveStream(api, method, call, request, response);
-  const body = await readJson(request);
-  if (link.isFaulty) await link.arrival(body.length);
-  const encode = (part: object): Buffer => toBytes(messageToJson(METHODS[method].response, part));
-  const run = async () => api.encode(await api.unary(method, decode(method, body), call), connection, encode);
-  const encoded = await connection.admit(body.length, run);
-  const lost = link.isFaulty && isWrite(method, decode(method, body)) ? link.loseReply() : null;
-  if (lost === null) return [200, joinParts(encoded)];
-  await lost;
-  throw etcdError('timedOut');
+  const call: Call = {
+    connection,
+    caller,
+    link,
+    expiresAt: expiryOf(request.headers['grpc-timeout']?.toString()),
+    needsLeader: hasLeader === 'true',
+    isCancelled: () => !connection.isOpen,
+    onClose: (listener) => response.once('close', listener),
+  };
+  if (isStream(method)) return serveStream(api, method, call, request, response);
+  const { body, reservation } = await readReserved(budget, connection, request);
+  let json: Buffer = Buffer.of();
+  await answerUnary(api, call, {
+    method,
+    reservation,
+    decode: () => decode(method, body),
+    encode: (part) => toBytes(messageToJson(METHODS[method].response, part)),
+    send: (parts) => {
+      json = joinParts(parts);
+    },
+  });
+  return [200, json];
+}
+
+/** Reads a body once the budget has room for it. Until then, TCP's window holds the client back. */
+async function readReserved(
+  budget: RequestBudget,
+  connection: EtcdConnection,
+  request: IncomingMessage,
+): Promise<{ readonly body: Buffer; readonly reservation: Reservation }> {
+  const bytes = Number(request.headers['content-length'] ?? MAX_BODY_BYTES);
+  if (bytes > MAX_BODY_BYTES) throw etcdError('tooLarge');
+  const granted = Promise.withResolvers<void>();
+  const reservation = budget.reserve(connection, bytes, granted.resolve);
+  try {
+    if (!reservation.isGranted) {
+      request.once('close', () => granted.reject(cancelledError()));
+      await granted.promise;
+    }
+    const body = await readJson(request);
+    reservation.complete(body.length);
+    return { body, reservation };
+  } catch (error) {
+    reservation.release();
+    throw error;
+  }
 }
 
 /** The metrics need the login of this port, unless `openMetrics` is set. Scrapers may send the token as a password. */
@@ -156,8 +197,6 @@ function joinParts([head = Buffer.of(), ...slices]: readonly Buffer[]): Buffer {
 function methodOf(path: string): MethodName {
   const method = methodOfGatewayPath(path);
   if (method !== null) return method;
-  if (/^\/v3\w*\/lock\//.test(path)) throw unimplemented('Lock');
-  if (/^\/v3\w*\/election\//.test(path)) throw unimplemented('Campaign');
   throw ownError('notFound', "this port serves etcd's v3 API, at paths such as /v3/kv/range; see docs/etcd/serve.md");
 }
 
@@ -168,8 +207,7 @@ async function serveStream(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<null> {
-  const closed = new AbortController();
-  response.once('close', () => closed.abort());
+  let hasEnded = false;
   const stream = {
     requests: (async function* () {
       for await (const text of splitObjects(chunksOf(request))) yield decode(method, text);
@@ -177,9 +215,8 @@ async function serveStream(
     get bufferedBytes() {
       return response.writableLength + call.link.heldBytes;
     },
-    closed: closed.signal,
     send(message: object): void {
-      if (closed.signal.aborted) return;
+      if (hasEnded || response.destroyed) return;
       if (!response.headersSent) response.writeHead(200, HEADERS);
       // Some clients parse each chunk as one message.
       const line = `${JSON.stringify({ result: messageToJson(METHODS[method].response, message) })}\n`;
@@ -187,7 +224,9 @@ async function serveStream(
       call.link.pass('replies', line.length, () => response.write(line));
     },
   };
-  await api.stream(method, stream, call).finally(() => closed.abort());
+  await api.stream(method, stream, call).finally(() => {
+    hasEnded = true;
+  });
   return null;
 }
 

@@ -3,18 +3,17 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import type { ClientLink } from '../clients/client-link.ts';
-import { CODES, EtcdError, ownError } from './errors.ts';
+import { CODES, cancelledError, EtcdError, ownError } from './errors.ts';
 
 /** A flag for compression, and the length of the message. */
 const PREFIX_BYTES = 5;
 const EMPTY_PREFIX = Buffer.alloc(PREFIX_BYTES);
-const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
+const HEADERS = { ':status': 200, 'content-type': 'application/grpc', 'grpc-accept-encoding': 'identity,deflate,gzip' };
 const OK = { 'grpc-status': '0' };
 const DECOMPRESS = new Map([
   ['gzip', gunzipSync],
   ['deflate', inflateSync],
 ]);
-const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
 export class GrpcCall {
   readonly stream: ServerHttp2Stream;
@@ -36,27 +35,46 @@ export class GrpcCall {
     return this.#status === null && !this.stream.closed && !this.stream.destroyed;
   }
 
-  /** The time that the client waits, from the start of the call. */
-  get timeoutMs(): number {
-    const text = String(this.headers['grpc-timeout'] ?? '');
-    const ms = Number(text.slice(0, -1)) * (UNIT_MS[text.slice(-1)] ?? Number.NaN);
-    return ms >= 0 ? ms : Number.POSITIVE_INFINITY;
+  /** Runs `listener` once when the call has ended or was cancelled. */
+  onClose(listener: () => void): void {
+    let isCalled = false;
+    const run = (): void => {
+      if (!isCalled) listener();
+      isCalled = true;
+    };
+    // A cancelled stream closes only after its requests were read, but is aborted immediately.
+    this.stream.on('aborted', run).on('close', run);
   }
 
-  /** Resolves with the message of a call that has only one. Never settles if the client cancels before its end. */
-  readOne(maxBytes: number): Promise<Buffer> {
+  /**
+   * Resolves with the message of a call that has only one. `reserve` gets the size that the message can have. If it returns
+   * false, reading pauses until `stream.resume()`, so that the stream's window holds the client back.
+   */
+  readOne(maxBytes: number, reserve: (bytes: number) => boolean = () => true): Promise<Buffer> {
     return new Promise((resolve, reject) => {
-      const messages: Buffer[] = [];
+      let message: Buffer | undefined;
+      let isReserved = false;
       const refuse = (): void => reject(ownError('unimplemented', 'this method takes exactly one request'));
       this.stream.on('data', (chunk: Buffer) => {
         if (!this.isOpen) return;
+        if (!isReserved && this.#bytes + chunk.length >= PREFIX_BYTES) {
+          isReserved = true;
+          const prefix = this.#bytes === 0 ? chunk : Buffer.concat([...this.#chunks, chunk], PREFIX_BYTES);
+          const size = prefix.readUInt32BE(1);
+          if (size <= maxBytes && !reserve(prefix[0] === 0 ? size : maxBytes)) return void this.stream.pause().unshift(chunk);
+        }
         try {
-          for (const message of this.#split(chunk, maxBytes)) if (messages.push(message) > 1) return refuse();
+          for (const next of this.#split(chunk, maxBytes)) {
+            if (message !== undefined) return refuse();
+            message = next;
+          }
+          if (message !== undefined && this.#bytes > 0) refuse();
         } catch (error) {
           reject(error);
         }
       });
-      this.stream.on('end', () => (messages[0] === undefined ? refuse() : resolve(messages[0])));
+      this.stream.on('end', () => (message === undefined ? refuse() : resolve(message)));
+      this.stream.on('aborted', () => reject(cancelledError()));
     });
   }
 
@@ -87,6 +105,12 @@ export class GrpcCall {
   end(error?: Pick<EtcdError, 'code' | 'message'>): void {
     if (this.link?.isFaulty && this.isOpen) this.link.pass('replies', 0, () => this.#end(error));
     else this.#end(error);
+  }
+
+  /** Answers a request that is not gRPC with an HTTP status. */
+  refuse(status: number): void {
+    this.stream.respond({ ':status': status }, { endStream: true });
+    this.#stopReading();
   }
 
   #sendHeaders(): void {
@@ -141,18 +165,20 @@ export class GrpcCall {
       this.#neededBytes = PREFIX_BYTES + size;
       if (rest.length < this.#neededBytes) break;
       const message = rest.subarray(PREFIX_BYTES, this.#neededBytes);
-      yield rest[0] === 0 ? message : this.#decompress(message, maxBytes);
+      yield rest[0] === 0 ? message : this.#decompress(rest[0], message, maxBytes);
       rest = rest.subarray(this.#neededBytes);
     }
     this.#chunks = rest.length === 0 ? [] : [rest];
     this.#bytes = rest.length;
   }
 
-  #decompress(message: Buffer, maxBytes: number): Buffer {
-    const encoding = String(this.headers['grpc-encoding']);
+  #decompress(flag: number | undefined, message: Buffer, maxBytes: number): Buffer {
+    const encoding = String(this.headers['grpc-encoding'] ?? 'identity');
+    if (flag !== 1 || encoding === 'identity')
+      throw ownError('internal', `the compressed flag ${flag} is not valid with the encoding "${encoding}"`);
     const decompress = DECOMPRESS.get(encoding);
     if (decompress === undefined)
-      throw ownError('unimplemented', `the compression "${encoding}" is not supported; use gzip or none`);
+      throw ownError('unimplemented', `the compression "${encoding}" is not supported; use gzip, deflate or none`);
     try {
       return decompress(message, { maxOutputLength: maxBytes });
     } catch (error) {

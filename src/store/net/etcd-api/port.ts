@@ -19,6 +19,7 @@ import { EtcdConnection } from './connection.ts';
 import { type GatewayParts, serveGateway } from './gateway.ts';
 import { GrpcServer } from './grpc.ts';
 import { RefusedClients } from './refused-clients.ts';
+import { RequestBudget } from './request-budget.ts';
 
 export interface EtcdPortOptions extends EtcdApiOptions {
   readonly connections: ConnectionTable;
@@ -38,7 +39,7 @@ export interface EtcdPortOptions extends EtcdApiOptions {
 /** Time for a connection to log in. Clients log in with their first call, and keep idle connections to other members. */
 const LOGIN_MS = 30_000;
 const KEEP_ALIVE_MS = 30_000;
-const CHECK_REFUSED_MS = 500;
+const CHECK_EVERY_MS = 500;
 const TLS_HANDSHAKE = 0x16;
 const HTTP2_PREFACE = 'PRI';
 
@@ -53,6 +54,7 @@ export class EtcdPort {
   readonly #http;
   /** By remote `address:port`, which TLS and HTTP/2 keep. */
   readonly #connections = new Map<string, EtcdConnection>();
+  readonly #budget: RequestBudget;
   readonly #refused: RefusedClients;
   readonly #closed = new AbortController();
   #timer: NodeJS.Timeout | undefined;
@@ -62,15 +64,17 @@ export class EtcdPort {
     const api = new EtcdApi(options);
     this.#api = api;
     this.#refused = new RefusedClients(options.log);
-    this.#grpc = new GrpcServer(api);
+    this.#budget = new RequestBudget(options.log);
+    this.#grpc = new GrpcServer(api, this.#budget);
     this.#http = process.getBuiltinModule('node:http').createServer({ maxHeaderSize: LIMITS.headerBytes, keepAliveTimeout: 0 });
     const { authenticator, pages, service } = options;
     const node = {
       alarms: () => alarmsOf(service.status()),
       hasLeader: () => service.leader() !== null,
+      isLearner: () => service.members().some(({ id, role }) => id === options.self && role === 'learner'),
       canRead: () => api.isHealthy(),
     };
-    const gateway: GatewayParts = { api, authenticator, pages, node };
+    const gateway: GatewayParts = { api, authenticator, budget: this.#budget, pages, node };
     this.#http.on('request', (request, response) => {
       noteClientWork();
       const connection = this.#connections.get(peerOf(request.socket));
@@ -88,7 +92,10 @@ export class EtcdPort {
     const { host, port, log, tls } = this.#options;
     await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port, backlog: backlogFor(tls) }), 'listening');
     this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
-    this.#timer = setInterval(() => this.#refused.checkAll(), CHECK_REFUSED_MS);
+    this.#timer = setInterval(() => {
+      this.#refused.checkAll();
+      this.#budget.closeStalled();
+    }, CHECK_EVERY_MS);
     void this.#api.start(this.#closed.signal);
   }
 
@@ -110,14 +117,15 @@ export class EtcdPort {
   /** Call it after the authenticator has the new tokens. */
   replaceCredentials(tls: TlsCredentials | null): void {
     if (tls !== null) this.#tls?.setSecureContext(tls);
-    for (const connection of this.#connections.values()) if (connection.hasRemovedToken) connection.socket.destroy();
+    for (const connection of this.#connections.values()) if (connection.hasRemovedToken) connection.destroy();
   }
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#closed.abort();
+    this.#api.endStreams();
     const closed = new Promise((resolve) => this.#listener.close(resolve));
-    for (const { socket } of this.#connections.values()) socket.destroy();
+    for (const connection of this.#connections.values()) connection.destroy();
     await closed;
   }
 

@@ -1,9 +1,10 @@
-/** The HTTP probes of etcd 3.5: `/health`, `/livez` and `/readyz`, with their parameters. They need no login. */
+/** The HTTP probes of etcd 3.6: `/health`, `/livez` and `/readyz`, with their parameters. They need no login. */
 import { createJsonHttpPage, createTextHttpPage, type HttpPage } from '../http-pages.ts';
 
 export interface ProbedNode {
   readonly alarms: () => readonly string[];
   readonly hasLeader: () => boolean;
+  readonly isLearner: () => boolean;
   /** Whether a linearizable read succeeds. */
   readonly canRead: () => Promise<boolean>;
 }
@@ -19,12 +20,13 @@ const CHECKS = {
     if (!node.hasLeader()) return 'etcdserver: no leader';
     return (await node.canRead()) ? null : TIMED_OUT;
   },
+  non_learner: (node: ProbedNode) => (node.isLearner() ? 'not ready, learner' : null),
 };
 type Check = keyof typeof CHECKS;
 
 const PROBES: Readonly<Record<string, readonly Check[]>> = {
   '/livez': ['serializable_read'],
-  '/readyz': ['data_corruption', 'serializable_read', 'linearizable_read'],
+  '/readyz': ['data_corruption', 'serializable_read', 'linearizable_read', 'non_learner'],
 };
 /** Each check also has its own path. */
 const CHECKS_BY_PATH = new Map(

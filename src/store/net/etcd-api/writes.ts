@@ -4,7 +4,18 @@ import type { Init } from '../../etcd-proto/schema.ts';
 import type { MethodName } from '../../etcd-proto/services.ts';
 import { allRequests } from './requests.ts';
 
-const WRITES: readonly MethodName[] = ['Put', 'DeleteRange', 'Compact', 'LeaseGrant', 'LeaseRevoke'];
+const WRITES: readonly MethodName[] = [
+  'Put',
+  'DeleteRange',
+  'Compact',
+  'LeaseGrant',
+  'LeaseRevoke',
+  'Lock',
+  'Unlock',
+  'Campaign',
+  'Proclaim',
+  'Resign',
+];
 
 /** Whether the call goes through the log. */
 export function isWrite(method: MethodName, request: unknown): boolean {

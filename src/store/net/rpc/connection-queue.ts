@@ -59,11 +59,14 @@ export class ConnectionQueue {
     return !this.#closed && !this.isWaiting && this.#controller.admits(this);
   }
 
-  /** Stores a frame until it is admitted, and pauses reading from its connection. */
-  hold(frame: Buffer): void {
+  /**
+   * Stores a frame until it is admitted, and pauses reading from its connection. `waitsSince` is the time from which its
+   * wait counts, so a later time postpones its refusal.
+   */
+  hold(frame: Buffer, waitsSince: number = this.#unreadSince ?? this.#controller.now()): void {
     if (this.#closed) return;
     const wasWaiting = this.isWaiting;
-    this.#frames.push({ frame, arrivedAt: this.#unreadSince ?? this.#controller.now() });
+    this.#frames.push({ frame, arrivedAt: waitsSince });
     if (wasWaiting) return;
     this.paused();
     this.#handlers.pause();

@@ -27,13 +27,16 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
   void connection.admit(0, () => slow.promise);
   void note(connection.admit(0, async () => 'early'));
   void note(connection.admitMessage(async () => 'message'));
-  await vi.advanceTimersByTimeAsync(5_500);
+  for (let count = 0; count < 600; count += 1) void note(connection.admit(0, async () => 'early'));
+  await vi.advanceTimersByTimeAsync(4_900);
+  expect(outcomes).toEqual([]);
+  await vi.advanceTimersByTimeAsync(600);
   void note(connection.admit(0, async () => 'late'));
   await vi.advanceTimersByTimeAsync(1_000);
-  expect(outcomes).toEqual(['etcdserver: too many requests']);
+  expect(outcomes.splice(0)).toEqual(Array(601).fill('etcdserver: too many requests'));
   slow.resolve();
   await vi.advanceTimersByTimeAsync(100);
-  expect([outcomes.slice(1).sort(), admission.calls]).toEqual([['late', 'message'], 0]);
+  expect([outcomes.sort(), admission.calls]).toEqual([['late', 'message'], 0]);
 });
 
 it('refuses a login without TLS where other machines can reach the port', () => {

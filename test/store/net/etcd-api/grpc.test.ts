@@ -3,13 +3,15 @@ import { type ClientHttp2Session, connect, constants } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
+import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const KEY = { key: bytes('k') };
+const FAULTS = { faults: { enabled: true, planFile: null } };
 const PUT = grpcMethod('Put');
 
 function openSession(nodes: EtcdNodes): ClientHttp2Session {
-  const session = connect(`http://${nodes.endpoints[0]}`).on('error', () => {});
+  const session = connect(`http://${nodes.endpoints[0]}`, { maxSessionMemory: 1_000 }).on('error', () => {});
   onTestFinished(() => void session.destroy());
   return session;
 }
@@ -79,21 +81,107 @@ describe('one gRPC connection', () => {
       inflatesTooMuch: await put([frame(gzipSync(Buffer.alloc(3_000_000)), 1)], gzip),
       notGzip: await put([frame(message, 1)], gzip),
       unknownCompression: await put([frame(message, 1)], { 'grpc-encoding': 'snappy' }),
+      flagWithoutEncoding: await put([frame(message, 1)]),
+      unknownFlag: await put([frame(gzipSync(message), 2)], gzip),
+      malformedTimeout: await put([frame(message)], { 'grpc-timeout': 'soon' }),
       none: await put([]),
       cut: await put([frame(message).subarray(0, 6)]),
       two: await put([Buffer.concat([frame(message), frame(message)])]),
-      unknownMethod: await statusOf(request(session, '/no.Such/Method'), []),
+      // Kubernetes falls back to Range on this answer.
+      unknownMethod: await statusOf(request(session, '/etcdserverpb.KV/RangeStream'), []),
     }).toEqual({
       inPieces: 0,
       compressed: 0,
       inflatesTooMuch: 8,
       notGzip: 13,
       unknownCompression: 12,
+      flagWithoutEncoding: 13,
+      unknownFlag: 13,
+      malformedTimeout: 13,
       none: 12,
       cut: 12,
       two: 12,
       unknownMethod: 12,
     });
+  });
+
+  it('names the compressions that it accepts', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const stream = request(openSession(nodes), PUT.path, { 'grpc-encoding': 'snappy' });
+    const [headers] = await once(stream.end(frame(Buffer.of(1), 1)), 'response');
+    expect(headers).toMatchObject({ 'grpc-status': '12', 'grpc-accept-encoding': 'identity,deflate,gzip' });
+  });
+
+  it('drops a call whose deadline has passed, and ends a stream at its deadline', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const session = openSession(nodes);
+    const late = request(session, PUT.path, { 'grpc-timeout': '20m' });
+    expect(await statusOf(request(session, grpcMethod('Watch').path, { 'grpc-timeout': '50m' }), [], false)).toBe(4);
+    expect(await statusOf(late, [frame(PUT.requestSerialize(KEY))])).toBe(4);
+    expect((await nodes.client().call('Range', KEY)).count).toBe(0);
+  });
+
+  it('runs a delayed write after its caller has closed the connection', async () => {
+    await using nodes = await new EtcdNodes().start(1, {}, FAULTS);
+    await nodes.client().call('Range', KEY);
+    const delay = {
+      id: 'delay',
+      client: null,
+      nodes: ['n0'],
+      effect: 'delay',
+      direction: 'requests',
+      delayMs: [400, 400],
+      until: null,
+    };
+    await nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, clients: [delay] } });
+    const session = openSession(nodes);
+    await once(session, 'connect');
+    const stream = request(session, PUT.path, { 'grpc-timeout': '100m' }).on('error', () => {});
+    await new Promise<void>((resolve) => stream.end(frame(PUT.requestSerialize(KEY)), resolve));
+    await new Promise((resolve) => session.ping(resolve));
+    session.destroy();
+    await expect.poll(() => nodes.own(0, 'kv.get', { key: 'k' })).toMatchObject({ kv: { key: 'k' } });
+  });
+
+  it('answers the renewals of a stream in their order', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const etcd = nodes.client();
+    await etcd.call('LeaseGrant', { ID: 1, TTL: 600 });
+    const stream = etcd.stream('LeaseKeepAlive');
+    // A lease that does not exist takes another path.
+    const ids = Array.from({ length: 600 }, (_, at) => (at % 2 === 0 ? 1 : at + 1_000));
+    for (const ID of ids) stream.send({ ID });
+    for (const ID of ids) expect((await stream.next()).ID).toBe(ID);
+  });
+
+  it('widens its windows for large requests, narrows them in a burst, and answers every call', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const session = openSession(nodes);
+    const windowOf = () => session.remoteSettings.initialWindowSize;
+    const { path, requestSerialize } = grpcMethod('Range');
+    const large = frame(requestSerialize({ ...KEY, range_end: Buffer.alloc(400_000, 'a') }));
+    expect(await statusOf(request(session, path), [large])).toBe(0);
+    await expect.poll(windowOf).toBe(2 ** 20);
+    // These requests are not complete, so they keep their share of the budget.
+    const streams = Array.from({ length: 150 }, () => request(session, path));
+    for (const stream of streams) stream.write(large.subarray(0, 100));
+    await expect.poll(windowOf).toBe(2 ** 18);
+    const statuses = await Promise.all(streams.map((stream) => statusOf(stream, [large.subarray(100)])));
+    expect(new Set(statuses)).toEqual(new Set([0]));
+    await expect.poll(windowOf).toBe(2 ** 20);
+  });
+
+  it("queues the writes of several connections that exceed the leader's backlog", async () => {
+    await using nodes = await new EtcdNodes().start(1, {}, FAULTS);
+    await nodes.client().call('Range', KEY);
+    const effect = { slowMs: [0, 0], hang: true, full: false, fail: null };
+    await nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, disks: [{ node: 'n0', until: null, ...effect }] } });
+    const large = frame(PUT.requestSerialize({ ...KEY, value: Buffer.alloc(1_000_000, 'a') }));
+    const sessions = Array.from({ length: 5 }, () => openSession(nodes));
+    const puts = sessions.flatMap((session) => [1, 2, 3, 4].map(() => statusOf(request(session, PUT.path), [large])));
+    await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ etcdApi: { calls: { Put: puts.length } } });
+    await nodes.own(0, 'fault.set', { plan: NO_ACTIVE_FAULT_RULES });
+    expect(new Set(await Promise.all(puts))).toEqual(new Set([0]));
   });
 
   it('frees a stream that fails while its client keeps it open', async () => {

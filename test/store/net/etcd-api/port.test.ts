@@ -95,7 +95,12 @@ describe('the login', () => {
 describe('the gateway', () => {
   it('tells a stranger only the version, the health and its own address', async () => {
     await using nodes = await new EtcdNodes().start(1);
-    expect(await post(nodes, '/version', null, {})).toEqual({ status: 200, etcdserver: '3.5.13', etcdcluster: '3.5.0' });
+    expect(await post(nodes, '/version', null, {})).toEqual({
+      status: 200,
+      etcdserver: '3.6.6',
+      etcdcluster: '3.6.0',
+      storage: '3.6.0',
+    });
     expect(await post(nodes, '/health', null, {})).toEqual({ status: 200, health: 'true', reason: '' });
     const members = [{ clientURLs: [`http://${nodes.endpoints[0]}`] }];
     expect(await post(nodes, '/v3/cluster/member/list', '{}', {})).toEqual({ status: 200, members });
@@ -106,14 +111,15 @@ describe('the gateway', () => {
   it('names what is wrong with a request', async () => {
     await using nodes = await new EtcdNodes().start(1);
     for (const [path, body, status, message] of [
-      ['/v3/kv/put', '{"key":"foo"}', 400, 'key must be base64'],
+      ['/v3/kv/put', '{"key":"hello"}', 400, 'key must be base64'],
       ['/v3/kv/put', '{"key"', 400, 'not JSON'],
       ['/v3/kv/txn', `${'{"success":[{"request_txn":'.repeat(5_000)}{}${'}]}'.repeat(5_000)}`, 400, 'nested more than'],
       ['/v3/kv/put', `{"value":"${'A'.repeat(2_400_000)}"}`, 400, 'request is too large'],
       ['/v3/watch', '[]', 400, 'not a series of JSON objects'],
       ['/v3beta/kv/put', '{"key":"aw==","lease":7}', 404, 'etcdserver: requested lease not found'],
       ['/v3/kv/range', null, 405, 'takes a POST'],
-      ['/v3/lock/lock', '{}', 501, 'raftkv-tui lock'],
+      ['/v3/cluster/member/add', '{}', 501, 'raftkv-tui member'],
+      ['/v3/election/leader', '{}', 500, 'election: no leader'],
       ['/v2/keys', null, 404, '/v3/kv/range'],
     ] as const) {
       const answer = await post(nodes, path, body, { ...LOGIN, connection: 'keep-alive' });
@@ -127,6 +133,7 @@ describe('the gateway', () => {
     for (const body of [
       '{"key":"aw==\\n"}',
       '{"key":"a\\r\\nw=\\n="}',
+      '{"key":"aw"}',
       '{"key":[107]}',
       '{"key":"aw==","limit":" 1"}',
       '{"key":"aw==","note":"\\\\"}}',
@@ -135,6 +142,27 @@ describe('the gateway', () => {
       expect(await post(nodes, '/v3/kv/range', body), body).toMatchObject({ status: 200, kvs: [{ key: 'aw==' }] });
     for (const body of ['null', ' \n']) expect(await post(nodes, '/v3/maintenance/status', body)).toMatchObject({ status: 200 });
     expect(await post(nodes, '/v3/kv/range', '{"key":[256]}')).toMatchObject({ status: 400 });
+  });
+
+  it('serves elections, and removes the key of a candidate that has left', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const etcd = nodes.client();
+    for (const ID of [1, 2]) await etcd.call('LeaseGrant', { ID, TTL: 600 });
+    const won = await post(nodes, '/v3/election/campaign', '{"name":"aw==","lease":1,"value":"YQ=="}');
+    expect(won).toMatchObject({ status: 200, leader: { key: btoa('k/1'), lease: '1' } });
+    const observer = await open(nodes, '/v3/election/observe', '{"name":"aw=="}', LOGIN);
+    const [line] = await once(
+      createInterface({ input: observer }).on('error', () => {}),
+      'line',
+    );
+    expect(JSON.parse(line)).toMatchObject({ result: { kv: { value: 'YQ==' } } });
+    observer.destroy();
+    const waiter = request(`http://${nodes.endpoints[0]}/v3/election/campaign`, { method: 'POST', headers: LOGIN, agent: false });
+    waiter.on('error', () => {}).end('{"name":"aw==","lease":2}');
+    const count = async () => (await etcd.call('Range', { key: bytes('k/2') })).count;
+    await expect.poll(count).toBe(1);
+    waiter.destroy();
+    await expect.poll(count).toBe(0);
   });
 
   it('streams a line for each message, and frees the watches of a client that has left', async () => {

@@ -6,11 +6,12 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { answerProbe, type ProbedNode } from '../../../../src/store/net/etcd-api/probes.ts';
 import { EtcdNodes, tokenOf } from './nodes.ts';
 
-const HEALTHY: ProbedNode = { alarms: () => [], hasLeader: () => true, canRead: async () => true };
+const HEALTHY: ProbedNode = { alarms: () => [], hasLeader: () => true, isLearner: () => false, canRead: async () => true };
 const NODES = {
   healthy: HEALTHY,
   leaderless: { ...HEALTHY, hasLeader: () => false, canRead: async () => false },
   'cut off': { ...HEALTHY, canRead: async () => false },
+  learning: { ...HEALTHY, isLearner: () => true },
   full: { ...HEALTHY, alarms: () => ['NOSPACE'] },
   diverged: { ...HEALTHY, alarms: () => ['CORRUPT'] },
 };
@@ -26,6 +27,7 @@ describe('the probes', () => {
     ['leaderless', '/health', 503, /"false".*RAFT NO LEADER/],
     ['leaderless', '/health?serializable=true', 200, /"true"/],
     ['cut off', '/health?serializable=false', 503, /RANGE ERROR/],
+    ['learning', '/readyz', 503, /\[-]non_learner failed/],
     ['full', '/readyz', 200, /^ok/],
     ['full', '/health?serializable=true', 503, /ALARM NOSPACE/],
     ['full', '/health?exclude=NOSPACE&serializable=true', 200, /"true"/],

@@ -1,0 +1,60 @@
+/** A call of etcd's API apart from its transport: who makes it, and for how long it is wanted. */
+import { LIMITS } from '../../../base/limits.ts';
+import { clamp } from '../../../base/numbers.ts';
+import type { Init } from '../../etcd-proto/schema.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
+import type { ClientLink } from '../clients/client-link.ts';
+import type { Caller, EtcdConnection } from './connection.ts';
+import { cancelledError, deadlineError, ownError } from './errors.ts';
+
+export interface Call {
+  readonly connection: EtcdConnection;
+  readonly caller: Caller;
+  readonly link: ClientLink;
+  /** The caller's deadline, as a value of `performance.now()`; infinity if it has none. */
+  readonly expiresAt: number;
+  /** etcd's `hasleader`: fail immediately without a leader, and end a stream when it is lost. */
+  readonly needsLeader: boolean;
+  readonly isCancelled: () => boolean;
+  /** The listener runs when the call is cancelled or has been answered. */
+  readonly onClose: (listener: () => void) => void;
+}
+
+export type StreamMethod = 'Watch' | 'LeaseKeepAlive' | 'Observe';
+
+export interface Stream<M extends StreamMethod> {
+  readonly requests: AsyncIterable<RequestOf<M>>;
+  /** Bytes that the client has not taken yet. */
+  readonly bufferedBytes: number;
+  send(response: Init<ResponseOf<M>>): void;
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
+
+export function isStream(method: MethodName): method is StreamMethod {
+  return method === 'Watch' || method === 'LeaseKeepAlive' || method === 'Observe';
+}
+
+/** Whether the method has a single response that may take hours. */
+export function waitsForTurn(method: MethodName): boolean {
+  return method === 'Lock' || method === 'Campaign';
+}
+
+/** Returns the deadline of a call that arrives now with this `grpc-timeout` header. */
+export function expiryOf(timeout: string | undefined): number {
+  if (timeout === undefined) return Number.POSITIVE_INFINITY;
+  const ms = /^\d+.$/.test(timeout) ? Number(timeout.slice(0, -1)) * (UNIT_MS[timeout.slice(-1)] ?? Number.NaN) : Number.NaN;
+  if (Number.isNaN(ms)) throw ownError('internal', 'grpc-timeout must be a number and a unit, such as 5S');
+  return performance.now() + ms;
+}
+
+/** The time that the next step of a call may take. */
+export function timeLeftMs({ expiresAt }: Call): number {
+  return clamp(Math.ceil(expiresAt - performance.now()), 1, LIMITS.requestDeadlineMs);
+}
+
+/** Throws if the caller has given up, so that its call is not proposed. */
+export function checkWanted(call: Call): void {
+  if (call.isCancelled()) throw cancelledError();
+  if (performance.now() >= call.expiresAt) throw deadlineError();
+}
