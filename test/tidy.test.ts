@@ -145,7 +145,7 @@ describe('the source', () => {
 
   it('keeps time, chance, promises and I/O out of the pure folders', () => {
     const banned =
-      /\bDate\b|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\bprocess\.|\bPromise\b|\basync\b|\bawait\b|\bconsole\.|\bqueueMicrotask\b/g;
+      /\bDate\b|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|(?<![#-])\bprocess\.|\bPromise\b|\basync\b|\bawait\b|\bconsole\.|\bqueueMicrotask\b/g;
     // The simulator awaits the promises of nodes and clients, and its queue lets them settle with one tick.
     const isAllowed = ({ folder, path }: SourceFile, word: string): boolean =>
       folder === 'lab/sim' &&

@@ -138,15 +138,10 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   async step(end: number): Promise<boolean> {
     const { flights } = this;
     flights.admit(null);
-    for (const before = flights.records + this.#answers; flights.records + this.#answers === before; ) {
-      const changes = this.#changes;
-      if (!this.#cluster.queue.step(end)) {
-        this.#cluster.queue.idleUntil(end);
-        return false;
-      }
-      if (this.#changes !== changes || this.#serving.size > 0) await otherWork();
-    }
-    return true;
+    const before = flights.records + this.#answers;
+    if (await this.#advance(end, () => flights.records + this.#answers !== before, true)) return true;
+    this.#cluster.queue.idleUntil(end);
+    return false;
   }
 
   async steps(count: number): Promise<void> {
@@ -183,10 +178,15 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       const status = state === 'up' ? replica?.coreStatus() : undefined;
       return state === 'opening' || (status !== undefined && status.durableIndex < status.lastIndex);
     };
+    const isConnecting = (): boolean => this.#cluster.network.framesInTransit > 0;
     // A message to a stopped node is lost immediately. Otherwise it would wait for the node's next start.
     const admits: FlightGate = (message) =>
       gate(message) || isAuxiliary(message) || this.#cluster.nodes.get(message.to)?.isRunning !== true;
-    for (let round = 0, seen = -1; round < MAX_QUIET_ROUNDS && (seen < flights.records || nodes.some(isBusy)); round += 1) {
+    for (
+      let round = 0, seen = -1;
+      round < MAX_QUIET_ROUNDS && (seen < flights.records || isConnecting() || nodes.some(isBusy));
+      round += 1
+    ) {
       seen = flights.records;
       flights.admit(admits);
       await this.#advanceTime(QUIET_MS, true);
@@ -267,9 +267,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     for (await otherWork(); !isDone(); await otherWork()) {
       if (!keepsGate) this.flights.admit(null);
       const changes = this.#changes;
-      do {
-        if (!this.#cluster.queue.step(end)) return false;
-      } while (this.#changes === changes && this.#serving.size === 0);
+      if (!(await this.#cluster.queue.advance(end, () => this.#changes !== changes || isDone()))) return false;
     }
     return true;
   }

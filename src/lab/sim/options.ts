@@ -50,6 +50,8 @@ export interface SimOptions {
   readonly latencyMs: MillisecondRange;
   /** Delays between regions, which are added to `latencyMs` and never heal; null: all nodes are near each other. */
   readonly distances: Distances | null;
+  /** Whether a cut link stops all packets, as a firewall does. Otherwise it drops only messages, as `fault` does. */
+  readonly cutsAreFirewalls: boolean;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
   readonly snapshotEntries: number;
@@ -125,7 +127,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
   const seconds = overrides.seconds ?? SECONDS;
   const leases = drawLeases(seed);
   const nodes = overrides.nodes ?? drawFewNodes(seed) ?? pick([3, 3, 4, 5, 5, 6, 7]);
-  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances'> = {
+  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances' | 'cutsAreFirewalls'> = {
     seed,
     nodes,
     seconds,
@@ -219,10 +221,14 @@ function drawAims({
   keys,
   valueUnits,
   memberChanges,
-}: Pick<SimOptions, 'seed' | 'keys' | 'valueUnits' | 'memberChanges'>): Pick<SimOptions, 'aimsFaults' | 'quotaBytes'> {
+}: Pick<SimOptions, 'seed' | 'keys' | 'valueUnits' | 'memberChanges'>): Pick<
+  SimOptions,
+  'aimsFaults' | 'quotaBytes' | 'cutsAreFirewalls'
+> {
   const random = createSeededRandom(seed).fork('aims');
   const quotaBytes = random.next() < 0.1 ? Math.ceil(keys * (128 + valueUnits / 2) * (0.5 + random.next() / 2)) : null;
-  return { quotaBytes, aimsFaults: random.next() < (memberChanges > 0 || quotaBytes !== null ? 0.9 : 0.5) };
+  const aimsFaults = random.next() < (memberChanges > 0 || quotaBytes !== null ? 0.9 : 0.5);
+  return { quotaBytes, aimsFaults, cutsAreFirewalls: random.next() < 0.5 };
 }
 
 const MANY_CLIENTS = 32;
@@ -390,6 +396,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ['values at the limits', options.drawsEdges ? 'yes' : 'no'],
     ['latency', span(options.latencyMs, 'ms')],
     ['distances', describeDistances(options.distances)],
+    ['cuts', options.cutsAreFirewalls ? 'stop all packets' : 'drop only messages'],
     ['sync', span(options.syncMs, 'ms')],
     ['segment', `${options.segmentBytes} bytes`],
     ['limits', `${limits.join(', ') || 'as usual'}, ${options.applySlice} entries applied at a time`],

@@ -135,6 +135,7 @@ class Simulation {
       ...parts,
       quotaBytes: options.quotaBytes,
       distances: options.distances,
+      cutsAreFirewalls: options.cutsAreFirewalls,
       note,
       onDown,
       onRole: (id, role) => this.#injector.began(id, role),

@@ -81,7 +81,14 @@ describe('virtual time', () => {
 describe('a simulated disk', () => {
   const diskOf = (onCrashPoint: () => void = () => {}) => {
     const queue = new VirtualTimeQueue();
-    const disk = new SimDisk({ queue, random: createSeededRandom(1), syncMs: [1, 1], enter: (run) => run(), onCrashPoint });
+    const disk = new SimDisk({
+      now: () => 0,
+      queue,
+      random: createSeededRandom(1),
+      syncMs: [1, 1],
+      enter: (run) => run(),
+      onCrashPoint,
+    });
     const settle = (): void => {
       while (queue.step(Number.POSITIVE_INFINITY));
     };

@@ -57,7 +57,7 @@ export class SimMemberChangeInjector {
   }
 
   update(node: NodeId | 'leader'): void {
-    this.#change(node, (id) => ({ type: 'update', id, url: `ws://${id}/moved` }));
+    this.#change(node, (id) => ({ type: 'update', id, url: `ws://${id}:8080` }));
   }
 
   /** If `node` is `leader`, each attempt determines again which node that is. */

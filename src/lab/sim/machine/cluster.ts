@@ -1,17 +1,19 @@
 /** A simulated cluster: its machines, their network and their virtual time. */
 
+import { assert } from '../../../base/assert.ts';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { cutsLink, type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import { cutsLink, type LinkFault } from '../../../store/fault/plan.ts';
+import type { DialHost } from '../../../store/net/connect.ts';
 import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
-import type { RaftTransport } from '../../../store/replica/ports.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { type ConfigDifferences, SimNodeRaftSettingsSource } from '../faults/differences.ts';
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
+import { SimClock } from './clock.ts';
 import type { MillisecondRange } from './disk.ts';
 import type { Distances } from './distances.ts';
 import { VirtualTimeQueue } from './event-queue.ts';
@@ -19,12 +21,15 @@ import { SimFlights } from './flights.ts';
 import { SimNetwork } from './network.ts';
 import { SimNode, type SimReplicaSettings } from './node.ts';
 import { createSimNodeIds, type SimNodeRaftSettings } from './node-settings.ts';
+import { SimProcess } from './sim-process.ts';
 
 export interface SimClusterOptions {
   readonly random: RandomSource;
   readonly nodes: number;
   readonly latencyMs: MillisecondRange;
   readonly distances?: Distances | null;
+  /** Whether a cut link also stops pings, reports and handshakes. Otherwise it drops only messages, as `fault` does. */
+  readonly cutsAreFirewalls?: boolean;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
   /** Whether several writes may have the same value, which then does not identify its write. Default: false. */
@@ -43,8 +48,6 @@ export interface SimClusterOptions {
   /** Called when the process of a simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
   readonly onDown?: (node: SimNode, byItself: boolean) => void;
 }
-
-const CAMPAIGN_POLL_MS = 5;
 
 export class SimCluster {
   readonly queue = new VirtualTimeQueue();
@@ -101,6 +104,7 @@ export class SimCluster {
     if (!this.#nodes.has(id)) this.#settings.join(id, this.committedMembers);
     const node = this.#nodes.get(id) ?? this.#createNode(id);
     this.#nodes.set(id, node);
+    node.setLinks(this.#links);
     return node;
   }
 
@@ -160,17 +164,15 @@ export class SimCluster {
     const nodes = [...this.nodes.values()];
     for (const [place, node] of nodes.entries()) {
       const delayMs = delaysMs[place] ?? 0;
-      if (delayMs === 0) node.start(isConfirmed);
-      else this.queue.after(delayMs, () => node.start(isConfirmed));
+      const start = (): void => (isConfirmed ? node.startAsNew(campaigns) : node.start());
+      if (delayMs === 0) start();
+      else this.queue.after(delayMs, start);
     }
-    if (campaigns) this.#campaignWithMajority(nodes);
   }
 
-  /** Lets the first member of the simulated cluster campaign once a majority is up, as in a real cluster. */
-  #campaignWithMajority(nodes: readonly SimNode[]): void {
-    const first = nodes[0]?.replica ?? null;
-    if (first !== null && nodes.filter(({ state }) => state === 'up').length > nodes.length / 2) first.campaign();
-    else this.queue.after(CAMPAIGN_POLL_MS, () => this.#campaignWithMajority(nodes));
+  /** Starts a process on a machine that is not a node. Its clock is always right. */
+  clientHost(machine: string): DialHost {
+    return this.network.ports.dialHostOf(new SimProcess(machine, new SimClock(this.queue, 0), this.queue));
   }
 
   /** Replaces a simulated machine by one with an empty disk. Messages still in transit from the old one are lost. */
@@ -178,7 +180,7 @@ export class SimCluster {
     this.#options.note(node.id, 'its disk is lost');
     node.replaceDisk();
     this.referee.diskLost(node.id);
-    for (const id of this.nodes.keys()) if (id !== node.id) this.network.reset(node.id, id);
+    for (const id of this.nodes.keys()) if (id !== node.id) this.network.loseMessages(node.id, id);
   }
 
   /** Runs the next event; returns false if there is none up to the virtual time `end`. */
@@ -268,24 +270,29 @@ export class SimCluster {
 
   setLinks(links: readonly LinkFault[]): void {
     this.#links = links;
-    for (const node of this.nodes.values()) node.setPlan({ ...NO_ACTIVE_FAULT_RULES, links });
+    for (const node of this.nodes.values()) node.setLinks(links);
+    this.network.releaseBacklogs();
   }
 
-  isCut(from: NodeId, to: NodeId): boolean {
+  isCut(from: string, to: string): boolean {
     return this.#links.some(
       (rule) => cutsLink(rule) && (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to),
     );
   }
 
   #createNetwork(): SimNetwork {
-    const { distances = null, random, latencyMs, onRecord } = this.#options;
+    const { cutsAreFirewalls = false, distances = null, random, latencyMs, note, onRecord } = this.#options;
     const network = new SimNetwork({
       queue: this.queue,
       random: random.fork('network'),
       latencyMs,
       distances,
-      lifeOf: (id) => this.nodes.get(id)?.life ?? 0,
-      connect: (from, to) => this.#connect(from, to),
+      isFirewalled: (from, to) => cutsAreFirewalls && this.#links.length > 0 && this.#areNodes(from, to) && this.isCut(from, to),
+      onMessage: (message) => {
+        note(message.to, message);
+        this.referee.features.delivered(message);
+      },
+      deliverLate: (machine, message) => this.nodes.get(asNodeId(machine))?.replica?.receive(message),
     });
     if (onRecord === undefined) return network;
     const release = (message: RaftMessage): void => this.nodes.get(message.from)?.release(message);
@@ -293,30 +300,12 @@ export class SimCluster {
     return network;
   }
 
-  #connect(from: NodeId, to: NodeId): (message: RaftMessage) => void {
-    const link = this.nodes.get(from)?.peers?.dial(to, this.nodes.get(to)?.peers ?? null) ?? null;
-    return (message) => {
-      const node = this.nodes.get(to);
-      const lose = (): void => this.network.flights?.lost(message, 'no-connection');
-      if (node === undefined) lose();
-      node?.enter(node.life, () => {
-        if (link === null || node.peers?.admits(link) !== true) return lose();
-        this.#options.note(to, message);
-        this.referee.features.delivered(message);
-        node.replica?.receive(message);
-      });
-    };
+  #areNodes(...machines: readonly string[]): boolean {
+    return machines.every((machine) => this.#nodes.has(asNodeId(machine)));
   }
 
   #createNode(id: NodeId): SimNode {
-    const { random, syncMs, segmentBytes, snapshotPolicy = {}, replicaSettings, note, onEvent, onRole } = this.#options;
-    const { transport } = this.network;
-    const watched: RaftTransport = {
-      send: (message) => {
-        this.referee.sent(message);
-        transport.send(message);
-      },
-    };
+    const { random, syncMs, segmentBytes, snapshotPolicy = {}, replicaSettings, note } = this.#options;
     return new SimNode({
       id,
       queue: this.queue,
@@ -325,8 +314,7 @@ export class SimCluster {
       syncMs,
       segmentBytes,
       snapshotPolicy,
-      network: watched,
-      flights: this.network.flights,
+      network: this.network,
       replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#options.quotaBytes ?? null,
       onRecovered: (_, recovered) => {
@@ -335,23 +323,12 @@ export class SimCluster {
         this.#repairs.begun += 1;
         note(id, `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`);
       },
+      onSent: (message) => this.referee.sent(message),
+      onLog: (text) => note(id, text),
+      onHalt: (_, halt) => assert(false, 'a node with its own disk does not halt', () => ({ id, halt })),
       onTurn: (node) => this.#onTurn(node),
       onDiskStep: (node, step) => this.#options.onDiskStep?.(node, step),
-      onEvent: (_, event) => {
-        onEvent?.(id, event);
-        if (event.type === 'repair' && event.state === 'done') {
-          this.#repairs.done += 1;
-          note(id, `has repaired its log since term ${event.since}`);
-        }
-        if (event.type === 'snapshot') {
-          if (event.state !== 'sending') this.#snapshots[event.state] += 1;
-          note(id, `snapshot ${event.state} at ${event.index}`);
-        }
-        if (event.type !== 'role') return;
-        if (event.role === 'leader') this.#elections += 1;
-        onRole?.(id, event.role);
-        note(id, `becomes ${event.role} of term ${event.term}: ${event.reason}`);
-      },
+      onEvent: (_, event) => this.#onEvent(id, event),
       onSnapshotError: (_, error) => {
         // After a failed read of the history, the leader sends the snapshot alone.
         if (this.#nodes.get(id)?.disk.failed === true) this.referee.mayLoseHistory();
@@ -363,6 +340,23 @@ export class SimCluster {
       },
       onDown: (node, why, byItself) => this.#onDown(node, why, byItself),
     });
+  }
+
+  #onEvent(id: NodeId, event: RaftEvent): void {
+    const { note, onEvent, onRole } = this.#options;
+    onEvent?.(id, event);
+    if (event.type === 'repair' && event.state === 'done') {
+      this.#repairs.done += 1;
+      note(id, `has repaired its log since term ${event.since}`);
+    }
+    if (event.type === 'snapshot') {
+      if (event.state !== 'sending') this.#snapshots[event.state] += 1;
+      note(id, `snapshot ${event.state} at ${event.index}`);
+    }
+    if (event.type !== 'role') return;
+    if (event.role === 'leader') this.#elections += 1;
+    onRole?.(id, event.role);
+    note(id, `becomes ${event.role} of term ${event.term}: ${event.reason}`);
   }
 
   #settingsOf(id: NodeId, life: number): SimNodeRaftSettings {
@@ -385,11 +379,5 @@ export class SimCluster {
     this.#ends += 1;
     this.referee.ended(id);
     this.#options.onDown?.(node, byItself);
-    if (why === 'power lost') return;
-    for (const other of this.nodes.values()) {
-      if (other === node || this.isCut(id, other.id)) continue;
-      const { life } = other;
-      this.queue.after(this.network.latency(), () => other.enter(life, () => other.replica?.peerClosed(id)));
-    }
   }
 }

@@ -1,5 +1,7 @@
 /** The disk of a simulated machine, which works in virtual time, with delays and injected errors. */
+
 import type { RandomSource } from '../../../base/random.ts';
+import type { FileReader } from '../../../store/node/data/file-reader.ts';
 import type { Disk } from '../../../store/storage/disk.ts';
 import {
   bytesInFullSectors,
@@ -12,12 +14,18 @@ import type { VirtualTimeQueue } from './event-queue.ts';
 
 export type MillisecondRange = readonly [fromMs: number, toMs: number];
 
+export const DATA_DIR = '/data';
+/** The folder of node.json. It is on the machine's own disk, which no fault touches. */
+export const CONFIG_DIR = '/etc';
+
+const NOT_FOUND = createSimFileSystemError('ENOENT');
 const QUICK: MillisecondRange = [0.01, 0.1];
 
 export interface SimDiskOptions {
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
   readonly syncMs: MillisecondRange;
+  readonly now: () => number;
   /** Runs a callback in the simulated process that requested the disk operation; if the process is paused, after the pause. */
   readonly enter: (run: () => void) => void;
   /** Called when an operation of the simulated disk reaches the armed crash point. The process must end before that operation. */
@@ -27,6 +35,7 @@ export interface SimDiskOptions {
 
 export class SimDisk {
   readonly #options: SimDiskOptions;
+  readonly #config = new CrashableMemoryDisk();
   #memory: CrashableMemoryDisk;
   #stuck: PendingSimDiskOperation[] = [];
   #slowMs: MillisecondRange | null = null;
@@ -42,6 +51,20 @@ export class SimDisk {
   constructor(options: SimDiskOptions) {
     this.#options = options;
     this.#memory = this.#mount(new CrashableMemoryDisk());
+    this.#config.keepsTrace = false;
+    this.#config.onStep = (step) => this.#config.carryOut(step);
+  }
+
+  /** Reads at once, also from a disk that hangs. */
+  readonly files: FileReader = {
+    exists: (path) => this.#memoryOf(path).exists(path),
+    read: (path) => Buffer.from(this.#peek(path)),
+    stat: async (path) => ({ sizeBytes: this.#peek(path).length, inode: String(this.#memoryOf(path).inodeOf(path)) }),
+    readAt: async (path, position, count) => Buffer.concat([this.#peek(path).subarray(position, position + count)], count),
+  };
+
+  get configPort(): Disk {
+    return this.#config;
   }
 
   get port(): Disk {
@@ -114,6 +137,15 @@ export class SimDisk {
     return this.#memory.paths().filter((each) => which.test(each));
   }
 
+  #memoryOf(path: string): CrashableMemoryDisk {
+    return path.startsWith(CONFIG_DIR) ? this.#config : this.#memory;
+  }
+
+  #peek(path: string): Buffer {
+    if (!this.files.exists(path)) throw NOT_FOUND;
+    return this.#memoryOf(path).peek(path);
+  }
+
   #replace(memory: CrashableMemoryDisk): void {
     this.#stuck = [];
     this.#crashPoint = null;
@@ -123,7 +155,9 @@ export class SimDisk {
   #mount(memory: CrashableMemoryDisk): CrashableMemoryDisk {
     memory.keepsTrace = false;
     memory.shortWrite = bytesInFullSectors;
-    memory.onStep = (step) => this.#schedule(step);
+    memory.onStep = (step) => memory === this.#memory && this.#schedule(step);
+    memory.now = this.#options.now;
+    memory.freeBytes = (_path, done) => done(null, this.#full ? 0 : Number.POSITIVE_INFINITY);
     memory.fault = (operation, _path, grows) => this.#fault(operation, grows);
     return memory;
   }

@@ -1,5 +1,3 @@
-/** Lasting distances between simulated machines: regions with unequal round trips, and narrow links between them. */
-import type { NodeId } from '../../../base/brand.ts';
 import { createSeededRandom } from '../../../base/random.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
 
@@ -44,14 +42,17 @@ export function drawDistances(seed: number, isDistant: boolean | undefined): Dis
   return { roundTripMs, oneWayMs, regions, bytesPerMs: CAPACITIES[random.integer(0, CAPACITIES.length)] ?? null };
 }
 
-/** How long a message occupies its link, and how long it then travels. */
-export function transitOf(
-  { bytesPerMs, oneWayMs, regions }: Distances,
-  message: RaftMessage,
-): { sendMs: number; delayMs: number } {
-  const regionOf = (id: NodeId): number => regions[(Number(id.slice(1)) - 1) % regions.length] ?? 0;
-  const delayMs = oneWayMs[regionOf(message.from)]?.[regionOf(message.to)] ?? 0;
-  return { sendMs: delayMs === 0 || bytesPerMs === null ? 0 : sizeOf(message) / bytesPerMs, delayMs };
+/** How long a frame travels between two machines. Only those of nodes, whose names begin with n1, n2 and so on, are distant. */
+export function delayOf(distances: Distances | null, from: string, to: string): number {
+  if (distances === null) return 0;
+  const { oneWayMs, regions } = distances;
+  const regionOf = (machine: string): number => regions[(Number(/^n(\d+)/.exec(machine)?.[1]) - 1) % regions.length] ?? -1;
+  return oneWayMs[regionOf(from)]?.[regionOf(to)] ?? 0;
+}
+
+/** How long a message occupies a link between two regions. */
+export function sendTimeOf(distances: Distances | null, message: RaftMessage): number {
+  return distances?.bytesPerMs == null ? 0 : sizeOf(message) / distances.bytesPerMs;
 }
 
 /** The factor by which all bounds on progress grow. */

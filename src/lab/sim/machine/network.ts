@@ -1,110 +1,175 @@
-/**
- * The network between simulated nodes. Like TCP, a connection delivers complete messages in order, unless a fault is injected.
- */
-
 import { assert } from '../../../base/assert.ts';
-import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
-import type { RaftTransport } from '../../../store/replica/ports.ts';
 import { decodeRaftMessage, encodeRaftMessage } from '../../../store/wire/raft-codec.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../../store/wire/raft-frames.ts';
 import type { MillisecondRange } from './disk.ts';
 import { drawMs } from './disk.ts';
-import { type Distances, transitOf } from './distances.ts';
+import { type Distances, delayOf, sendTimeOf } from './distances.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 import type { SimFlights } from './flights.ts';
+import { SimPorts } from './sim-ports.ts';
+import type { SimCarrier, SimLink, SimSocket } from './sim-socket.ts';
 
 export interface SimNetworkOptions {
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
   readonly latencyMs: MillisecondRange;
   readonly distances: Distances | null;
-  /** Returns the number of a simulated node's current process. Messages to an earlier process of the node are lost. */
-  readonly lifeOf: (id: NodeId) => number;
-  /** Called when a message is sent. Returns what takes it on arrival. */
-  readonly connect: (from: NodeId, to: NodeId) => (message: RaftMessage) => void;
+  /** Whether a firewall drops all packets on a link. Faults that drop only Raft messages act in the sender instead. */
+  readonly isFirewalled: (from: string, to: string) => boolean;
+  /** Called in the receiver's process before it gets a Raft message. */
+  readonly onMessage: (message: RaftMessage) => void;
+  /** Gives a message to the replica on a machine, although its connection has ended. */
+  readonly deliverLate: (machine: string, message: RaftMessage) => void;
 }
 
 /** JSON text is the costliest step of a message, and every eighth is enough to find errors of the codec. */
 const TEXT_EVERY = 8;
+/** Keeps the frames of a link in order, although the sums of their times are rounded. */
+const GAP_MS = 1e-6;
 const LARGE_UNITS = 64 * 1_024;
-const NEARBY = { sendMs: 0, delayMs: 0 };
 
-export class SimNetwork {
+/** The links between simulated machines. Like TCP, they deliver everything in order, unless a fault is injected. */
+export class SimNetwork implements SimCarrier {
+  readonly ports = new SimPorts(this);
   readonly #options: SimNetworkOptions;
-  /** Arrival time of the last message on each link of the simulated network. No later message overtakes it. */
-  readonly #busyUntil = new Map<string, number>();
-  /** Number of times that the connection between two simulated nodes was reset. Messages sent before a reset are lost. */
-  readonly #connections = new Map<string, number>();
-  /** Number of cuts in force on each link of the simulated network. A cut link also loses messages in transit. */
-  readonly #severed = new Map<string, number>();
+  /** Frames draw from a stream of their own, so that a ping does not change the way of any Raft message. */
+  readonly #frameRandom: RandomSource;
+  readonly #links = new Map<string, SimLink>();
+  readonly #withoutPower = new Set<string>();
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
-  /** Takes over the arrivals if messages are traced. */
+  /** Takes over the arrivals of Raft messages if they are traced. */
   flights: SimFlights | null = null;
+  /** The number of Raft messages. */
   sent = 0;
+  /** The number of other frames that are on their way. Those that wait at a cut do not count. */
+  framesInTransit = 0;
 
   constructor(options: SimNetworkOptions) {
     this.#options = options;
+    this.#frameRandom = options.random.fork('frames');
   }
 
-  /** Encodes and decodes every message, so that no two nodes share an object. Some also pass through JSON text. */
-  readonly transport: RaftTransport = {
-    send: (message) => {
-      if (this.losesHandovers && message.type === 'timeout-now') return;
-      const { from, to } = message;
-      const receive = encode(message, this.sent % TEXT_EVERY === 0);
-      const deliver = this.#options.connect(from, to);
-      const life = this.#options.lifeOf(to);
-      const connection = this.#connection(from, to);
-      this.sent += 1;
-      const isOpen = (): boolean =>
-        this.#options.lifeOf(to) === life && this.#connection(from, to) === connection && !this.#severed.has(`${from}>${to}`);
-      const arrive = (): void => {
-        if (isOpen()) deliver(receive());
-      };
-      if (this.flights === null) this.#options.queue.after(this.#travelMs(message), arrive);
-      else this.flights.carry(message, { isOpen, decode: receive, deliver }, this.#travelMs(message));
-      if (this.echo !== null && this.#options.random.next() < this.echo.probability)
-        this.#options.queue.after(drawMs(this.#options.random, this.echo.delayMs), arrive);
-    },
-  };
+  link(from: string, to: string): SimLink {
+    const name = `${from}>${to}`;
+    const known = this.#links.get(name);
+    if (known !== undefined) return known;
+    const distanceMs = delayOf(this.#options.distances, from, to);
+    const link = { from, to, distanceMs, extraMs: 0, busyUntil: 0, cuts: 0, epoch: 0, backlog: [] };
+    this.#links.set(name, link);
+    return link;
+  }
 
-  /** Cuts a link of the simulated network in one direction until the returned function is called. Cuts may overlap. */
-  sever(from: NodeId, to: NodeId): () => void {
-    const link = `${from}>${to}`;
-    this.#severed.set(link, (this.#severed.get(link) ?? 0) + 1);
+  transmit(link: SimLink, arrive: () => void): void {
+    this.framesInTransit += 1;
+    this.#options.queue.after(this.#travelMs(link, drawMs(this.#frameRandom, this.#options.latencyMs), 0), () => {
+      this.framesInTransit -= 1;
+      if (link.backlog.length > 0 || this.#isBlocked(link)) link.backlog.push(arrive);
+      else arrive();
+    });
+  }
+
+  /** Encodes and decodes every Raft message, so that no two nodes share an object. Some also pass through JSON text. */
+  carry(message: RaftMessage, { link, other }: SimSocket): void {
+    if (this.losesHandovers && message.type === 'timeout-now') return;
+    const { queue, random } = this.#options;
+    const decode = encode(message, this.sent % TEXT_EVERY === 0);
+    this.sent += 1;
+    const { epoch } = link;
+    const isOpen = (): boolean => {
+      if (link.cuts > 0 || this.#withoutPower.has(link.to)) return false;
+      other.noteArrival();
+      return link.epoch === epoch && other.owner?.isAlive === true;
+    };
+    const deliver = (received: RaftMessage): void => other.owner?.enter(() => this.#deliver(received, other));
+    const arrive = (): void => {
+      if (isOpen()) deliver(decode());
+    };
+    const travelMs = this.#travelMs(
+      link,
+      this.latency(),
+      link.distanceMs === 0 ? 0 : sendTimeOf(this.#options.distances, message),
+    );
+    if (this.flights === null) queue.after(travelMs, arrive);
+    else this.flights.carry(message, { isOpen, decode, deliver }, travelMs);
+    if (this.echo !== null && random.next() < this.echo.probability) queue.after(drawMs(random, this.echo.delayMs), arrive);
+  }
+
+  /** Cuts a link in one direction until the returned function is called. Cuts may overlap. Raft messages on it are lost. */
+  sever(from: string, to: string): () => void {
+    const link = this.link(from, to);
+    link.cuts += 1;
     return () => {
-      const left = (this.#severed.get(link) ?? 1) - 1;
-      if (left > 0) this.#severed.set(link, left);
-      else this.#severed.delete(link);
+      link.cuts -= 1;
+      this.releaseBacklogs();
     };
   }
 
-  /** Closes both directions of a connection between simulated nodes and drops messages in transit. */
-  reset(a: NodeId, b: NodeId): void {
-    this.#connections.set(pair(a, b), this.#connection(a, b) + 1);
+  /** Slows a link down in one direction until the returned function is called. */
+  delay(from: string, to: string, ms: number): () => void {
+    const link = this.link(from, to);
+    link.extraMs += ms;
+    return () => {
+      link.extraMs -= ms;
+    };
+  }
+
+  /** Loses the Raft messages that are in transit between two machines. */
+  loseMessages(a: string, b: string): void {
+    this.link(a, b).epoch += 1;
+    this.link(b, a).epoch += 1;
+  }
+
+  /** Closes all connections between two machines, and loses what is in transit. */
+  reset(a: string, b: string): void {
+    this.loseMessages(a, b);
+    this.ports.reset(a, b);
+  }
+
+  /** A machine without power does not even refuse connections. */
+  setPower(machine: string, isOn: boolean): void {
+    if (!isOn) this.#withoutPower.add(machine);
+    else if (this.#withoutPower.delete(machine)) this.releaseBacklogs();
+  }
+
+  /** Call it when a cut may have ended. */
+  releaseBacklogs(): void {
+    for (const link of this.#links.values()) {
+      if (link.backlog.length === 0) continue;
+      this.#options.queue.after(this.latency(), () => {
+        while (link.backlog.length > 0 && !this.#isBlocked(link)) link.backlog.shift()?.();
+      });
+    }
   }
 
   latency(): number {
     return drawMs(this.#options.random, this.#options.latencyMs);
   }
 
-  #travelMs(message: RaftMessage): number {
-    const { distances, queue } = this.#options;
-    const { now } = queue;
-    const link = `${message.from}>${message.to}`;
-    const { delayMs, sendMs } = distances === null ? NEARBY : transitOf(distances, message);
-    const arrives = Math.max(now + this.latency() + delayMs, this.#busyUntil.get(link) ?? 0) + sendMs;
-    this.#busyUntil.set(link, arrives);
-    return arrives - now;
+  /** Raft must cope with any late message, so one that was echoed or held also arrives after its sender has hung up. */
+  #deliver(message: RaftMessage, receiver: SimSocket): void {
+    const isOpen = receiver.readyState === receiver.OPEN;
+    if (!isOpen && !receiver.wasClosedByOther) {
+      this.flights?.lost(message, 'no-connection');
+      return;
+    }
+    this.#options.onMessage(message);
+    if (isOpen) receiver.receiveMessage(message);
+    else this.#options.deliverLate(receiver.link.from, message);
   }
 
-  #connection(a: NodeId, b: NodeId): number {
-    return this.#connections.get(pair(a, b)) ?? 0;
+  #isBlocked({ from, to, cuts }: SimLink): boolean {
+    return cuts > 0 || this.#withoutPower.has(to) || this.#options.isFirewalled(from, to);
+  }
+
+  #travelMs(link: SimLink, latencyMs: number, sendMs: number): number {
+    const { now } = this.#options.queue;
+    link.busyUntil = Math.max(now + latencyMs + link.distanceMs + link.extraMs, link.busyUntil + GAP_MS) + sendMs;
+    return link.busyUntil - now;
   }
 }
 
@@ -129,8 +194,6 @@ function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
     return decoded.messages[0];
   });
 }
-
-const pair = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
 
 export function describeRaftMessage(message: RaftMessage): string {
   const route = `${message.from}>${message.to} t${message.term}`;

@@ -8,6 +8,8 @@ export interface SimNodeRaftSettings extends Pick<NodeConfig, 'joins' | 'members
   readonly features: readonly string[];
 }
 
+export const simUrlOf = (machine: string): string => `ws://${machine}`;
+
 export function createSimNodeIds(count: number): readonly NodeId[] {
   return Array.from({ length: count }, (_, i) => asNodeId(`n${i + 1}`));
 }

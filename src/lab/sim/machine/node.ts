@@ -1,33 +1,29 @@
-/** A simulated node: the real replica and the real log on a simulated disk, clock and network. */
-
 import { assert } from '../../../base/assert.ts';
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { FaultyRaftTransport } from '../../../store/fault/faulty-transport.ts';
-import { LinkFaultApplier } from '../../../store/fault/link-filter.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
-import { initialMembership } from '../../../store/node/config.ts';
-import { chooseInitialMembers, type MembersFileContents } from '../../../store/node/members-file.ts';
-import type { KnownFeatures } from '../../../store/raft/members/features.ts';
+import type { NodeProbe, ProbedParts } from '../../../store/node/host.ts';
+import { startNode } from '../../../store/node/start-node.ts';
 import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
-import { StorageGrowthGuard } from '../../../store/replica/growth-guard.ts';
+import type { Halt } from '../../../store/replica/halt.ts';
 import type { ReplicaOptions } from '../../../store/replica/options.ts';
-import type { CancelFunction, RaftTransport, RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
-import { KvReplica } from '../../../store/replica/replica.ts';
+import type { RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
+import type { KvReplica } from '../../../store/replica/replica.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { MissingFileError } from '../../../store/storage/memory/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore, type RaftLogStoreOptions } from '../../../store/storage/open-log-store.ts';
+import type { RaftLogStoreOptions } from '../../../store/storage/open-log-store.ts';
 import { StorageError } from '../../../store/storage/storage-error.ts';
 import type { SimReplicaResourceLimits } from '../faults/small-limits.ts';
 import { SimClock } from './clock.ts';
 import { type MillisecondRange, SimDisk } from './disk.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
-import type { SimFlights } from './flights.ts';
+import { createSimHost, loadSimConfig } from './host.ts';
 import { SimDiskDurabilityChecker } from './ledger.ts';
+import type { SimNetwork } from './network.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
-import { SimPeers } from './peers.ts';
+import { SimProcess } from './sim-process.ts';
 
 export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> & Partial<SimReplicaResourceLimits>;
 
@@ -39,11 +35,14 @@ export interface SimNodeOptions {
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
   readonly snapshotPolicy: Partial<SnapshotPolicy>;
-  readonly network: RaftTransport;
-  readonly flights: SimFlights | null;
+  readonly network: SimNetwork;
   readonly quotaBytes: number | null;
   readonly replicaSettings: SimReplicaSettings;
   readonly onRecovered: (id: NodeId, recovered: RecoveredNodeState) => void;
+  readonly onSent: (message: RaftMessage) => void;
+  readonly onHalt: (node: SimNode, halt: Halt) => void;
+  /** Called with the warnings and errors of the node's log. */
+  readonly onLog: (text: string) => void;
   readonly onTurn: (node: SimNode) => void;
   readonly onDiskStep: (node: SimNode, step: PendingSimDiskOperation) => void;
   readonly onEvent: (id: NodeId, event: RaftEvent) => void;
@@ -57,38 +56,32 @@ export interface SimNodeOptions {
 
 export type SimNodeState = 'down' | 'opening' | 'up' | 'paused';
 
-const CLUSTER_ID = '0123456789abcdef0123456789abcdef';
+/** Smaller than on a real node, since each start writes it. */
+const RESERVE_BYTES = 1_024;
 
-/** Virtual milliseconds after which a simulated node retries a write that failed because its disk was full. */
-const ROOM_PAUSE_MS = 50;
-
-/** Virtual time from a sync of the log until the node updates the durable mark. */
-const MARK_PAUSE_MS = 20;
+const POWER_LOST = 'power lost';
 
 export const TURN_MS = 0.05;
 
 const DAMAGED_SNAPSHOT = /^\/data\/quarantine\/.*\.snap$/;
 
+/**
+ * The machine of a simulated node. Each start is a new process, which `startNode` assembles as it does a real one. The machine
+ * watches the node through a probe, and checks at each start that the disk has kept what it acknowledged.
+ */
 export class SimNode {
   readonly id: NodeId;
   readonly clock: SimClock;
   readonly disk: SimDisk;
   readonly #options: SimNodeOptions;
   #ledger: SimDiskDurabilityChecker;
-  #isNewCluster = false;
+  /** Set while an operator starts the node with --new-cluster: until a process has served. */
+  #firstStart: { readonly campaignsAtOnce: boolean } | null = null;
   #life = 0;
-  #peers: SimPeers | null = null;
-  /** Lies beside node.json, so it outlives the disk. */
-  #membersFile: MembersFileContents | null = null;
-  #knownFeatures: KnownFeatures = new Map();
-  #growth: StorageGrowthGuard | null = null;
-  #replica: KvReplica | null = null;
-  #filter: LinkFaultApplier | null = null;
-  #transport: FaultyRaftTransport | null = null;
+  #process: SimProcess | null = null;
+  #parts: ProbedParts | null = null;
+  #quotaBytes: number | null;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
-  #state: Exclude<SimNodeState, 'paused'> = 'down';
-  /** Callbacks that wait until the paused simulated node continues; null if the node is not paused. */
-  #held: (() => void)[] | null = null;
   #damagedSnapshots = 0;
   #atCrashPoint: () => void = () => {};
 
@@ -98,12 +91,13 @@ export class SimNode {
     this.#options = options;
     this.clock = new SimClock(queue, 1_000 + Math.floor(random.next() * 1e6));
     this.#ledger = new SimDiskDurabilityChecker(id);
-    this.setQuota(options.quotaBytes);
+    this.#quotaBytes = options.quotaBytes;
     this.disk = new SimDisk({
       queue,
       random: random.fork('disk'),
       syncMs,
-      enter: (run) => this.enter(this.#life, run),
+      now: () => this.clock.now(),
+      enter: (run) => this.#process?.enter(run),
       onStep: (step) => options.onDiskStep(this, step),
       onCrashPoint: () => this.#atCrashPoint(),
     });
@@ -114,7 +108,9 @@ export class SimNode {
   }
 
   get state(): SimNodeState {
-    return this.#held !== null && this.#state === 'up' ? 'paused' : this.#state;
+    if (this.#process === null) return 'down';
+    if (this.#parts === null) return 'opening';
+    return this.#process.isPaused ? 'paused' : 'up';
   }
 
   get hasEntries(): boolean {
@@ -128,68 +124,101 @@ export class SimNode {
   }
 
   get isRunning(): boolean {
-    return this.#state === 'opening' || this.#state === 'up';
+    return this.#process !== null;
   }
 
-  get peers(): SimPeers | null {
-    return this.#peers;
+  /** The parts of the running node; null while it is down or opens its disk. */
+  get parts(): ProbedParts | null {
+    return this.#parts;
   }
 
   get replica(): KvReplica | null {
-    return this.#replica;
+    return this.#parts?.replica ?? null;
   }
 
   /** Runs a callback in process number `life`: not at all if that process has ended, later if it is paused. */
   enter(life: number, run: () => void): void {
-    if (life !== this.#life) return;
-    if (this.#held !== null) this.#held.push(() => this.enter(life, run));
-    else run();
+    if (life === this.#life) this.#process?.enter(run);
   }
 
-  /** `isNewCluster` is an operator's confirmation. It holds for all starts until the disk has been used. */
-  start(isNewCluster = false): void {
+  /** Starts the node with --new-cluster, unless it has been started before. */
+  startAsNew(campaignsAtOnce: boolean): void {
+    if (this.#life === 0) this.#firstStart = { campaignsAtOnce };
+    this.start();
+  }
+
+  start(): void {
     if (this.isRunning) return;
-    this.#isNewCluster ||= isNewCluster;
+    const { id, network, queue, random, replicaSettings, settingsOf, onLog } = this.#options;
+    const self = new SimProcess(id, this.clock, queue);
     this.#life += 1;
-    this.#state = 'opening';
-    const life = this.#life;
-    const { id, segmentBytes, replicaSettings, settingsOf } = this.#options;
-    const settings = settingsOf(life);
+    this.#process = self;
+    this.disk.failed = false;
+    network.setPower(id, true);
+    const settings = settingsOf(this.#life);
+    const lifeRandom = random.fork(`life ${this.#life}`);
+    const host = createSimHost({
+      self,
+      ports: network.ports,
+      disk: this.disk,
+      random: lifeRandom,
+      probe: this.#createProbe(self, settings, lifeRandom.fork('raft')),
+      log: (_level, message, detail = {}) => self.isAlive && onLog(`logs: ${message} ${JSON.stringify(detail)}`),
+    });
+    const json = { ...settings, id, leaseReads: replicaSettings.leaseMs !== undefined, readQuota: () => this.#quotaBytes };
+    const firstStart = this.#firstStart && { isNewCluster: true, ...this.#firstStart };
+    const onFatal = (error: Error): void => this.#inPromise(self, () => this.#fatal(error));
+    startNode(host, loadSimConfig(json, host.files), { ...firstStart, onFatal }).catch((error: Error) =>
+      this.#inPromise(self, () => this.#refuse(error)),
+    );
+  }
+
+  /** Runs a check that a promise of the node has called. The node must not catch what it throws. */
+  #inPromise(self: SimProcess, check: () => void): void {
+    try {
+      if (self.isAlive) check();
+    } catch (error) {
+      this.#options.queue.fail(error);
+    }
+  }
+
+  /** With `random` as a stream of its own, election timeouts do not depend on what the rest of the node draws. */
+  #createProbe(self: SimProcess, settings: SimNodeRaftSettings, random: RandomSource): NodeProbe {
+    const { network, queue } = this.#options;
+    return {
+      adjustStorage: (options) => this.#adjustStorage(options),
+      adjustReplica: (options) => {
+        this.#inPromise(self, () => this.#checkRecovered(options.recovered));
+        return { ...options, random, ...this.#limitsOf(settings), ...this.#observersOf(self, options) };
+      },
+      onAssembled: (parts) => {
+        if (!self.isAlive) return;
+        this.#parts = parts;
+        this.#firstStart = null;
+        parts.faults.set(this.#plan);
+      },
+      onDrop: (message, reason) => network.flights?.lost(message, reason),
+      onBug: (error) => queue.fail(error),
+    };
+  }
+
+  #adjustStorage(options: RaftLogStoreOptions): RaftLogStoreOptions {
+    const { segmentBytes, replicaSettings } = this.#options;
     const { sessionLimits, tailEntries } = replicaSettings;
-    const disk = this.disk.port;
-    const limits = { segmentBytes, aheadBytes: segmentBytes >> 2 };
-    const alone = chooseInitialMembers(settings.members, this.#membersFile).length === 1;
-    const pauseOf =
-      (ms: number) =>
-      (again: () => void): void => {
-        this.#options.queue.after(ms, () => this.enter(life, again));
-      };
-    const [pause, markPause] = [pauseOf(ROOM_PAUSE_MS), pauseOf(MARK_PAUSE_MS)];
-    const options: RaftLogStoreOptions = {
-      disk,
-      dir: '/data',
-      clusterId: CLUSTER_ID,
-      nodeId: id,
-      limits,
-      alone,
-      pause,
-      markPause,
+    return {
+      ...options,
+      limits: { segmentBytes, aheadBytes: segmentBytes >> 2 },
+      reserveBytes: RESERVE_BYTES,
       ...(sessionLimits === undefined ? {} : { sessionLimits }),
       ...(tailEntries === undefined ? {} : { tailEntries }),
     };
-    openRaftLogStore(options, (error, opened) => {
-      if (life !== this.#life) return;
-      if (error !== null) {
-        this.#refuse(error);
-        return;
-      }
-      this.#ledger.checkRecovered(opened.recovered, this.disk.isCorrupted);
-      this.#checkSnapshots();
-      this.#options.onRecovered(id, opened.recovered);
-      this.disk.failed = false;
-      this.disk.isCorrupted = false;
-      this.#serve(life, opened, settings);
-    });
+  }
+
+  #checkRecovered(recovered: RecoveredNodeState): void {
+    this.#ledger.checkRecovered(recovered, this.disk.isCorrupted);
+    this.#checkSnapshots();
+    this.#options.onRecovered(this.id, recovered);
+    this.disk.isCorrupted = false;
   }
 
   /** Only flipped bits may have damaged a snapshot. A start moves such a snapshot to quarantine. */
@@ -208,7 +237,8 @@ export class SimNode {
 
   /** Cuts the power of the simulated machine. The disk keeps what was synced, and any part of the other changes. */
   losePower(): void {
-    if (this.isRunning) this.#end('power lost', false);
+    if (this.isRunning) this.#end(POWER_LOST, false);
+    this.#options.network.setPower(this.id, false);
     this.disk.afterPowerLoss();
   }
 
@@ -226,118 +256,94 @@ export class SimNode {
     this.disk.renew();
     this.#ledger = new SimDiskDurabilityChecker(this.id);
     this.#damagedSnapshots = 0;
-    this.#knownFeatures = new Map();
-    this.#isNewCluster = false;
+    this.#firstStart = null;
   }
 
   get isQuotaFull(): boolean {
-    return this.#growth?.refuses(this.#replica?.machine.dataBytes ?? 0) === true;
+    return this.#quotaBytes !== null && (this.replica?.machine.dataBytes ?? 0) >= this.#quotaBytes;
   }
 
   setQuota(quotaBytes: number | null): void {
-    const options = { id: this.id, quotaBytes, now: () => this.clock.now(), readMemory: () => [], onChange: () => {} };
-    this.#growth = quotaBytes === null ? null : new StorageGrowthGuard(options);
+    this.#quotaBytes = quotaBytes;
   }
 
   pause(): void {
-    if (this.isRunning) this.#held ??= [];
+    this.#process?.pause();
   }
 
   resume(): void {
-    const held = this.#held;
-    this.#held = null;
-    for (const run of held ?? []) run();
+    this.#process?.resume();
   }
 
   release(message: RaftMessage): void {
-    this.#transport?.release(message);
+    this.#parts?.transport.release(message);
   }
 
+  /** Applies the faults of links and clients, in this process and in later ones. */
   setPlan(plan: ActiveFaultRules): void {
     this.#plan = plan;
-    this.#filter?.setPlan(plan);
+    this.#parts?.faults.set(plan);
   }
 
-  #serve(life: number, { store, snapshots, recovered }: OpenedRaftLogStore, settings: SimNodeRaftSettings): void {
-    const { electionMs, heartbeatMs } = settings;
-    const { id, random, network, flights, replicaSettings, snapshotPolicy, onEvent, onSnapshotError } = this.#options;
-    const { leaseMs, ...rest } = replicaSettings;
-    const clock = this.#clockOf(life);
-    const lifeRandom = random.fork(`life ${life}`);
-    this.#filter = new LinkFaultApplier(id, clock, lifeRandom.fork('network'));
-    this.#filter.setPlan(this.#plan);
-    this.#transport = new FaultyRaftTransport(network, this.#filter, clock);
-    this.#transport.onDrop = (message) => flights?.lost(message, 'link-fault');
-    this.#state = 'up';
-    this.#replica = new KvReplica({
-      ...rest,
-      ...(leaseMs === undefined ? {} : { leaseMs: (leaseMs * electionMs) / LIMITS.electionMs }),
-      id,
-      ...this.#memberOptions(settings),
-      recovered,
-      clock,
-      random: lifeRandom.fork('raft'),
-      logStore: this.#ledger.watch(store),
-      snapshots,
-      snapshotPolicy,
-      transport: this.#transport,
-      tracer: flights?.createTracer(id),
-      refusesGrowth: (dataBytes) => this.#growth?.refuses(dataBytes) === true,
-      incarnation: life,
-      isNewCluster: this.#isNewCluster,
-      heartbeatMs,
-      electionMs,
+  setLinks(links: ActiveFaultRules['links']): void {
+    this.setPlan({ ...this.#plan, links });
+  }
+
+  #limitsOf({ electionMs, features }: SimNodeRaftSettings): Partial<ReplicaOptions> {
+    const { replicaSettings, snapshotPolicy } = this.#options;
+    const { leaseMs } = replicaSettings;
+    const lease = leaseMs === undefined ? {} : { leaseMs: (leaseMs * electionMs) / LIMITS.electionMs };
+    return { ...replicaSettings, ...lease, snapshotPolicy, features };
+  }
+
+  /** Adds the simulator's checks to the ports and callbacks that the node has given its replica. */
+  #observersOf(self: SimProcess, own: ReplicaOptions): Partial<ReplicaOptions> {
+    const { id, network, onEvent, onHalt, onHistoryLost, onSent, onSnapshotError } = this.#options;
+    const { transport } = own;
+    return {
+      clock: this.#replicaClockOf(self),
+      logStore: this.#ledger.watch(own.logStore),
+      tracer: network.flights?.createTracer(id),
+      transport: {
+        send: (message) => {
+          onSent(message);
+          transport.send(message);
+        },
+      },
       onDivergence: (found) => assert(found === null, 'replicas find no difference between their states', () => ({ id, found })),
-      onEvent: (event) => onEvent(id, event),
+      onEvent: (event) => {
+        own.onEvent(event);
+        onEvent(id, event);
+      },
+      onHalt: (halt) => {
+        own.onHalt?.(halt);
+        this.#inPromise(self, () => onHalt(this, halt));
+      },
       onSnapshotError: (error) => {
+        own.onSnapshotError?.(error);
         if (this.#mayFail(error)) onSnapshotError(id, error);
         else this.#fatal(error);
       },
       onHistoryLost: (error) => {
         const isInjected = 'code' in error && (error.code === 'EIO' || error.code === 'ENOSPC');
         assert(isInjected, 'only a disk error loses the history of a snapshot', () => [id, error.message]);
-        this.#options.onHistoryLost(error);
-      },
-      onFatal: (error) => this.#fatal(error),
-    });
-    this.#peers = new SimPeers(id, this.#replica, () => this.#options.queue.now);
-  }
-
-  #memberOptions({
-    features,
-    joins,
-    members: configured,
-  }: SimNodeRaftSettings): Pick<ReplicaOptions, 'configuration' | 'onMembers' | 'features' | 'knownFeatures' | 'onFeatures'> {
-    return {
-      configuration: initialMembership({
-        id: this.id,
-        joins,
-        members: chooseInitialMembers(configured, this.#membersFile),
-      }),
-      onMembers: (members, isCommitted) => {
-        this.#peers?.follow(members);
-        if (isCommitted) this.#membersFile = { configured, members: [...members].map(([id, url]) => ({ id, url })) };
-      },
-      features,
-      knownFeatures: this.#knownFeatures,
-      onFeatures: (known) => {
-        this.#knownFeatures = known;
+        onHistoryLost(error);
       },
     };
   }
 
-  #clockOf(life: number): ReplicaClock {
+  /** Each turn of the replica begins after a random time, and the invariants are checked after it. */
+  #replicaClockOf(self: SimProcess): ReplicaClock {
     const { queue, random, onTurn } = this.#options;
-    const after = (delay: Millis, run: () => void): CancelFunction => this.clock.after(delay, () => this.enter(life, run));
     return {
       now: () => this.clock.now(),
       wallTime: () => this.clock.wallTime(),
-      after,
+      after: (delay, run) => self.after(delay, run),
       soon: (run) => {
         queue.after(random.next() * TURN_MS, () =>
-          this.enter(life, () => {
+          self.enter(() => {
             run();
-            if (life === this.#life) onTurn(this);
+            if (self.isAlive) onTurn(this);
           }),
         );
       },
@@ -366,12 +372,11 @@ export class SimNode {
 
   #end(why: string, byItself: boolean): void {
     this.#life += 1;
-    this.#state = 'down';
-    this.#replica = null;
-    this.#filter = null;
-    this.#transport = null;
-    this.#peers = null;
-    this.#held = null;
+    const ended = this.#process;
+    this.#process = null;
+    this.#parts = null;
+    ended?.end();
+    if (ended !== null) this.#options.network.ports.abandon(ended, why === POWER_LOST);
     this.#options.onDown(this, why, byItself);
   }
 }

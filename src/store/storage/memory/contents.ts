@@ -5,7 +5,10 @@ export const SIM_DISK_SECTOR_BYTES = 512;
 
 type Change = { readonly at: number; readonly bytes: Buffer } | { readonly sizeBytes: number };
 
+let nextInode = 1;
+
 export class SimFileContents {
+  readonly inode = nextInode++;
   durable: Buffer;
   changes: Change[] = [];
   current: Buffer;

@@ -138,6 +138,15 @@ export class CrashableMemoryDisk implements Disk {
     return this.#contents(path).current;
   }
 
+  exists(path: string): boolean {
+    return this.#names.has(path) || this.#dirs.has(path);
+  }
+
+  /** Tells a file from another one that has taken its name. */
+  inodeOf(path: string): number {
+    return this.#contents(path).inode;
+  }
+
   /** Changes both the durable and the current content. Returns false if the file is shorter. */
   flip(path: string, at: number, bit: number): boolean {
     return this.#contents(path).flip(at, bit);
@@ -192,6 +201,10 @@ export class CrashableMemoryDisk implements Disk {
 
   rename(from: string, to: string, done: ErrorFirstCallback): void {
     this.#step('rename', from, done, () => {
+      if (this.#dirs.has(from)) {
+        this.#moveDir(from, to);
+        return done(null);
+      }
       const contents = this.#names.get(from);
       if (contents === undefined) return done(new MissingFileError(from));
       this.#names.delete(from);
@@ -230,6 +243,21 @@ export class CrashableMemoryDisk implements Disk {
       this.#nameChanges = open;
       done(null);
     });
+  }
+
+  /** Like the creation of a directory, its move is durable at once. */
+  #moveDir(from: string, to: string): void {
+    const moved = (path: string): string => (path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : path);
+    const withMovedNames = (names: ReadonlyMap<string, SimFileContents>): Map<string, SimFileContents> =>
+      new Map([...names].map(([path, contents]) => [moved(path), contents]));
+    this.#names = withMovedNames(this.#names);
+    this.#durableNames = withMovedNames(this.#durableNames);
+    this.#dirs = new Set([...this.#dirs].map(moved));
+    this.#nameChanges = this.#nameChanges.map(({ dir, removed, added }) => ({
+      dir: moved(dir),
+      removed: removed && moved(removed),
+      added: added && { ...added, path: moved(added.path) },
+    }));
   }
 
   #file(path: string, contents: SimFileContents): DiskFile {

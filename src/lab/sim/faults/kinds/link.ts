@@ -90,7 +90,7 @@ export const SIM_LINK_FAULTS = {
       const rank = (id: NodeId): number => (id === node.id ? -1 : Number(voters.includes(id) && outgoing.includes(id)));
       const near = [node.id, ...half.toSorted((a, b) => rank(a) - rank(b)).slice(0, majority(half.length))];
       const far = [...cluster.nodes.keys()].filter((id) => !near.includes(id));
-      for (const a of near) for (const b of far) cluster.network.reset(a, b);
+      for (const a of near) for (const b of far) cluster.network.loseMessages(a, b);
       disturbLinks(createPartitionFaults([near, far]), forMs);
     },
   }),
@@ -143,13 +143,6 @@ export const SIM_LINK_FAULTS = {
       const { from, to } = draw.linkValues();
       return from === undefined || to === undefined ? null : { from, to };
     },
-    inject: ({ from, to }, { cluster, find }) => {
-      cluster.network.reset(from, to);
-      const [a, b] = [find(from), find(to)];
-      a?.peers?.close(to);
-      b?.peers?.close(from);
-      a?.enter(a.life, () => a.replica?.peerClosed(to));
-      b?.enter(b.life, () => b.replica?.peerClosed(from));
-    },
+    inject: ({ from, to }, { cluster }) => cluster.network.reset(from, to),
   }),
 };

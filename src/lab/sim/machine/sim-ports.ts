@@ -1,0 +1,182 @@
+import { LIMITS } from '../../../base/limits.ts';
+import {
+  type DialHost,
+  handshakeHeadersOf,
+  refusalError,
+  unreachableNode,
+  type WebSocketDialOptions,
+} from '../../../store/net/connect.ts';
+import { describeConnectError } from '../../../store/net/connect-problem.ts';
+import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
+import type { HandshakeRequest } from '../../../store/net/handshake.ts';
+import { rememberConnectionFeatures } from '../../../store/net/rpc/connection-features.ts';
+import { flushQueuedWebSocketFrames } from '../../../store/net/rpc/frame-writer.ts';
+import type { ListenOptions, NodeListener } from '../../../store/node/host.ts';
+import type { SimProcess } from './sim-process.ts';
+import { type SimCarrier, SimSocket } from './sim-socket.ts';
+
+const GOING_AWAY = 1001;
+const FORBIDDEN = 403;
+
+interface Port {
+  readonly owner: SimProcess;
+  readonly options: ListenOptions;
+  readonly gate: ConnectionGate;
+  readonly accepted: Set<SimSocket>;
+}
+
+/** The answer to a handshake; null if nothing listens. */
+type Answer = (GateVerdict & { readonly ok: false }) | { readonly ok: true; readonly headers: Record<string, string> } | null;
+
+/**
+ * Connects simulated processes. The host in a URL is the name of a machine, and each machine has one port. A handshake travels
+ * there with the headers of a real one, and the node's own ConnectionGate judges it.
+ */
+export class SimPorts {
+  readonly #network: SimCarrier;
+  readonly #ports = new Map<string, Port>();
+  readonly #sockets = new Set<SimSocket>();
+
+  constructor(network: SimCarrier) {
+    this.#network = network;
+  }
+
+  listen(owner: SimProcess, options: ListenOptions): NodeListener {
+    const gate = new ConnectionGate({ ...options, peerCertificates: false }, owner.clock);
+    const port = { owner, options, gate, accepted: new Set<SimSocket>() };
+    const { authenticator } = gate;
+    if (owner.isAlive) this.#ports.set(owner.machine, port);
+    return {
+      port: options.port,
+      authenticator,
+      replaceMembers: (members, hostNames) => authenticator.replaceMembers(members, hostNames),
+      replaceCredentials: (tokens) => authenticator.replaceTokens(tokens),
+      close: async () => {
+        if (this.#ports.get(owner.machine) === port) this.#ports.delete(owner.machine);
+        flushQueuedWebSocketFrames();
+        for (const socket of port.accepted) socket.close(GOING_AWAY, 'the node is shutting down');
+      },
+    };
+  }
+
+  dialHostOf(owner: SimProcess): DialHost {
+    return {
+      clock: owner.clock,
+      dial: (options, take) =>
+        new Promise((resolve, reject) => this.#dial(owner, options, (socket) => resolve(take(socket)), reject)),
+    };
+  }
+
+  /** Called when a process has ended. */
+  abandon(owner: SimProcess, hasLostPower: boolean): void {
+    if (this.#ports.get(owner.machine)?.owner === owner) this.#ports.delete(owner.machine);
+    for (const socket of this.#sockets) {
+      if (socket.owner !== owner) continue;
+      this.#sockets.delete(socket);
+      socket.abandon(hasLostPower);
+    }
+  }
+
+  /** Closes all connections between two machines. Both ends notice it at once. */
+  reset(a: string, b: string): void {
+    for (const socket of [...this.#sockets]) {
+      const { from, to } = socket.link;
+      if ((from === a && to === b) || (from === b && to === a)) socket.owner?.enter(() => socket.end());
+    }
+  }
+
+  #dial(
+    owner: SimProcess,
+    options: WebSocketDialOptions,
+    take: (socket: SimSocket) => void,
+    reject: (error: Error) => void,
+  ): void {
+    if (!owner.isAlive) return;
+    const { url, timeoutMs = LIMITS.handshakeMs, signal } = options;
+    const near = this.#createConnection(owner, new URL(url).hostname);
+    const giveUp = (error: Error): void => {
+      settle();
+      reject(error);
+      near.terminate();
+    };
+    const abort = (): void => giveUp(unreachableNode(url, 'the connection was given up'));
+    const cancelTimeout = owner.clock.after(timeoutMs, () => giveUp(unreachableNode(url, `no answer within ${timeoutMs} ms`)));
+    const settle = (): void => {
+      isWaiting = false;
+      cancelTimeout();
+      signal?.removeEventListener('abort', abort);
+    };
+    let isWaiting = true;
+    signal?.addEventListener('abort', abort);
+    near.on('close', () => isWaiting && giveUp(unreachableNode(url, 'it closed the connection (ECONNRESET)')));
+    const onAnswer = (answer: Answer): void => {
+      if (!isWaiting) return;
+      if (answer?.ok !== true) {
+        giveUp(errorOf(options, answer));
+        return;
+      }
+      settle();
+      near.readyState = near.OPEN;
+      rememberConnectionFeatures(near, null, answer.headers);
+      take(near);
+    };
+    const request = requestOf(owner.machine, options);
+    this.#network.transmit(near.link, () => {
+      if (isWaiting && owner.isAlive) this.#accept(near.other, request, onAnswer);
+    });
+  }
+
+  #createConnection(owner: SimProcess, target: string): SimSocket {
+    const network = this.#network;
+    const near = new SimSocket(network, network.link(owner.machine, target));
+    const far = new SimSocket(network, network.link(target, owner.machine));
+    near.other = far;
+    far.other = near;
+    this.#attach(near, owner);
+    return near;
+  }
+
+  #attach(socket: SimSocket, owner: SimProcess): void {
+    socket.owner = owner;
+    this.#sockets.add(socket);
+    socket.on('close', () => this.#sockets.delete(socket));
+  }
+
+  /** The system of a paused node takes the connection, and the node answers when it continues. */
+  #accept(socket: SimSocket, request: HandshakeRequest, onAnswer: (answer: Answer) => void): void {
+    const answer = (sent: Answer): void => socket.transmit(() => onAnswer(sent));
+    const port = this.#ports.get(socket.link.from);
+    if (port === undefined) {
+      answer(null);
+      return;
+    }
+    const { accepted, gate, options, owner } = port;
+    this.#attach(socket, owner);
+    owner.enter(() => {
+      options.onAccept?.();
+      const verdict = gate.judge(request, { isClosing: this.#ports.get(owner.machine) !== port, takePlace: () => null });
+      if (!verdict.ok) return answer(verdict);
+      answer({ ok: true, headers: verdict.identity.role === 'peer' ? {} : gate.clientHeaders });
+      socket.readyState = socket.OPEN;
+      accepted.add(socket);
+      socket.on('close', () => accepted.delete(socket));
+      rememberConnectionFeatures(socket, null, request.headers);
+      options.onConnection(socket, verdict.identity, verdict.isInternal);
+    });
+  }
+}
+
+function requestOf(machine: string, options: WebSocketDialOptions): HandshakeRequest {
+  const { host, pathname } = new URL(options.url);
+  const lines = Object.entries({ host, ...handshakeHeadersOf(options) });
+  const headers = Object.fromEntries(lines.map(([name, value]) => [name.toLowerCase(), value]));
+  return { method: 'GET', url: pathname, headers, rawHeaders: lines.flat(), socket: { remoteAddress: machine } };
+}
+
+function errorOf({ url, onRefused }: WebSocketDialOptions, refusal: (GateVerdict & { readonly ok: false }) | null): Error {
+  if (refusal === null) return unreachableNode(url, describeConnectError(url, NOTHING_LISTENS));
+  if (refusal.status === FORBIDDEN) onRefused?.(refusal.hint, refusal.headers);
+  return refusalError(url, refusal.status);
+}
+
+const NOTHING_LISTENS = Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' });

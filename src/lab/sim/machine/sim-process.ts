@@ -1,0 +1,84 @@
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
+import type { SimClock } from './clock.ts';
+import type { VirtualTimeQueue } from './event-queue.ts';
+
+/** Node waits at least this long for any timer. */
+const SHORTEST_TIMER_MS = 1;
+const NEXT_TURN_MS = 0.01;
+
+/**
+ * One process on a simulated machine, of a node or of a client. Its timers, its disk and its sockets call it only through
+ * `enter`. So none of its code runs after it has ended, and everything waits while it is paused.
+ */
+export class SimProcess {
+  readonly machine: string;
+  readonly clock: Clock;
+  readonly #machineClock: SimClock;
+  #isAlive = true;
+  /** Callbacks that wait until the process continues; null if it is not paused. */
+  #held: (() => void)[] | null = null;
+
+  constructor(machine: string, machineClock: SimClock, queue: VirtualTimeQueue) {
+    this.machine = machine;
+    this.#machineClock = machineClock;
+    const after = (delayMs: number, run: () => void): CancelTimer => this.after(Math.max(SHORTEST_TIMER_MS, delayMs), run);
+    this.clock = {
+      now: () => machineClock.now(),
+      wallTime: () => machineClock.wallTime(),
+      after,
+      inBackground: after,
+      every: (intervalMs, run) => this.#every(intervalMs, run),
+      nextTurn: (run) => void queue.after(NEXT_TURN_MS, () => this.enter(run)),
+    };
+  }
+
+  get isAlive(): boolean {
+    return this.#isAlive;
+  }
+
+  get isPaused(): boolean {
+    return this.#held !== null;
+  }
+
+  enter(run: () => void): void {
+    if (!this.#isAlive) return;
+    if (this.#held === null) run();
+    else this.#held.push(run);
+  }
+
+  /** A timer without Node's lower bound. */
+  after(delayMs: number, run: () => void): CancelTimer {
+    if (delayMs === Number.POSITIVE_INFINITY) return () => {};
+    // A timer may be cancelled while it waits for the end of a pause.
+    let isCancelled = false;
+    const cancel = this.#machineClock.after(delayMs, () => this.enter(() => isCancelled || run()));
+    return () => {
+      isCancelled = true;
+      cancel();
+    };
+  }
+
+  pause(): void {
+    this.#held ??= [];
+  }
+
+  resume(): void {
+    const held = this.#held ?? [];
+    this.#held = null;
+    for (const run of held) this.enter(run);
+  }
+
+  end(): void {
+    this.#isAlive = false;
+    this.#held = null;
+  }
+
+  #every(intervalMs: number, run: () => void): CancelTimer {
+    const tick = (): void => {
+      cancel = this.after(intervalMs, tick);
+      run();
+    };
+    let cancel = this.after(intervalMs, tick);
+    return () => cancel();
+  }
+}
