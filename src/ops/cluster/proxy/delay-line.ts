@@ -1,4 +1,6 @@
 import { Transform, type TransformCallback } from 'node:stream';
+import { realClock } from '../../../base/clock.ts';
+import { DelayQueue } from '../../../base/delay-queue.ts';
 
 /** Beyond this, the sender waits, as it would for a full TCP window. */
 const WINDOW_BYTES = 4 * 1_024 * 1_024;
@@ -6,9 +8,7 @@ const WINDOW_BYTES = 4 * 1_024 * 1_024;
 /** Passes bytes on in their order, each chunk after its own delay. The delays overlap, so they add latency but keep the throughput. */
 export class DelayLine extends Transform {
   readonly #delayMs: () => number;
-  readonly #queue: { readonly chunk: Buffer; readonly dueAt: number }[] = [];
-  #bytes = 0;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #queue = new DelayQueue(realClock);
   /** Resumes the sender, or ends the stream, once at most `maxBytes` are queued. */
   #waiting: { readonly maxBytes: number; readonly resume: TransformCallback } | null = null;
 
@@ -18,31 +18,30 @@ export class DelayLine extends Transform {
   }
 
   override _transform(chunk: Buffer, _encoding: BufferEncoding, resume: TransformCallback): void {
-    this.#queue.push({ chunk, dueAt: performance.now() + this.#delayMs() });
-    this.#bytes += chunk.length;
+    const delayMs = this.#delayMs();
+    const deliver = (): void => {
+      this.push(chunk);
+      this.#resumeIfRoom();
+    };
+    if (delayMs <= 0 && this.#queue.length === 0) deliver();
+    else this.#queue.add(delayMs, chunk.length, deliver);
     this.#waiting = { maxBytes: WINDOW_BYTES, resume };
-    this.#release();
+    this.#resumeIfRoom();
   }
 
   override _flush(resume: TransformCallback): void {
     this.#waiting = { maxBytes: 0, resume };
-    this.#release();
+    this.#resumeIfRoom();
   }
 
-  #release(): void {
-    clearTimeout(this.#timer);
-    for (let [next] = this.#queue; next !== undefined && !this.destroyed; [next] = this.#queue) {
-      const leftMs = next.dueAt - performance.now();
-      if (leftMs > 0) {
-        this.#timer = setTimeout(() => this.#release(), leftMs);
-        break;
-      }
-      this.#queue.shift();
-      this.#bytes -= next.chunk.length;
-      this.push(next.chunk);
-    }
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.#queue.clear();
+    done(error);
+  }
+
+  #resumeIfRoom(): void {
     const waiting = this.#waiting;
-    if (waiting === null || this.#bytes > waiting.maxBytes) return;
+    if (waiting === null || this.#queue.bytes > waiting.maxBytes) return;
     this.#waiting = null;
     waiting.resume();
   }

@@ -4,7 +4,9 @@
  * TCP delivers in order or not at all, and so does this link. A delayed message is never overtaken. A connection that has lost
  * a message to a cut is closed before it delivers another, so a watch has no gap.
  */
+
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
+import { DelayQueue } from '../../../base/delay-queue.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClientFaultApplier } from '../../fault/client-filter.ts';
 import type { ClientDirection } from '../../fault/plan.ts';
@@ -32,66 +34,6 @@ export interface LinkHost {
   heldBytes: number;
   noteLease(lease: string, counters: ClientCounters): void;
   noteWrite(revision: number, name: string): void;
-}
-
-interface Held {
-  readonly dueAt: number;
-  readonly bytes: number;
-  readonly deliver: () => void;
-}
-
-/** Runs callbacks in the order in which they were added, none before its time. */
-class DelayQueue {
-  bytes = 0;
-  readonly #host: LinkHost;
-  readonly #items: Held[] = [];
-  #cancelTimer: CancelTimer | undefined;
-
-  constructor(host: LinkHost) {
-    this.#host = host;
-  }
-
-  get isEmpty(): boolean {
-    return this.#items.length === 0;
-  }
-
-  /** Returns false if there is no room. */
-  add(delayMs: number, size: number, deliver: () => void): boolean {
-    const bytes = size + OVERHEAD_BYTES;
-    const isFull = this.#items.length >= MAX_HELD.messages || this.bytes > MAX_HELD.bytes;
-    if (isFull || this.#host.heldBytes > MAX_HELD.nodeBytes) return false;
-    this.#count(bytes);
-    if (this.#items.push({ dueAt: this.#host.clock.now() + delayMs, bytes, deliver }) === 1) this.#schedule();
-    return true;
-  }
-
-  release(until: number = Number.POSITIVE_INFINITY): void {
-    for (let first = this.#items[0]; first !== undefined && first.dueAt <= until; first = this.#items[0]) {
-      this.#items.shift();
-      this.#count(-first.bytes);
-      first.deliver();
-    }
-    this.#schedule();
-  }
-
-  clear(): void {
-    this.#items.length = 0;
-    this.#count(-this.bytes);
-    this.#schedule();
-  }
-
-  #count(bytes: number): void {
-    this.bytes += bytes;
-    this.#host.heldBytes += bytes;
-  }
-
-  #schedule(): void {
-    this.#cancelTimer?.();
-    const [first] = this.#items;
-    if (first === undefined) return;
-    const { clock } = this.#host;
-    this.#cancelTimer = clock.after(Math.max(1, Math.ceil(first.dueAt - clock.now())), () => this.release(clock.now()));
-  }
 }
 
 interface Disturbance extends Readonly<Record<ClientDirection, DelayQueue>> {
@@ -147,8 +89,8 @@ export class ClientLink {
     else if (faults.has(this.name, 'cut', direction)) this.#break(direction);
     else {
       const delayMs = faults.delayMs(this.name, direction);
-      if (delayMs === 0 && this.#disturbance?.[direction].isEmpty !== false) deliver();
-      else if (!this.#disturb()[direction].add(delayMs, bytes, deliver)) this.#abort();
+      if (delayMs === 0 && !this.#disturbance?.[direction].length) deliver();
+      else this.#hold(this.#disturb()[direction], delayMs, bytes, deliver);
     }
   }
 
@@ -163,9 +105,7 @@ export class ClientLink {
    */
   loseReply(): Promise<void> | null {
     if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name)) return null;
-    return new Promise((resolve) => {
-      if (!this.#disturb().unanswered.add(SILENCE_MS, 0, resolve)) this.#abort();
-    });
+    return new Promise((resolve) => this.#hold(this.#disturb().unanswered, SILENCE_MS, 0, resolve));
   }
 
   noteLease(lease: string): void {
@@ -193,6 +133,12 @@ export class ClientLink {
     this.#forget();
   }
 
+  #hold(queue: DelayQueue, delayMs: number, bytes: number, deliver: () => void): void {
+    const isFull = queue.length >= MAX_HELD.messages || queue.bytes > MAX_HELD.bytes;
+    if (isFull || this.#host.heldBytes > MAX_HELD.nodeBytes) this.#abort();
+    else queue.add(delayMs, bytes + OVERHEAD_BYTES, deliver);
+  }
+
   #forget(): void {
     const disturbance = this.#disturbance;
     if (disturbance === null) return;
@@ -203,7 +149,10 @@ export class ClientLink {
   }
 
   #disturb(): Disturbance {
-    const queue = (): DelayQueue => new DelayQueue(this.#host);
+    const count = (bytes: number): void => {
+      this.#host.heldBytes += bytes;
+    };
+    const queue = (): DelayQueue => new DelayQueue(this.#host.clock, count);
     this.#disturbance ??= { requests: queue(), replies: queue(), unanswered: queue(), broken: new Set() };
     this.#host.disturbed.add(this);
     return this.#disturbance;
