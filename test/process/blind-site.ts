@@ -2,16 +2,16 @@
  * Three nodes that a test breaks from outside. As root, each machine and the operator's desk is a network namespace, with a
  * firewall of its own; otherwise all share the loopback address.
  */
-import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, delimiter, join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
+import { createShellSite } from './shell-site.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const PROGRAM = join(ROOT, 'bin/raftkv-tui.js');
 const DESK = 'desk';
 export const IDS = ['n1', 'n2', 'n3'] as const;
 
@@ -26,14 +26,17 @@ export class Site {
   /** What selects the cluster on the command line. */
   readonly flags: string;
   readonly #isIsolated: boolean;
-  readonly #running = new Map<string, ChildProcess>();
+  readonly #machines = createShellSite(this.root, {
+    RAFTKV_HOME: this.root,
+    XDG_CONFIG_HOME: this.root,
+    XDG_STATE_HOME: this.root,
+  });
   readonly #mounts: string[] = [];
 
   constructor(kind: 'local' | 'machines') {
     this.isLocal = kind === 'local';
     this.#isIsolated = IS_PRIVILEGED && !this.isLocal;
     this.flags = this.isLocal ? '--cluster here' : '--cluster ./prod';
-    writeFileSync(join(this.root, 'raftkv-tui'), `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' "$@"\n`, { mode: 0o755 });
   }
 
   async open(): Promise<void> {
@@ -42,13 +45,13 @@ export class Site {
     if (this.#isIsolated) this.#connect();
     const ports = await findFreePorts(IDS.length);
     await this.must(`raftkv-tui init --out prod ${IDS.map((id, i) => `--node ${id}=${this.host(id)}:${ports[i]}`).join(' ')}`);
-    for (const id of IDS) cpSync(join(this.root, 'prod', id), this.path(id), { recursive: true });
+    for (const id of IDS) this.#machines.copy(id);
     for (const id of IDS) this.start(id);
   }
 
   async close(): Promise<void> {
     if (this.isLocal) await this.run(`raftkv-tui stop ${this.flags}`);
-    await Promise.all([...this.#running.keys()].map((id) => this.end(id, 'SIGKILL')));
+    await this.#machines.close();
     for (const path of this.#mounts) sh(`umount --lazy '${path}'`);
     if (this.#isIsolated) for (const id of [DESK, ...IDS]) spawnSync('ip', ['netns', 'del', this.#namespace(id)]);
     rmSync(this.root, { recursive: true, force: true });
@@ -67,7 +70,7 @@ export class Site {
   run(line: string): Promise<{ readonly exit: number; readonly out: string; readonly err: string }> {
     const [program = '', ...words] = [...this.#enter(DESK), 'sh', '-c', line];
     return new Promise((done) => {
-      execFile(program, words, { cwd: this.root, env: this.#env }, (error, out, err) =>
+      execFile(program, words, { cwd: this.root, env: this.#machines.env }, (error, out, err) =>
         done({ exit: Number(error?.code ?? 0), out, err }),
       );
     });
@@ -84,32 +87,20 @@ export class Site {
   }
 
   start(id: string, machine: string = id): void {
-    const [program = '', ...words] = [
-      ...this.#enter(machine),
-      process.execPath,
-      PROGRAM,
-      'node',
-      '--config',
-      this.path(id, 'node.json'),
-    ];
-    this.#running.set(id, spawn(program, words, { env: this.#env, stdio: 'ignore' }));
+    this.#machines.launch(id, [...this.#enter(machine), ...this.#machines.nodeCommand(id)]);
   }
 
   pidOf(id: string): number | undefined {
-    return this.#running.get(id)?.pid;
+    return this.#machines.processOf(id)?.pid;
   }
 
   signal(id: string, signal: NodeJS.Signals): void {
     if (this.isLocal) process.kill(JSON.parse(readFileSync(this.path(id, 'pid.json'), 'utf8')).pid, signal);
-    else this.#running.get(id)?.kill(signal);
+    else this.#machines.processOf(id)?.kill(signal);
   }
 
-  async end(id: string, signal: NodeJS.Signals): Promise<void> {
-    const child = this.#running.get(id);
-    this.#running.delete(id);
-    if (child === undefined || child.exitCode !== null) return;
-    child.kill(signal);
-    await once(child, 'exit');
+  end(id: string, signal: NodeJS.Signals): Promise<void> {
+    return this.#machines.stop([id], signal);
   }
 
   async restart(id: string): Promise<void> {
@@ -163,16 +154,5 @@ export class Site {
 
   #enter(id: string): readonly string[] {
     return this.#isIsolated ? ['nsenter', `--net=/run/netns/${this.#namespace(id)}`] : [];
-  }
-
-  get #env(): NodeJS.ProcessEnv {
-    const { root } = this;
-    return {
-      ...process.env,
-      PATH: `${root}${delimiter}${process.env['PATH']}`,
-      RAFTKV_HOME: root,
-      XDG_CONFIG_HOME: root,
-      XDG_STATE_HOME: root,
-    };
   }
 }

@@ -1,4 +1,4 @@
-/** The machines of an operator run. Each is a folder and a loopback port; nodes and commands are processes of the built program. */
+/** The machines of an operator run or a test. Each is a folder and a loopback port; nodes and commands are real processes. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -25,6 +25,8 @@ export interface Interruption {
 }
 
 export class Site {
+  /** For all processes. It keeps them away from the user's own clusters and preferences. */
+  readonly env: NodeJS.ProcessEnv;
   readonly #root: string;
   readonly #log: (line: string) => void;
   readonly #signal: AbortSignal;
@@ -37,6 +39,8 @@ export class Site {
     this.#root = root;
     this.#log = log;
     this.#signal = signal;
+    const home = this.path('home');
+    this.env = { ...process.env, RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home };
     mkdirSync(this.path('machines'), { recursive: true });
   }
 
@@ -62,7 +66,8 @@ export class Site {
     };
     const watchers = (interruption?.folders ?? []).map((folder) => watch(this.path(folder), onChange));
     const child = spawn(process.execPath, [programFile(), ...line.split(' ')], {
-      ...this.#options,
+      cwd: this.#root,
+      env: this.env,
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: COMMAND_MS,
       killSignal: 'SIGKILL',
@@ -114,16 +119,24 @@ export class Site {
   start(...ids: readonly string[]): void {
     this.#signal.throwIfAborted();
     this.#log(`start ${ids.join(', ')}`);
-    for (const id of ids) {
-      const log = openSync(this.path('machines', `${id}.log`), 'a');
-      const args = [programFile(), 'node', '--config', this.path('machines', id, 'node.json')];
-      const child = spawn(process.execPath, args, { ...this.#options, stdio: ['ignore', log, log] });
-      this.#nodes.set(
-        id,
-        child.on('error', ({ message }) => this.#log(`${id}: ${message}`)),
-      );
-      closeSync(log);
-    }
+    for (const id of ids) this.launch(id, this.nodeCommand(id));
+  }
+
+  nodeCommand(id: string): readonly string[] {
+    return [process.execPath, programFile(), 'node', '--config', this.path('machines', id, 'node.json')];
+  }
+
+  /** Runs a command as the process of the machine `id`. */
+  launch(id: string, [program = '', ...args]: readonly string[], cwd = this.#root): void {
+    const log = openSync(this.path('machines', `${id}.log`), 'a');
+    const child = spawn(program, args, { cwd, env: this.env, stdio: ['ignore', log, log] });
+    child.on('error', ({ message }) => this.#log(`${id}: ${message}`));
+    this.#nodes.set(id, child);
+    closeSync(log);
+  }
+
+  processOf(id: string): ChildProcess | undefined {
+    return this.#nodes.get(id);
   }
 
   reload(id: string): void {
@@ -156,11 +169,6 @@ export class Site {
   async close(): Promise<void> {
     await this.stop(this.running, 'SIGKILL');
     this.#reservation.close();
-  }
-
-  get #options(): { readonly cwd: string; readonly env: NodeJS.ProcessEnv } {
-    const home = this.path('home');
-    return { cwd: this.#root, env: { ...process.env, RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home } };
   }
 
   async #reserve(): Promise<void> {
