@@ -3,7 +3,8 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { readProcFile } from '../../base/platform.ts';
-import type { MemoryLimitUsage } from '../replica/growth-guard.ts';
+import { MEMORY_WARNING_SHARE, type MemoryLimitUsage } from '../replica/growth-guard.ts';
+import { ReusableMemory } from './reusable-memory.ts';
 
 interface ProcessLimit {
   readonly limit: string;
@@ -20,6 +21,11 @@ const PROCESS_LIMITS = [
   { name: 'Max data size', counter: 'VmData', limit: 'the data size of the process (ulimit -d)' },
 ] as const;
 
+/** Free memory may be too fragmented for new values. If the process still grows to this share of a limit, none counts as free. */
+const CRITICAL_SHARE = 0.95;
+/** A node that is short of memory collects garbage each time its data have shrunk by this share. */
+const COLLECT_SHARE = 0.05;
+
 /** Create it before the node loads its data, since it measures what an empty node uses. */
 export class MemoryLimitMonitor {
   /** Number of nodes of this cluster that run on this machine and share its memory. */
@@ -27,6 +33,9 @@ export class MemoryLimitMonitor {
   readonly #processLimits: readonly ProcessLimit[];
   /** Maximum size of a file that this process may write, in bytes; null for no limit. A snapshot must fit into one file. */
   readonly fileBytes: number | null;
+  readonly #reusable = new Map<string, ReusableMemory>();
+  /** The largest size of the data since the last collection. */
+  #uncollectedPeakBytes = 0;
 
   constructor(nodesHere: number) {
     this.#nodesHere = nodesHere;
@@ -46,23 +55,55 @@ export class MemoryLimitMonitor {
     const isConstrained = groupBytes > 0 && groupBytes < machineBytes;
     const heap = getHeapStatistics();
     const status = readProcFile('self/status').toString();
-    return [
-      {
-        limit: isConstrained ? 'the memory that this process may use' : 'the memory of this machine',
-        usedBytes: privateBytes(status) * this.#nodesHere,
-        limitBytes: isConstrained ? groupBytes : machineBytes,
-      },
+    const { arrayBuffers } = process.memoryUsage();
+    const memory = {
+      limit: isConstrained ? 'the memory that this process may use' : 'the memory of this machine',
+      usedBytes: privateBytes(status) * this.#nodesHere,
+      limitBytes: isConstrained ? groupBytes : machineBytes,
+    };
+    const processUses = this.#processLimits.map(({ limit, counter, limitBytes, baseBytes }) => ({
+      limit,
+      usedBytes: counterIn(status, counter) - baseBytes,
+      limitBytes: limitBytes - baseBytes,
+    }));
+    const uses = [
+      this.#withoutFreeMemory(memory, arrayBuffers * this.#nodesHere),
       { limit: "V8's heap", usedBytes: heap.used_heap_size, limitBytes: heap.heap_size_limit },
       ...(this.fileBytes === null
         ? []
         : [{ limit: 'the size of a file (ulimit -f)', usedBytes: dataBytes, limitBytes: this.fileBytes }]),
-      ...this.#processLimits.map(({ limit, counter, limitBytes, baseBytes }) => ({
-        limit,
-        usedBytes: counterIn(status, counter) - baseBytes,
-        limitBytes: limitBytes - baseBytes,
-      })),
+      ...processUses.map((use) => this.#withoutFreeMemory(use, arrayBuffers)),
     ];
+    this.#collectDeletedData(dataBytes, uses);
+    return uses;
   }
+
+  #withoutFreeMemory(use: MemoryLimitUsage, bufferBytes: number): MemoryLimitUsage {
+    const { limit, limitBytes, usedBytes } = use;
+    const reusable = this.#reusable.get(limit) ?? new ReusableMemory();
+    this.#reusable.set(limit, reusable);
+    const freeBytes = reusable.measure(usedBytes, bufferBytes);
+    return usedBytes >= CRITICAL_SHARE * limitBytes ? use : { ...use, usedBytes: usedBytes - freeBytes };
+  }
+
+  /** V8 does not collect the pages of deleted values by itself, least of all on a node that refuses writes and so is idle. */
+  #collectDeletedData(dataBytes: number, uses: readonly MemoryLimitUsage[]): void {
+    this.#uncollectedPeakBytes = Math.max(this.#uncollectedPeakBytes, dataBytes);
+    const hasShrunk = dataBytes < (1 - COLLECT_SHARE) * this.#uncollectedPeakBytes;
+    const isShort = uses.some(({ usedBytes, limitBytes }) => usedBytes >= MEMORY_WARNING_SHARE * limitBytes);
+    if (!hasShrunk || !isShort) return;
+    this.#uncollectedPeakBytes = dataBytes;
+    collectGarbage();
+  }
+}
+
+/** Uses the inspector's protocol within this process, which opens no port. Node can be built without it. */
+function collectGarbage(): void {
+  if (!process.features.inspector) return;
+  const session = new (process.getBuiltinModule('node:inspector').Session)();
+  session.connect();
+  // A session must not end within one of its own callbacks.
+  session.post('HeapProfiler.collectGarbage', () => setImmediate(() => session.disconnect()));
 }
 
 function limitIn(limits: string, name: string): number | null {

@@ -11,6 +11,7 @@ import type { StorageLimitWarning } from './status.ts';
 const REFUSE_RATIO = 0.85;
 /** Share of the amount at which writes are refused. Once the data has reached it, the node warns. */
 const WARN_RATIO = 0.8;
+export const MEMORY_WARNING_SHARE = WARN_RATIO * REFUSE_RATIO;
 /** Milliseconds for which a measurement of the process's memory is used before a new one is made. */
 const MAX_AGE_MS = 100;
 
@@ -88,7 +89,7 @@ export class StorageGrowthGuard {
   #measureMemory(dataBytes: number): StorageLimitWarning | null {
     const shareOf = ({ usedBytes, limitBytes }: MemoryLimitUsage): number => usedBytes / Math.max(1, limitBytes);
     const [worst] = this.#options.readMemory(dataBytes).toSorted((a, b) => shareOf(b) - shareOf(a));
-    if (worst === undefined || shareOf(worst) < WARN_RATIO * REFUSE_RATIO) return null;
+    if (worst === undefined || shareOf(worst) < MEMORY_WARNING_SHARE) return null;
     const { limit, limitBytes, usedBytes } = worst;
     const detail = `${this.#options.id} uses ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
     return { refusesWrites: shareOf(worst) >= REFUSE_RATIO, kind: 'memory', detail };
