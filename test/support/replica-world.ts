@@ -73,6 +73,7 @@ const noSnapshots = (begins: (index: LogIndex) => void): SnapshotStore => ({
   },
   offer: (snapshot) => snapshot,
   read: () => {},
+  verify: () => {},
   receive: () => {},
   retire: () => {},
 });

@@ -179,16 +179,18 @@ export class RaftCore {
   }
 
   #onDiskEvent(input: Extract<RaftCoreInput, { readonly type: 'persisted' | 'no-room' | 'room' }>): void {
-    const { durability, emptyDisk, now } = this.#state;
+    const { durability, emptyDisk, leaderHint, now, timer } = this.#state;
     if (input.type === 'room') {
       durability.tryAgain();
       return;
     }
-    if (input.type === 'no-room') durability.refuse(input.seq, now);
+    const { hardState, oldestHandedAt } = durability;
+    if (input.type === 'no-room') durability.refuse(input.seq);
     else {
       durability.confirm(input.seq);
       emptyDisk.onPersisted();
     }
+    if (durability.hardState !== hardState && leaderHint === null) timer.allowForDisks(now, now - (oldestHandedAt ?? now));
     this.#role.onPersisted();
   }
 
@@ -283,7 +285,9 @@ export class RaftCore {
    * list of members is not certain yet.
    */
   snapshotHead(index: LogIndex): SnapshotMetadata | null {
-    const { commitIndex, hasKnownLeader, id, log, membership, repairing } = this.#state;
+    const { commitIndex, hasKnownLeader, id, log, membership, repairing, snapshot } = this.#state;
+    // A damaged snapshot is written again, although its last entry may have been compacted.
+    if (snapshot?.last.index === index) return { last: snapshot.last, time: snapshot.time, ...membership.at(index) };
     const entry = index > commitIndex ? null : log.entry(index);
     // No snapshot is taken while the list of members is uncertain: the snapshot would keep a wrong list after its correction.
     if (entry === null || !membership.isProven(index, hasKnownLeader && !repairing ? id : null)) return null;
@@ -387,9 +391,10 @@ export class RaftCore {
 
   #stepAside(): void {
     if (!(this.#role instanceof RaftLeaderRoleHandler)) return;
-    const { electionMs, now, term, timer } = this.#state;
+    const { durability, electionMs, now, term, timer } = this.#state;
     this.#follow(term, 'the disks of a majority are full');
-    timer.restart(asMillis(now + 2 * electionMs));
+    // A node that has stored the blocked write would win with its longer log, so it lets the others campaign first.
+    if (!durability.lacksRoom) timer.restart(asMillis(now + 2 * electionMs));
   }
 
   #mayCampaign(): boolean {
@@ -409,6 +414,13 @@ export class RaftCore {
 
   #campaign(stage: ElectionStage, reason: string): void {
     const state = this.#state;
+    state.forgetUnstored();
+    // The dropped entries may have been the ones that made this node a voter, or that repaired its log.
+    if (!state.mayBeNeeded || state.lacksVote) {
+      state.timer.restart(state.now);
+      this.#follow(state.term, 'its disk has no room for the entries that it needs to lead');
+      return;
+    }
     this.#role.leave();
     state.suspectLeader();
     const candidate = new RaftCandidateRoleHandler(state, stage);

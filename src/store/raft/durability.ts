@@ -25,8 +25,7 @@ export class RaftDiskDurabilityTracker {
   #durableIndex: LogIndex;
   #handedState: HardState;
   #handedIndex: LogIndex;
-  /** Time since which log entries have waited because the disk is full; null if none wait. */
-  #lacksRoomSince: Millis | null = null;
+  #lacksRoom = false;
   /** Whether log entries are held back from writing, since the disk is full. */
   #holdsBack = false;
 
@@ -64,13 +63,14 @@ export class RaftDiskDurabilityTracker {
     return oldest === undefined ? NEVER : asMillis(oldest.handedAt + this.#stallMs);
   }
 
-  /** From this time, entries have waited too long for disk space, and a leader steps down. Infinity if none wait. */
-  get hopelessFrom(): Millis {
-    return this.#lacksRoomSince === null ? NEVER : asMillis(this.#lacksRoomSince + this.#stallMs);
+  /** When the batch that is confirmed next was handed out; null if there is none. */
+  get oldestHandedAt(): Millis | null {
+    return this.#outstanding[0]?.handedAt ?? null;
   }
 
+  /** Whether log entries wait because the disk is full. */
   get lacksRoom(): boolean {
-    return this.#lacksRoomSince !== null;
+    return this.#lacksRoom;
   }
 
   get holdsBack(): boolean {
@@ -98,18 +98,18 @@ export class RaftDiskDurabilityTracker {
     if (oldest.hardState !== null) this.#hardState = oldest.hardState;
     if (oldest.through <= this.#durableIndex) return;
     this.#durableIndex = oldest.through;
-    this.#lacksRoomSince = null;
+    this.#lacksRoom = false;
   }
 
   /**
    * Notes that the disk is full: the term and the vote of Ready number `seq` are on disk, but not its entries. Entries that were
    * handed out later will not fit either.
    */
-  refuse(seq: number, now: Millis): void {
+  refuse(seq: number): void {
     const oldest = this.#outstanding[0];
     if (oldest !== undefined) oldest.through = asLogIndex(0);
     this.confirm(seq);
-    this.#lacksRoomSince ??= now;
+    this.#lacksRoom = true;
     this.#holdsBack = true;
     this.#handedIndex = this.#durableIndex;
     for (const each of this.#outstanding) if (each.through > this.#durableIndex) each.through = this.#durableIndex;
@@ -124,7 +124,7 @@ export class RaftDiskDurabilityTracker {
   restore(last: LogIndex): void {
     this.#durableIndex = last;
     this.#handedIndex = last;
-    this.#lacksRoomSince = null;
+    this.#lacksRoom = false;
     this.#holdsBack = false;
     for (const each of this.#outstanding) each.through = asLogIndex(0);
   }
@@ -139,7 +139,7 @@ export class RaftDiskDurabilityTracker {
     if (this.#handedIndex > lastValid) this.#handedIndex = lastValid;
     for (const each of this.#outstanding) if (each.through > lastValid) each.through = lastValid;
     if (lastValid > this.#durableIndex) return;
-    this.#lacksRoomSince = null;
+    this.#lacksRoom = false;
     this.#holdsBack = false;
   }
 }

@@ -5,6 +5,11 @@
 import { asMillis, type Millis } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
 
+/** An ordinary failover may take this many terms, because candidates can split the votes. */
+const USUAL_TERMS = 3;
+/** A disk that takes longer than two election timeouts counts as stuck, so waiting longer gains no vote. */
+const MAX_BACKOFF_TIMEOUTS = 2;
+
 export class ElectionTimer {
   readonly #random: RandomSource;
   readonly #electionMs: number;
@@ -14,6 +19,9 @@ export class ElectionTimer {
   #bounds: readonly [fromMs: number, toMs: number];
   /** Number of campaigns since the leader's connection closed, while the election timeout is shortened; null if it is not. */
   #hurried: number | null = null;
+  /** The time that slow disks add to the timeout. */
+  #allowanceMs = 0;
+  #termsWithoutLeader = 0;
 
   /** Creates an election timer that expires immediately. A member with peers restarts it, to wait for a leader. */
   constructor(random: RandomSource, now: Millis, electionMs: number, hurryMs: number) {
@@ -25,11 +33,11 @@ export class ElectionTimer {
   }
 
   get deadline(): Millis {
-    return asMillis(this.#startedAt + this.#timeoutMs);
+    return asMillis(this.#startedAt + this.timeoutMs);
   }
 
   get timeoutMs(): Millis {
-    return this.#timeoutMs;
+    return asMillis(this.#timeoutMs + this.#allowanceMs);
   }
 
   elapsedMs(now: Millis): Millis {
@@ -72,8 +80,33 @@ export class ElectionTimer {
     this.#arm(now, ...this.#bounds);
   }
 
+  /** Notes that a term has begun whose leader is unknown. */
+  countTerm(): void {
+    this.#termsWithoutLeader += 1;
+  }
+
+  /** Notes that a leader is known. */
+  forgetTerms(): void {
+    this.#termsWithoutLeader = 0;
+  }
+
+  /**
+   * Starts the timeout again, since this node's term or vote has reached its disk after `writeMs`. The other voters have yet to
+   * write theirs, and may be busy with an earlier term, so they get twice that time. Their disks may also be slower than this one:
+   * each further term without a leader gives them more.
+   */
+  allowForDisks(now: Millis, writeMs: number): void {
+    // The others do not wait for a disk that was stuck.
+    if (writeMs >= 2 * this.#electionMs) return;
+    const failedTerms = Math.max(0, this.#termsWithoutLeader - USUAL_TERMS);
+    const backoffMs = Math.min(failedTerms, MAX_BACKOFF_TIMEOUTS) * this.#electionMs;
+    this.#startedAt = now;
+    this.#allowanceMs = Math.max(2 * writeMs, backoffMs);
+  }
+
   #arm(now: Millis, fromMs: number, toMs: number): void {
     this.#startedAt = now;
+    this.#allowanceMs = 0;
     this.#bounds = [fromMs, toMs];
     this.#timeoutMs = asMillis(this.#random.integer(fromMs, Math.max(fromMs + 1, toMs)));
   }

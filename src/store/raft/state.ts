@@ -1,7 +1,16 @@
 /** Raft state of one member that is independent of its role. The roles (follower, candidate, leader) read and change it. */
 
 import { assert } from '../../base/assert.ts';
-import { asLogIndex, type LogIndex, logIndexAfter, type Millis, type NodeId, nextTerm, type Term } from '../../base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  type LogIndex,
+  logIndexAfter,
+  type Millis,
+  type NodeId,
+  nextTerm,
+  type Term,
+} from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { newestConfiguration } from './answers.ts';
 import { RaftDiskDurabilityTracker } from './durability.ts';
@@ -178,11 +187,13 @@ export class RaftState {
   }
 
   /**
-   * Whether log entries have waited too long for space on a full disk. A leader then steps down: without its own disk, it needs
-   * more of the other members to commit them.
+   * When this node starts its next election. The timer does not expire while a term or vote is being written, unless the disk
+   * is stuck: another term would only need another write.
    */
-  get storageHopeless(): boolean {
-    return this.now >= this.durability.hopelessFrom;
+  get electionDeadline(): Millis {
+    const { term, votedFor } = this.durability.hardState;
+    const isWriting = term !== this.#term || votedFor !== this.#votedFor;
+    return isWriting ? asMillis(Math.max(this.timer.deadline, this.durability.stalledFrom)) : this.timer.deadline;
   }
 
   /**
@@ -299,6 +310,7 @@ export class RaftState {
     this.#term = newer;
     this.#votedFor = null;
     this.#leaderContact.forget();
+    this.timer.countTerm();
     this.#binding.settle(this.now);
   }
 
@@ -314,6 +326,7 @@ export class RaftState {
   acknowledgeLeader(leader: NodeId): void {
     this.#leaderContact.acknowledge(leader, this.now);
     this.hasKnownLeader = true;
+    this.timer.forgetTerms();
     if (leader === this.id) this.#replaced.lead(this.#term, this.#commitIndex);
     else this.#binding.renew(this.now);
   }
@@ -360,7 +373,7 @@ export class RaftState {
 
   /** Removes log entries up to `upTo`, since a snapshot of this node's own state covers them. */
   compact(snapshot: StoredSnapshot, upTo: LogIndex): void {
-    if (snapshot.last.index > (this.#snapshot?.last.index ?? 0)) this.#snapshot = snapshot;
+    if (snapshot.last.index >= (this.#snapshot?.last.index ?? 0)) this.#snapshot = snapshot;
     assert(
       upTo <= snapshot.last.index && snapshot.last.index <= this.#commitIndex,
       'only what is in a snapshot is forgotten',

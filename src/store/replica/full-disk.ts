@@ -1,6 +1,8 @@
 /**
- * Behaviour with full disks. A member whose own disk is full refuses writes that grow the store, and looks for a leader with
- * space. A leader with space refuses them while it needs a full disk to commit.
+ * Behaviour with full disks. Each member reports its room to the others. A leader refuses writes that grow the store while its
+ * own disk is full, or while it needs a full disk to commit. It gives way only to a leader that would accept more than it does:
+ * a voter with more room, or one that a majority elects in order to drop a write that blocks their logs. Otherwise it stays and
+ * answers reads.
  */
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
@@ -27,7 +29,7 @@ export class FullDiskHandler {
   readonly #options: FullDiskOptions;
   /** True while this member's newest log entries do not fit on its disk. Later entries would have to wait for them. */
   #lacksRoom = false;
-  /** Nodes to which this leader has transferred the leadership since its disk became full, so that each is tried once. */
+  /** The voters that were offered the leadership in the current round of attempts. */
   readonly #tried = new Set<NodeId>();
   readonly #fullPeers = new Map<NodeId, DiskRoom>();
   /** The commit index at the last poll, if later entries were waiting then. */
@@ -84,11 +86,7 @@ export class FullDiskHandler {
     });
   }
 
-  /**
-   * Called when this node becomes the leader. While its disk is full, it transfers the leadership to each other node once, the one with the
-   * longest log first. A node with room keeps the leadership and takes writes. If no node has room, the last leader keeps it, for reads and
-   * deletes.
-   */
+  /** Called when this node becomes the leader. From then on, it asks regularly whether another leader would do better. */
   lead(): void {
     this.#cancelPoll ??= this.#options.clock.after(this.#pauseMs, () => this.#poll());
   }
@@ -98,33 +96,47 @@ export class FullDiskHandler {
     this.#cancelPoll?.();
   }
 
-  /** The wait before a transfer of leadership: long enough for a new leader to notice that its own disk is full. */
+  /** The wait before a leader gives way: long enough for each node to notice and report that its disk is full. */
   get #pauseMs(): Millis {
     return asMillis(2 * this.#options.electionMs);
   }
 
   #poll(): void {
-    const { accept, electionMs, logStore, status } = this.#options;
     this.#cancelPoll = null;
-    if (!logStore.isFull) this.#tried.clear();
-    const { commitIndex, configuration, lastIndex, peers, role } = status();
+    const status = this.#options.status();
+    const { commitIndex, lastIndex, role } = status;
     const isStalled = this.#waitingAt === commitIndex;
     this.#waitingAt = role === 'leader' && lastIndex > commitIndex ? commitIndex : null;
     if (role !== 'leader') return;
     this.lead();
-    // A write that was accepted before the disks were known to be full blocks all later deletes. A majority that
-    // could not even store the first entry of a new leader keeps this one, which still answers reads.
-    const blocked = new Set([...this.#fullPeers].filter(([, room]) => room === 'deletes-only').map(([id]) => id));
-    if (isStalled && tallyVotes(configuration, blocked, new Set()) === 'won') {
-      accept({ type: 'step-aside' });
+    if (this.#canDropWaitingWrite(status)) {
+      if (isStalled) this.#options.accept({ type: 'step-aside' });
       return;
     }
-    if (!logStore.isFull) return;
-    const [best] = peers
-      .filter(({ heardAgoMs, id }) => !this.#tried.has(id) && configuration.voters.includes(id) && (heardAgoMs ?? 0) < electionMs)
-      .sort((a, b) => b.matchIndex - a.matchIndex);
-    if (best === undefined) return;
-    this.#tried.add(best.id);
-    accept({ type: 'transfer-leadership', to: best.id });
+    const successor = this.#findSuccessor(status);
+    if (successor !== undefined) this.#options.accept({ type: 'transfer-leadership', to: successor });
+  }
+
+  /** Whether a majority has no room for the write that blocks the log, but could elect a leader without it and take deletes. */
+  #canDropWaitingWrite({ configuration, id }: RaftStatus): boolean {
+    const rooms = [...this.#fullPeers, [id, this.room] as const];
+    const blocked = rooms.filter(([, room]) => room === 'deletes-only').map(([member]) => member);
+    return tallyVotes(configuration, new Set(blocked), new Set()) === 'won';
+  }
+
+  /** A voter whose disk takes more than this leader's. They are tried in turn, since one of them may be unfit to lead. */
+  #findSuccessor({ configuration, lastIndex, peers }: RaftStatus): NodeId | undefined {
+    if (!this.#options.logStore.isFull && !this.#lacksRoom) return undefined;
+    const voters = peers
+      .filter(({ heardAgoMs, id }) => configuration.voters.includes(id) && (heardAgoMs ?? 0) < this.#options.electionMs)
+      .toSorted((a, b) => b.matchIndex - a.matchIndex);
+    const withRoom = voters.filter(({ id }) => !this.#fullPeers.has(id));
+    // A full voter that has stored the whole log still takes deletes, which a leader that could not store it refuses.
+    const withWholeLog = this.#lacksRoom ? voters.filter(({ matchIndex }) => matchIndex === lastIndex) : [];
+    const candidates = withRoom.length > 0 ? withRoom : withWholeLog;
+    if (candidates.every(({ id }) => this.#tried.has(id))) this.#tried.clear();
+    const successor = candidates.find(({ id }) => !this.#tried.has(id))?.id;
+    if (successor !== undefined) this.#tried.add(successor);
+    return successor;
   }
 }

@@ -110,6 +110,8 @@ export interface SnapshotStore {
   offer(snapshot: SnapshotContentId, wantsHistory: boolean): SentSnapshot;
   /** Reads up to `count` bytes of what `offer` returned; fewer at its end. */
   read(snapshot: SentSnapshot, offset: number, count: number, done: ErrorFirstResultCallback<Buffer>): void;
+  /** Reads a whole snapshot, and calls back with an error if it is damaged. `retire` does not keep such a one as a fallback. */
+  verify(snapshot: SnapshotContentId, done: ErrorFirstCallback): void;
   /** A piece with an unexpected offset changes nothing, and the result has the expected offset. */
   receive(piece: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void;
   /** Removes all but the newest snapshots from the disk. Calls back with the index up to which the log is no longer needed. */

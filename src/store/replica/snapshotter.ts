@@ -1,6 +1,6 @@
 /**
- * Takes snapshots when the log has grown enough, sends them in pieces to followers that need them, and stores those
- * received from a leader.
+ * Takes snapshots when the log has grown enough or the newest one is damaged, and stores those received from a leader.
+ * snapshot-sender.ts sends them to followers.
  */
 import { asLogIndex, type LogIndex, logIndexBefore, type NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -10,6 +10,7 @@ import { PackedLogEntrySequence } from '../raft/log/packed-row.ts';
 import type { InstallSnapshot, RaftCoreInput, RaftMessage, SnapshotPieceToSend } from '../raft/messages.ts';
 import type { LogEntry, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
 import type { CancelFunction, RaftLogStore, RecoveredNodeState, SnapshotStore, SnapshotWithHistory } from './ports.ts';
+import { SnapshotSender } from './snapshot-sender.ts';
 
 /** When a replica takes snapshots, and how much of the log before them it keeps; see base/limits.ts. */
 export interface SnapshotPolicy {
@@ -91,14 +92,22 @@ export class SnapshotManager {
   #taking: CancelFunction | null = null;
   /** States of snapshots received from a leader, until the Raft core installs or drops them. */
   readonly #received = new Map<LogIndex, KvStateMachine>();
-  readonly #toSend: SnapshotPieceToSend[] = [];
+  readonly #sender: SnapshotSender;
   #isRequested = false;
+  /** Whether the newest snapshot is damaged. It is replaced even if the log has not grown. */
+  #needsRewrite = false;
   #stopped = false;
 
   constructor(options: SnapshotManagerOptions) {
     this.#options = options;
     this.#policy = { ...POLICY, ...options.policy };
     this.#triedAt = options.store.newest?.last.index ?? asLogIndex(0);
+    this.#sender = new SnapshotSender({
+      ...options,
+      requestRewrite: () => {
+        this.#needsRewrite ||= this.#taking === null;
+      },
+    });
     options.store.onHistoryLost = options.onHistoryLost;
     const historyError = options.store.newest?.historyError;
     if (historyError !== undefined) options.onHistoryLost(historyError);
@@ -106,6 +115,7 @@ export class SnapshotManager {
 
   stop(): void {
     this.#stopped = true;
+    this.#sender.stop();
     this.#taking?.();
   }
 
@@ -137,39 +147,13 @@ export class SnapshotManager {
       else if (snapshot !== null) this.#taken(snapshot, bytesBefore);
     });
     this.#isRequested = false;
+    this.#needsRewrite = false;
     this.#triedAt = appliedIndex;
     if (!isOver) this.#taking = cancel;
   }
 
   sendPiece(piece: SnapshotPieceToSend): void {
-    // The queue of snapshot pieces to send gets longer than this only while the disk hangs. The piece is then dropped, and the
-    // Raft core repeats its request.
-    if (this.#toSend.length >= LIMITS.inflightPieces * LIMITS.maxNodes) return;
-    const snapshot = this.#options.store.offer(piece.snapshot, this.#options.sendsHistory(piece.to));
-    // The core counts the history even if it is left out. For a piece of it, the last byte is sent again: the follower's reply
-    // then tells the core where to continue.
-    const offset = Math.min(piece.offset, snapshot.sizeBytes - 1);
-    this.#toSend.push({ ...piece, snapshot, offset, count: Math.min(piece.count, snapshot.sizeBytes - offset) });
-    if (this.#toSend.length === 1) this.#sendNext();
-  }
-
-  /** Reads and sends one piece of a snapshot at a time, since a receiver refuses pieces that arrive out of order. */
-  #sendNext(): void {
-    const piece = this.#toSend[0];
-    if (piece === undefined) return;
-    const { to, term, snapshot, offset, count } = piece;
-    const { accept, id: from, onSnapshotError, send, store } = this.#options;
-    store.read(snapshot, offset, count, (error, bytes) => {
-      if (this.#stopped) return;
-      if (error === null && bytes.length === count) {
-        send({ type: 'install-snapshot', from, to, term, snapshot, offset, data: bytes.toString('base64') });
-      } else {
-        onSnapshotError(error ?? new Error(`a snapshot ends before byte ${offset + count}`));
-        accept({ type: 'snapshot-unreadable', to, last: snapshot.last });
-      }
-      this.#toSend.shift();
-      this.#sendNext();
-    });
+    this.#sender.send(piece);
   }
 
   /** Stores a piece and acknowledges its bytes. The Raft core itself reports an installed snapshot to the leader. */
@@ -194,6 +178,7 @@ export class SnapshotManager {
     this.#taking?.();
     this.#bytesSince = 0;
     this.#triedAt = last.index;
+    this.#sender.replaced();
     this.#retire();
     return machine;
   }
@@ -207,6 +192,7 @@ export class SnapshotManager {
   #isDue(appliedIndex: LogIndex, factor: number): boolean {
     const { entries, logBytes, share } = this.#policy;
     const grown = appliedIndex - this.#triedAt;
+    if (this.#needsRewrite) return true;
     if (this.#isRequested) return grown > 0;
     const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
     const isLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
@@ -219,6 +205,7 @@ export class SnapshotManager {
   #taken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
     this.#bytesSince -= bytesBefore;
     this.#options.accept({ type: 'snapshot-taken', snapshot, upTo: this.#beforeTail(snapshot.last.index) });
+    this.#sender.replaced();
     this.#retire();
   }
 

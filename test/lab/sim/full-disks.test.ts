@@ -127,7 +127,7 @@ describe('a cluster whose disks are all full', () => {
     },
   );
 
-  it.runIf(RUNS_FULL_SEARCHES)('keeps its leader once each has tried whether another has room', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('keeps its leader, since no other node has room', async () => {
     const env = await World.start(7);
     env.fill(true);
     while ((await env.write('put', 'x', 20_000)) !== 'STORAGE_FULL') {}

@@ -53,7 +53,7 @@ describe('durability', () => {
     const durability = new RaftDiskDurabilityTracker(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(3), at(3));
     durability.handOut(2, now, null, at(3));
-    durability.refuse(1, asMillis(50));
+    durability.refuse(1);
     durability.confirm(2);
     expect([durability.durableIndex, durability.handedIndex, durability.holdsBack, durability.lacksRoom]).toEqual([
       0,
@@ -61,7 +61,6 @@ describe('durability', () => {
       true,
       true,
     ]);
-    expect(durability.hopelessFrom).toBe(1_050);
     durability.tryAgain();
     durability.handOut(3, now, batchTo(3), at(3));
     durability.confirm(3);

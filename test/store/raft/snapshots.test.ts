@@ -182,7 +182,7 @@ describe('a log that begins after a snapshot', () => {
     const member = new Member({ term: 4, entries: run(1, 20, 1) });
     member.step({ type: 'snapshot-received', snapshot: snapshotAt(50, 3, FOUR) });
     expect(member.status.configuration).toEqual(FOUR);
-    expect(member.core.snapshotHead(asLogIndex(50))).toBeNull();
+    expect(member.core.snapshotHead(asLogIndex(50))).toMatchObject({ configuration: FOUR, last: at(50, 3) });
     member.append(at(50, 3), run(51, 51, 5), 51);
     expect(member.core.snapshotHead(asLogIndex(51))).toMatchObject({ configuration: FOUR, last: at(51, 5) });
   });

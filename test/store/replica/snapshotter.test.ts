@@ -124,6 +124,7 @@ describe('snapshots and the log', () => {
       write: later('write'),
       offer: (offered: SentSnapshot, wantsHistory: boolean) => (wantsHistory ? offered : { ...offered, sizeBytes: 5 }),
       read: later('read'),
+      verify: later('verify'),
       receive: later('receive'),
       retire: later('retire'),
     };
@@ -145,7 +146,15 @@ describe('snapshots and the log', () => {
       (args.at(-1) as (...result: unknown[]) => void)(...result);
       return args[0];
     };
-    return { manager, log, out, pending, finish, consider: (index: number) => manager.consider(machine, asLogIndex(index)) };
+    return {
+      manager,
+      store,
+      log,
+      out,
+      pending,
+      finish,
+      consider: (index: number) => manager.consider(machine, asLogIndex(index)),
+    };
   }
 
   it('takes one at a time, of durable entries with a known configuration, and deletes nothing if it fails', () => {
@@ -204,9 +213,38 @@ describe('snapshots and the log', () => {
     finish('read', null, Buffer.alloc(2));
     expect(pending[0]?.args[1]).toBe(2);
     finish('read', null, Buffer.alloc(1));
+    finish('verify', null);
     manager.stop();
     finish('read', null, Buffer.alloc(2));
     expect(out).toMatchObject([{ offset: 0, data: 'AAA=' }, expect.any(Error), { type: 'snapshot-unreadable' }]);
+  });
+
+  // A leader sent its damaged snapshot again and again, so that no follower could be filled.
+  it('writes a damaged snapshot again from memory, also after a failed attempt, and then sends that', () => {
+    const { consider, finish, manager, out, pending, store } = manual({}, false);
+    const send = (): void => manager.sendPiece({ to: 'n2', snapshot, offset: 0, count: 5 } as never);
+    consider(20);
+    finish('write', null, snapshot);
+    finish('retire', null, 0);
+    finish('compact', null);
+    Object.assign(store, { newest: snapshot });
+    send();
+    finish('read', null, Buffer.alloc(5));
+    send();
+    finish('verify', error);
+    finish('read', null, Buffer.alloc(5));
+    out.length = 0;
+    for (const result of [
+      [error, null],
+      [null, snapshot],
+    ]) {
+      send();
+      consider(20);
+      finish('write', ...result);
+    }
+    expect(out).toMatchObject([error, { type: 'snapshot-taken' }, { type: 'snapshot-unreadable', to: 'n2' }]);
+    send();
+    expect(pending.map(({ name }) => name)).toEqual(['retire', 'read']);
   });
 
   it('sends an older member no byte of the history, and still a piece for each that the core asks for', () => {

@@ -45,6 +45,9 @@ export class SimDiskDurabilityChecker {
       get isFull() {
         return store.isFull;
       },
+      get takesDeletes() {
+        return store.takesDeletes === true;
+      },
       compact: (upTo, done) => store.compact(upTo, done),
       syncTimes: () => store.syncTimes(),
       close: (done) => store.close(done),

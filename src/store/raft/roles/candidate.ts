@@ -24,7 +24,7 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
   }
 
   get deadline(): Millis {
-    return this.#state.timer.deadline;
+    return this.#state.electionDeadline;
   }
 
   override get votes() {
@@ -36,7 +36,6 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
     const state = this.#state;
     assert(state.mayBeNeeded && !state.lacksVote, 'only nodes that may vote campaign');
     assert(this.#stage !== 'vote' || state.boundMs === 0, 'no node votes while a lease depends on its vote', () => state.boundMs);
-    state.forgetUnstored();
     if (this.#stage === 'vote') state.timer.secondRound(state.now);
     else state.timer.nextAttempt(state.now);
     if (this.role === 'candidate') {
@@ -71,7 +70,7 @@ export class RaftCandidateRoleHandler extends RaftRoleHandler {
 
   tick(): void {
     const state = this.#state;
-    if (state.now < state.timer.deadline && !state.hasRival) return;
+    if (state.now < state.electionDeadline && !state.hasRival) return;
     // The election was not won in time. The candidate may not start another one while a lease relies on its vote: a leader that
     // transfers its leadership releases the vote for a single election.
     if (!mayStandForElection(state)) {

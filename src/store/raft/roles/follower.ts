@@ -23,7 +23,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
   }
 
   get deadline(): Millis {
-    return asMillis(Math.min(this.#state.mayBeNeeded ? this.#state.timer.deadline : NO_DEADLINE_MS, this.#reads.deadline));
+    return asMillis(Math.min(this.#state.mayBeNeeded ? this.#state.electionDeadline : NO_DEADLINE_MS, this.#reads.deadline));
   }
 
   /** Whether this follower knows a leader that it can ask for the index of a linearizable read. */
@@ -51,7 +51,7 @@ export class RaftFollowerRoleHandler extends RaftRoleHandler {
   tick(): void {
     const state = this.#state;
     this.#reads.tick();
-    if (!state.mayBeNeeded || state.now < state.timer.deadline) return;
+    if (!state.mayBeNeeded || state.now < state.electionDeadline) return;
     if (mayStandForElection(state)) {
       state.become.campaign('pre-vote', silence(state));
       return;

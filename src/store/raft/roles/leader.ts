@@ -76,7 +76,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
 
   get deadline(): Millis {
     const { durability } = this.#state;
-    const own = Math.min(durability.stalledFrom, durability.hopelessFrom, this.#reads.deadline, this.#transfer.deadline);
+    const own = Math.min(durability.stalledFrom, this.#reads.deadline, this.#transfer.deadline);
     const hasPeers = this.#followers.byId.size > 0;
     return asMillis(
       hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, this.#pacer.deadline, this.#reads.pollDeadline) : own,
@@ -160,10 +160,6 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     }
     if (state.isAlone && state.hasRival) {
       become.follow(term, 'another node counts this one as a member of a larger cluster');
-      return;
-    }
-    if (state.storageHopeless) {
-      become.follow(term, `the disk has been full for ${2 * electionMs} ms`);
       return;
     }
     if (now >= this.#quorumCheckAt && !this.#hearsQuorum()) {

@@ -1,6 +1,7 @@
 /** Takes, receives, sends and removes the snapshots of one node, with their histories. A file gets its name only when it is complete and durable. */
 import type { LogIndex } from '../../../base/brand.ts';
 import { asLogIndex } from '../../../base/brand.ts';
+import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KvStateMachine } from '../../kv/machine.ts';
 import type { ClientSessionLimits } from '../../kv/sessions.ts';
@@ -70,6 +71,8 @@ export class SnapshotFileStore implements SnapshotStore {
   #newest: SnapshotWithHistory | null;
   /** The sizes of the snapshots that Raft may send, by file name. */
   readonly #sizes = new Map<string, SentSnapshot>();
+  /** The names of files that were found damaged. */
+  readonly #damaged = new Set<string>();
   readonly #readAt = new Map<string, number>();
   #incoming: Incoming | null = null;
   #waiting: (() => void)[] = [];
@@ -140,6 +143,16 @@ export class SnapshotFileStore implements SnapshotStore {
     });
   }
 
+  verify(snapshot: SnapshotContentId, done: ErrorFirstCallback): void {
+    const name = nameOf(snapshot);
+    const load = { disk: this.#disk, path: `${this.#dir}/${name}`, clusterId: this.#clusterId, restores: false };
+    readVerifiedSnapshotFile(load, (error, _loaded) => {
+      const isDamaged = (error instanceof StorageError && error.kind === 'corrupt') || systemErrorCodeOf(error) === 'EIO';
+      if (isDamaged) this.#damaged.add(name);
+      done(isDamaged ? error : null);
+    });
+  }
+
   receive(piece: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
     if (this.#waiting.length >= MAX_WAITING) {
       done(null, { next: this.#expected(piece.snapshot), loaded: null });
@@ -157,13 +170,15 @@ export class SnapshotFileStore implements SnapshotStore {
 
   retire(done: ErrorFirstResultCallback<LogIndex>): void {
     const now = this.#disk.now();
-    const retained = this.#names.slice(-LIMITS.snapshotsKept);
+    const usable = this.#names.filter((name) => !this.#damaged.has(name) || name === this.#names.at(-1));
+    const retained = usable.slice(-LIMITS.snapshotsKept);
     const gone = this.#names
       .filter((name) => !retained.includes(name))
       .filter((name) => now - (this.#readAt.get(name) ?? Number.NEGATIVE_INFINITY) > IN_USE_MS);
     this.#names = this.#names.filter((name) => !gone.includes(name));
     for (const name of gone) {
       this.#readAt.delete(name);
+      this.#damaged.delete(name);
       this.#sizes.delete(name);
     }
     const steps = gone.flatMap((name) => [
@@ -330,7 +345,8 @@ export class SnapshotFileStore implements SnapshotStore {
       if (error !== null) return done(error, null);
       this.#names = [...this.#names.filter((each) => each !== name), name].sort();
       this.#sizes.set(name, snapshot);
-      if (this.#newest === null || snapshot.last.index > this.#newest.last.index) this.#newest = snapshot;
+      this.#damaged.delete(name);
+      if (this.#newest === null || snapshot.last.index >= this.#newest.last.index) this.#newest = snapshot;
       done(null, snapshot);
     });
   }

@@ -357,6 +357,23 @@ describe('a snapshot that is received', () => {
   });
 });
 
+it('finds a flipped bit, and keeps the older snapshot as the fallback in place of the damaged one', () => {
+  const disk = new CrashableMemoryDisk();
+  const store = storeOn(disk);
+  const [intact, damaged] = [10, 20].map((index) => take(store, disk, machineOf(index), index) ?? expect.unreachable());
+  disk.flip(`${DIR}/${filterSnapshotFileNames(namesIn(disk))[1]}`, 200, 0);
+  const errors: unknown[] = [];
+  for (const snapshot of [intact, damaged]) {
+    store.verify(snapshot ?? expect.unreachable(), (error) => errors.push(error));
+    disk.run();
+  }
+  expect(errors).toMatchObject([null, { kind: 'corrupt' }]);
+  take(store, disk, machineOf(30), 30);
+  store.retire(() => {});
+  disk.run();
+  expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual([10, 30]);
+});
+
 it('deletes an old snapshot once, and releases no log if the directory cannot be synced', () => {
   const disk = new CrashableMemoryDisk();
   const store = storeOn(disk);
