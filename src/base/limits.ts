@@ -33,6 +33,8 @@ export const LIMITS = {
    * have this many writes in flight.
    */
   sessionReplies: 512,
+  /** Earlier writes of its session that one write can name in `after`. */
+  writePredecessors: 16,
   /**
    * Total size of all replies to `cas` and to transactions that the store keeps for retries, in UTF-16 units. A reply beyond this
    * limit is not kept, and a retry of its request gets SESSION_EXPIRED.

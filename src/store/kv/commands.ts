@@ -9,6 +9,8 @@ export interface SessionRequestId {
   readonly sequence: number;
   /** The client has received the replies to its writes up to this sequence number, so the store may drop them. */
   readonly acknowledged: number;
+  /** The leader appends the write only after the writes with these sequence numbers. The log does not store them. */
+  readonly after?: readonly number[];
 }
 
 /** A condition of a transaction. Values are compared as bytes. */

@@ -131,6 +131,10 @@ export class KvStateMachine {
     return this.#sessions.size;
   }
 
+  hasUsedSequence(session: number, sequence: number): boolean {
+    return this.#sessions.hasUsed(session, sequence);
+  }
+
   get leases(): ReadonlyMap<number, Lease> {
     return this.#leases.all;
   }

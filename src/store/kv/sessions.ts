@@ -95,6 +95,12 @@ export class ClientSessionTable {
     return reply;
   }
 
+  /** Whether the session has applied this request, or has dropped its number and will never apply it. */
+  hasUsed(id: number, sequence: number): boolean {
+    const session = this.#sessions.get(id);
+    return session !== undefined && (sequence <= session.forgotten || session.replies.has(sequence));
+  }
+
   /** Iterates over all client sessions, least recently used first. */
   *records(): IterableIterator<ClientSessionRecord> {
     for (const session of this.#sessions.values()) yield recordOf(session);

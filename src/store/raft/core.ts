@@ -237,6 +237,10 @@ export class RaftCore {
     return membership.since <= commitIndex && !emptyDisk.hasQuestions;
   }
 
+  get isLeader(): boolean {
+    return this.#role instanceof RaftLeaderRoleHandler;
+  }
+
   get term(): Term {
     return this.#state.term;
   }

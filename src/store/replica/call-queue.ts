@@ -1,7 +1,9 @@
 /** Queues client writes and reads until the replica's next turn, which passes them to the Raft core as one batch. */
+
 import type { Millis } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import type { KvStateMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import { explainMemberBlockingFeatures } from '../raft/members/features.ts';
 import type { ReplicaOptions, ReplicaQueueLimits } from './options.ts';
@@ -11,6 +13,7 @@ import type { PendingClientReplies, QueuedLinearizableRead, QueuedProposal } fro
 export class ProposalAndReadQueue {
   readonly #core: RaftCore;
   readonly #waiting: PendingClientReplies;
+  readonly #machine: () => Pick<KvStateMachine, 'hasUsedSequence'>;
   readonly #clock: ReplicaClock;
   readonly #limits: ReplicaQueueLimits;
   proposals: QueuedProposal[] = [];
@@ -19,10 +22,12 @@ export class ProposalAndReadQueue {
   constructor(
     core: RaftCore,
     waiting: PendingClientReplies,
+    machine: () => Pick<KvStateMachine, 'hasUsedSequence'>,
     { clock, queueLimits = LIMITS }: Pick<ReplicaOptions, 'clock' | 'queueLimits'>,
   ) {
     this.#core = core;
     this.#waiting = waiting;
+    this.#machine = machine;
     this.#clock = clock;
     this.#limits = queueLimits;
   }
@@ -49,15 +54,15 @@ export class ProposalAndReadQueue {
     const queued = this.proposals;
     this.proposals = [];
     for (const call of queued) {
-      const { data, deadline, done } = call;
+      const { data, deadline, done, request } = call;
       // A write whose deadline has passed fails without being proposed, so it definitely did not happen.
       if (deadline <= now) {
         done({ ok: false, error: 'NO_QUORUM' });
         continue;
       }
-      if (!this.#isUnderstood(call, now)) continue;
+      if (!this.#isUnderstood(call, now) || !this.#isInOrder(call)) continue;
       const result = this.#core.propose(now, time, data);
-      if (result.ok) this.#waiting.addProposal(result.at, deadline, done);
+      if (result.ok) this.#waiting.addProposal(result.at, deadline, done, request);
       else done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
     }
   }
@@ -70,6 +75,22 @@ export class ProposalAndReadQueue {
     if (member.isOlder || now >= needs.waitUntil)
       done({ ok: false, error: 'UPGRADE_NEEDED', detail: explainMemberBlockingFeatures(member, needs.feature) });
     else this.proposals.push(call);
+    return false;
+  }
+
+  /**
+   * Refuses a write unless each write that it names in `after` is applied, or was appended by this leader. Such an entry commits
+   * whenever a later one of the same log does, so the order holds under every later leader, of whatever release.
+   */
+  #isInOrder({ done, request }: QueuedProposal): boolean {
+    if (request?.after === undefined) return true;
+    const { after, session } = request;
+    const { isLeader, lastIndex: index, term } = this.#core;
+    const isAhead = (sequence: number): boolean =>
+      this.#machine().hasUsedSequence(session, sequence) || this.#waiting.hasAppended(session, sequence, { index, term });
+    if (!isLeader) done({ ok: false, error: 'NOT_LEADER' });
+    else if (after.every(isAhead)) return true;
+    else done({ ok: false, error: 'OVERLOADED', detail: 'An earlier write that this one must follow has not arrived.' });
     return false;
   }
 

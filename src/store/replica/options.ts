@@ -1,6 +1,7 @@
 /** The options of a replica: its identity, the state recovered from its disk, and its ports. */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { SessionRequestId } from '../kv/commands.ts';
 import type { RevisionHistoryLimits } from '../kv/history.ts';
 import type { ClientSessionLimits } from '../kv/sessions.ts';
 import type { KnownFeatures } from '../raft/members/features.ts';
@@ -71,4 +72,6 @@ export interface ProposalAdmissionTraits {
   readonly needsWideFeature?: boolean;
   /** Whether it is a command of etcd's API (`needsEtcdFeature`), which implies `needsTransactionFeature`. Default: false. */
   readonly needsEtcdFeature?: boolean;
+  /** The command's place in its session. Default: none. */
+  readonly request?: SessionRequestId | null;
 }

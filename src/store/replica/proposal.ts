@@ -18,9 +18,11 @@ export function toProposal(command: KvCommand): Proposal {
     const detail = `The keys and values of one write are limited to ${LIMITS.recordBytes} bytes in total, including the log's overhead.`;
     throw new RpcError('TOO_LARGE', { detail });
   }
-  const sequence = command.type === 'open-session' ? 0 : (command.request?.sequence ?? 0);
+  const request = command.type === 'open-session' ? null : command.request;
+  const sequence = request?.sequence ?? 0;
   return {
     data,
+    request,
     growsStore: growsStore(command),
     needsTransactionFeature: needsTransactionFeature(command),
     needsEtcdFeature: needsEtcdFeature(command),

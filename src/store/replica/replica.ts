@@ -81,7 +81,7 @@ export class KvReplica {
       schedule: () => this.#turns.schedule(),
       onMembers: options.onMembers ?? (() => {}),
     });
-    this.#calls = new ProposalAndReadQueue(this.#core, this.#waiting, options);
+    this.#calls = new ProposalAndReadQueue(this.#core, this.#waiting, () => this.machine, options);
     this.#snapshotter = new SnapshotManager({
       id: options.id,
       store: options.snapshots,
@@ -276,6 +276,7 @@ export class KvReplica {
       needsTransactionFeature = false,
       needsWideFeature = false,
       needsEtcdFeature = false,
+      request = null,
     }: ProposalAdmissionTraits = {},
   ): void {
     const refused = this.#refused(this.#calls.isFull('proposals')) ?? this.#withoutRoom(growsStore);
@@ -287,7 +288,7 @@ export class KvReplica {
     // A member that has the later feature has the earlier one too.
     const feature = needsEtcdFeature ? ETCD_RAFT_FEATURE : needsWideFeature ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE;
     const needs = needsWideFeature || needsTransactionFeature ? { feature, waitUntil } : null;
-    this.#calls.proposals.push({ data, deadline, done, needs });
+    this.#calls.proposals.push({ data, deadline, done, needs, request });
     this.#turns.schedule();
   }
 

@@ -1,6 +1,6 @@
-import type { LogIndex, Millis } from '../../base/brand.ts';
+import { asLogIndex, type LogIndex, type Millis } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
-import type { KvCommandReply } from '../kv/commands.ts';
+import type { KvCommandReply, SessionRequestId } from '../kv/commands.ts';
 import type { LinearizableReadMode, ReadIndexTicket } from '../raft/messages.ts';
 import type { LogEntryId } from '../raft/stored-state.ts';
 
@@ -11,6 +11,7 @@ export type ProposalOutcome =
 export type LinearizableReadOutcome = { readonly ok: true } | { readonly ok: false; readonly error: ErrorKind };
 
 interface WaitingProposal {
+  readonly request: SessionRequestId | null;
   readonly at: LogEntryId;
   readonly deadline: Millis;
   readonly done: (outcome: ProposalOutcome) => void;
@@ -25,6 +26,7 @@ interface GrantedRead extends WaitingRead {
 
 export interface QueuedProposal {
   readonly data: string;
+  readonly request: SessionRequestId | null;
   readonly deadline: Millis;
   /**
    * Feature that all members must support for this command; null if every release supports it. Members that have
@@ -58,11 +60,26 @@ export class PendingClientReplies {
     return this.proposals === 0 && this.reads === 0;
   }
 
-  addProposal(at: LogEntryId, deadline: Millis, done: (outcome: ProposalOutcome) => void): void {
+  addProposal(
+    at: LogEntryId,
+    deadline: Millis,
+    done: (outcome: ProposalOutcome) => void,
+    request: SessionRequestId | null = null,
+  ): void {
     // An earlier write that was proposed at this log index was replaced in this log. Another log may still have it, so its
     // outcome is unknown.
     this.#settle(at.index, { ok: false, error: 'UNKNOWN_OUTCOME' });
-    this.#proposals.set(at.index, { at, deadline, done });
+    this.#proposals.set(at.index, { at, deadline, done, request });
+  }
+
+  /** Whether a write that waits here was appended in the term of `last`. It searches backwards, since it is usually recent. */
+  hasAppended(session: number, sequence: number, last: LogEntryId): boolean {
+    for (let index: number = last.index; index > last.index - this.#proposals.size; index -= 1) {
+      const waiting = this.#proposals.get(asLogIndex(index));
+      const isInTerm = waiting?.at.term === last.term;
+      if (isInTerm && waiting.request?.session === session && waiting.request.sequence === sequence) return true;
+    }
+    return false;
   }
 
   addRead(ticket: ReadIndexTicket, deadline: Millis, done: (outcome: LinearizableReadOutcome) => void): void {

@@ -24,12 +24,18 @@ const requestId = {
   acknowledged: nonNegativeIntSchema
     .optional()
     .describe('The client has received all responses up to this sequence, so the store may drop them.'),
+  after: z
+    .array(positiveIntSchema)
+    .max(LIMITS.writePredecessors)
+    .optional()
+    .describe('Sequences of this session that must take effect first. If the leader lacks one, it answers OVERLOADED.'),
 };
 
 interface WriteIdentity {
   readonly session?: number | undefined;
   readonly sequence?: number | undefined;
   readonly acknowledged?: number | undefined;
+  readonly after?: readonly number[] | undefined;
 }
 
 /** The method's own fields, the identity of the write, and the fields of every call. */
@@ -40,8 +46,9 @@ export function writeParamsSchema<Fields extends z.ZodRawShape>(fields: Fields) 
   });
 }
 
-function identityProblem({ session, sequence, acknowledged }: WriteIdentity): string | null {
+function identityProblem({ session, sequence, acknowledged, after }: WriteIdentity): string | null {
   if ((session === undefined) !== (sequence === undefined)) return '`session` and `sequence` belong together';
+  if (after !== undefined && sequence === undefined) return '`after` needs `session` and `sequence`';
   if (acknowledged === undefined) return null;
   if (sequence === undefined) return '`acknowledged` needs `session` and `sequence`';
   return acknowledged < sequence ? null : '`acknowledged` must be below `sequence`';

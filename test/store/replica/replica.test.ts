@@ -17,6 +17,24 @@ describe('a replica among others', () => {
     expect(holders.length).toBeGreaterThanOrEqual(2);
   });
 
+  it('appends a write only after the writes that it must follow', () => {
+    const world = new ReplicaWorld(3);
+    const leader = world.elect();
+    const opened = world.propose(leader, encodeKvCommand({ type: 'open-session' }));
+    world.until('a session', () => opened.outcome !== null);
+    const session = opened.outcome?.ok ? opened.outcome.at.index : 0;
+    const write = (...sequences: readonly number[]): readonly unknown[] => {
+      const answers = sequences.map((sequence) => {
+        const request = { session, sequence, acknowledged: 0, after: sequence === 1 ? [] : [sequence - 1] };
+        return world.propose(leader, encodeKvCommand({ type: 'put', key: 'k', value: '', request }), 5_000, { request });
+      });
+      world.until('the answers', () => answers.every(({ outcome }) => outcome !== null));
+      return answers.map(({ outcome }) => (outcome?.ok ? 'ok' : outcome?.error));
+    };
+    expect(write(2, 1, 3)).toEqual(['OVERLOADED', 'ok', 'OVERLOADED']);
+    expect(write(2, 3, 4)).toEqual(['ok', 'ok', 'ok']);
+  });
+
   it('keeps every acknowledged put through a loss of power on all nodes', () => {
     const world = new ReplicaWorld(5);
     const leader = world.elect();

@@ -150,7 +150,9 @@ export function extractSessionRequestId(params: {
   readonly session?: number | undefined;
   readonly sequence?: number | undefined;
   readonly acknowledged?: number | undefined;
+  readonly after?: readonly number[] | undefined;
 }): SessionRequestId | null {
-  const { session, sequence, acknowledged = 0 } = params;
-  return session === undefined || sequence === undefined ? null : { session, sequence, acknowledged };
+  const { session, sequence, acknowledged = 0, after } = params;
+  if (session === undefined || sequence === undefined) return null;
+  return after === undefined ? { session, sequence, acknowledged } : { session, sequence, acknowledged, after };
 }

@@ -30,7 +30,9 @@ export function createTransactionHandlers(
   return {
     'kv.txn': (params: TransactionParams, connection: RpcSocket): Promise<RpcMethodResult<'kv.txn'>> => {
       const command = toTransactionCommand(params);
-      if (!isReadOnlyTransaction(command)) return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
+      // Only the log can order a transaction after other writes.
+      const needsLog = !isReadOnlyTransaction(command) || params.after !== undefined;
+      if (needsLog) return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
         return pace(connection, () => encodeTransactionReply(service.store().readTransaction(command)));
