@@ -130,7 +130,7 @@ function parseKinds(text: string | null): readonly TortureFaultKind[] {
   const found = parseTortureFaultKinds(text);
   if ('kinds' in found) return found.kinds;
   throw new UsageError(`there is no kind of fault "${found.unknown}"`, {
-    next: `process, network, disk, power, clock, people, members, or one of ${TORTURE_FAULT_KINDS.join(', ')}`,
+    next: `process, network, disk, power, clock, clients, people, members, or one of ${TORTURE_FAULT_KINDS.join(', ')}`,
   });
 }
 

@@ -1,8 +1,10 @@
 /** Converts a fault that the torture test has planned to an action on the cluster as it is at that moment. */
+
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import type { ClusterAction, ClusterStatus } from '../../ops/cluster/driver.ts';
+import { CLIENT_FAULTS } from '../../store/fault/client-faults.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { pickTortureFaultTarget, type TortureFaultTargets } from '../../store/fault/descriptor.ts';
 import { withNodeFaultDefaults } from '../../store/fault/node-fault-effect.ts';
@@ -10,7 +12,9 @@ import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../s
 import { type PlannedTortureFault, shuffleItems } from './schedule.ts';
 
 type TortureDraws = Readonly<Record<string, (targets: TortureFaultTargets) => ClusterAction | null>>;
-const DESCRIBED_DRAWS: readonly TortureDraws[] = Object.values(PROCESS_AND_LINK_FAULTS).map(({ torture }) => torture);
+const DESCRIBED_DRAWS: readonly TortureDraws[] = Object.values({ ...PROCESS_AND_LINK_FAULTS, ...CLIENT_FAULTS }).map(
+  ({ torture }) => torture,
+);
 
 /**
  * Selects the nodes for a planned fault of the torture test, and returns the action that injects it. Null when the cluster is too

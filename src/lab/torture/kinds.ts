@@ -1,8 +1,9 @@
 /** The kinds of faults that a torture run draws from, and the names of their groups. */
+import { CLIENT_FAULTS } from '../../store/fault/client-faults.ts';
 import { PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { NODE_FAULTS } from '../../store/fault/node-faults.ts';
 
-const FAULTS = { ...PROCESS_AND_LINK_FAULTS, ...NODE_FAULTS };
+const FAULTS = { ...PROCESS_AND_LINK_FAULTS, ...NODE_FAULTS, ...CLIENT_FAULTS };
 
 type DescribedKind<Kind extends keyof typeof FAULTS> = Extract<keyof (typeof FAULTS)[Kind]['torture'], string>;
 
@@ -16,6 +17,7 @@ const TORTURE_FAULT_GROUPS = {
   disk: [...tortureKindsOf('disk'), ...tortureKindsOf('rot')],
   power: tortureKindsOf('power-loss'),
   clock: tortureKindsOf('clock'),
+  clients: [...tortureKindsOf('client-link'), ...tortureKindsOf('lose-reply')],
   people: ['transfer'],
   members: ['add-node', 'remove-node', 'move-node'],
 } as const;

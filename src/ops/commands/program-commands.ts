@@ -460,7 +460,10 @@ export const PROGRAM_COMMANDS = [
       seconds: flag.integer('duration', 1, 86_400).default(60),
       seed: flag.integer('determines the faults and their order (default: random)', 0, 2 ** 32 - 1),
       nodes: flag.integer('how many nodes, 1 to 9', 1, LIMITS.maxNodes).default(5),
-      faults: flag.text('only these: process, network, disk, power, clock, people, members, kill, kill-leader, rot, …', 'kinds'),
+      faults: flag.text(
+        'only these: process, network, disk, power, clock, clients, people, members, kill, kill-leader, rot, …',
+        'kinds',
+      ),
       clients: flag.integer('concurrent clients', 1, 256).default(32),
       rate: flag.integer('operations per second of all clients together (default 400)', 1, 100_000),
       least: flag.integer('acknowledged operations per second required before and after each fault', 0, 100_000).default(200),

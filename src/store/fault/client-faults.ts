@@ -1,7 +1,9 @@
 /** Faults of the link between clients and nodes. They are kinds of their own, so that nothing takes them for a cut between nodes. */
+
 import type { NodeId } from '../../base/brand.ts';
+import type { RandomSource } from '../../base/random.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
-import type { FaultCommandDescriptor } from './descriptor.ts';
+import { type FaultCommandDescriptor, pickTortureFaultTarget } from './descriptor.ts';
 import type { ClientDirection } from './plan.ts';
 
 interface ClientFaultScope {
@@ -43,7 +45,16 @@ export const CLIENT_FAULTS = {
       (bothWays ? (['requests', 'replies'] as const) : [given]).map((direction) =>
         delayMs === null ? { effect: 'cut', direction } : { effect: 'delay', direction, delayMs },
       ),
-    torture: {},
+    torture: {
+      'cut-clients': (targets) => ({
+        ...linkOfAllClients([pickTortureFaultTarget(targets)], targets.random),
+        bothWays: targets.random.next() < 0.5,
+      }),
+      'slow-clients': ({ all, random }) => ({
+        ...linkOfAllClients(all, random),
+        delayMs: [random.integer(5, 100), random.integer(100, 800)] as const,
+      }),
+    },
   } satisfies FaultCommandDescriptor<ClientLinkFaultAction>,
   'lose-reply': {
     summary: "Commit a client's next write, and lose the reply.",
@@ -57,9 +68,23 @@ export const CLIENT_FAULTS = {
         ...(count === null ? [] : [`--count ${count}`]),
       ].join(' '),
     clientEffects: ({ count, share }) => [{ effect: 'lose-reply', share, count }],
-    torture: {},
+    torture: {
+      'lose-reply': ({ all, random }) => ({
+        type: 'lose-reply',
+        client: null,
+        nodes: all,
+        share: random.integer(2, 30) / 100,
+        count: null,
+        forMs: null,
+      }),
+    },
   } satisfies FaultCommandDescriptor<LoseReplyFaultAction>,
 };
+
+function linkOfAllClients(nodes: readonly NodeId[], random: RandomSource): ClientLinkFaultAction {
+  const direction = random.next() < 0.5 ? 'requests' : 'replies';
+  return { type: 'client-link', client: null, nodes, direction, bothWays: false, delayMs: null, forMs: null };
+}
 
 export function isClientFaultAction<Action extends { readonly type: string }>(
   action: Action,
