@@ -5,13 +5,9 @@ import { RaftKvClient } from 'raftkv-tui/client';
 const client = await RaftKvClient.local();
 const apply = (kv) => console.log(kv?.value ?? '(none)');
 
-for (;;) {
-  const { kv, revision } = await client.get('config');
-  apply(kv);
-  try {
-    for await (const change of client.watch({ key: 'config', fromRevision: revision + 1 })) apply(change.kv);
-  } catch (error) {
-    // The nodes have compacted changes that this program may have missed: read the key again.
-    if (error.kind !== 'COMPACTED') throw error;
-  }
-}
+// The mirror continues through outages, and reads the key again if the nodes have compacted changes that it has missed.
+const onChange = (changes) => {
+  for (const { key, kv } of changes) if (key === 'config') apply(kv);
+};
+const mirror = await client.mirror('config', { onChange });
+apply(mirror.get('config'));

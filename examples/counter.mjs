@@ -3,12 +3,11 @@
 import { RaftKvClient } from 'raftkv-tui/client';
 
 const client = await RaftKvClient.local();
-let count = 0;
-for (let added = 0; added < 100; ) {
-  const { kv } = await client.get('visits');
-  count = Number(kv?.value ?? 0) + 1;
-  const { swapped } = await client.cas('visits', kv?.value ?? null, String(count));
-  if (swapped) added += 1;
+const increment = (visits) => String(Number(visits ?? 0) + 1);
+let last;
+for (let added = 0; added < 100; added += 1) {
+  // After an unknown outcome, a second update could count twice. retry() finishes the first one.
+  last = await client.update('visits', increment).catch((error) => error.retry?.() ?? Promise.reject(error));
 }
-console.log(`${count} visits`);
-client.close();
+console.log(`${last.value} visits`);
+await client.end();

@@ -19,4 +19,4 @@ for (let done = 0; done < 10; ) {
   }
 }
 console.log(`${pages} pages`);
-client.close();
+await client.end();

@@ -7,7 +7,7 @@ import { startCluster } from 'raftkv-tui/testing';
 // Wrong: it takes every error as "nothing happened".
 const naive = () => false;
 // Right: after an unknown outcome it repeats the same write, which the store applies at most once.
-const careful = async (kv, error) => error.outcome === 'unknown' && (await kv.retryUnknown()).changed;
+const careful = async (error) => error.outcome === 'unknown' && (await error.retry()).swapped;
 
 async function increment(kv, hasCounted) {
   for (let deadlineMs = 1_000; deadlineMs <= 100_000; deadlineMs *= 10) {
@@ -15,7 +15,7 @@ async function increment(kv, hasCounted) {
     try {
       if ((await kv.cas('visits', old, String(Number(old) + 1), { deadlineMs })).swapped) return;
     } catch (error) {
-      if (await hasCounted(kv, error)) return;
+      if (await hasCounted(error)) return;
     }
   }
   throw new Error('The visit was not counted.');

@@ -1,5 +1,6 @@
 // Registers this instance for as long as it runs, and prints all instances after each change.
 // npx raftkv-tui start 3 --detach && node service-registry.mjs web-1
+import { once } from 'node:events';
 import { RaftKvClient } from 'raftkv-tui/client';
 
 const prefix = 'services/web/';
@@ -12,15 +13,9 @@ const stop = new AbortController();
 process.once('SIGINT', () => stop.abort()).once('SIGTERM', () => stop.abort());
 const signal = AbortSignal.any([stop.signal, lease.signal]);
 
-while (!signal.aborted) {
-  const { kvs, revision } = await client.range({ prefix });
-  console.log(kvs.map(({ key }) => key.slice(prefix.length)).join(' '));
-  try {
-    for await (const _change of client.watch({ prefix, fromRevision: revision + 1 }, { signal })) break;
-  } catch (error) {
-    if (error.kind !== 'COMPACTED') throw error;
-  }
-}
+const print = (instances) => console.log([...instances].map(({ key }) => key.slice(prefix.length)).join(' '));
+print(await client.mirror(prefix, { onChange: (_changes, instances) => print(instances) }));
+
+if (!signal.aborted) await once(signal, 'abort');
 lease.signal.throwIfAborted();
-await lease.revoke();
-client.close();
+await client.end(); // This revokes the lease, so the key disappears at once.

@@ -57,6 +57,7 @@ const WITH_IO = [
   'base/clock.ts',
   'base/platform.ts',
   'base/wait.ts',
+  'base/write-retry.ts',
   'store/storage/node-disk.ts',
   'store/storage/lock.ts',
   'store/storage/folder-lock.ts',

@@ -1,3 +1,5 @@
+import type { WriteRetry } from './write-retry.ts';
+
 /**
  * The table of errors that a node sends to its clients. `definite`: the operation did not happen and never will.
  * `unknown`: it may have happened, or may still happen. A client may retry a write of unknown outcome only with the
@@ -57,6 +59,11 @@ export class RpcError extends Error {
   override readonly name = 'RpcError';
   readonly kind: ErrorKind;
   readonly data: ErrorData;
+  /**
+   * Present if the outcome of a client's write is unknown. It finishes that write without applying it twice, and resolves as the
+   * failed call would have. It may be called any number of times.
+   */
+  declare retry?: WriteRetry;
 
   constructor(kind: ErrorKind, data: ErrorData = {}) {
     super(data.detail ?? RPC_ERRORS[kind].message);
@@ -70,6 +77,11 @@ export class RpcError extends Error {
 
   get outcome(): Outcome {
     return RPC_ERRORS[this.kind].outcome;
+  }
+
+  toJSON(): Pick<RpcError, 'kind' | 'outcome' | 'code' | 'message' | 'data'> & { readonly name: string } {
+    const { name, kind, outcome, code, message, data } = this;
+    return { name, kind, outcome, code, message, data };
   }
 }
 

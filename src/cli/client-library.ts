@@ -30,6 +30,7 @@ export type {
   LeaseTimeToLive,
   NodeCallOptions,
   PutOptions,
+  PutOrDeleteEvent,
   ReadOptions,
   RetriedWrite,
   WatchEvent,
@@ -39,7 +40,9 @@ export type {
   Written,
 } from '../client/kv-client.ts';
 export type { ClaimOptions, LockOptions, OwnedName } from '../client/lock/locks.ts';
-export type { ElectionWinner, NameElection } from '../client/lock/name-election.ts';
+export type { ElectionWinner, Leadership, LeadOptions, NameElection } from '../client/lock/name-election.ts';
+export type { Mirror, MirrorOptions } from '../client/recipes/mirror.ts';
+export type { KeyUpdate, Updated } from '../client/recipes/updater.ts';
 export type {
   ExpectedOperand,
   KeyCondition,
@@ -74,7 +77,7 @@ export interface KeyIterationOptions extends Omit<ReadOptions, 'consistency' | '
   readonly consistency?: 'linearizable' | 'lease';
 }
 
-/** A client for one cluster. Connections are opened by the first call, and closed by `close`. */
+/** A client for one cluster. Connections are opened by the first call, and closed by `end` or `close`. */
 export class RaftKvClient extends ClusterClient {
   /** Opens no connection yet. Throws a TypeError for invalid options. */
   constructor(options: ClientOptions) {

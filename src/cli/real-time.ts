@@ -73,8 +73,9 @@ export const { clearInterval, clearTimeout, queueMicrotask, setImmediate, setInt
 >;
 export const { nextTick } = main.process;
 const realPerformance = process.getBuiltinModule('node:perf_hooks').performance;
-/** The method of the class, since sinon puts a fake one on the object. */
-export const performance: { now(): number } = { now: Object.getPrototypeOf(realPerformance).now.bind(realPerformance) };
+/** The method of the class, since sinon puts a fake one on the object. Bun has it only on the object. */
+const realNow: () => number = Object.getPrototypeOf(realPerformance).now ?? realPerformance.now;
+export const performance: { now(): number } = { now: realNow.bind(realPerformance) };
 // biome-ignore lint/suspicious/noShadowRestrictedNames: it takes the place of the global
 export const Date: DateConstructor = isFake(main.Date) ? runInNewContext('Date') : main.Date;
 

@@ -2,22 +2,31 @@
  * Every request to a store is one `call(method, params)`, typed by `RPC_METHODS`. A cluster, etcd and the simulator implement
  * that function. Recording, write protection and time travel wrap it.
  */
+
 import { z } from 'zod';
 import { RPC_METHODS, type RpcMethodName, type RpcMethodParamsInput, type RpcMethodResult } from '../store/wire/methods.ts';
 import type {
   CallOptions,
   NodeCallOptions,
+  PutOrDeleteEvent,
   ReadOptions,
   RetriedWrite,
-  WatchEvent,
   WatchOptions,
   WatchQuery,
   WriteOptions,
 } from './kv-types.ts';
+import type { Runtime } from './runtime.ts';
 
 export interface RouteOptions extends NodeCallOptions, WriteOptions, Pick<ReadOptions, 'node' | 'readFrom'> {
-  /** A write that is not ordered and that `retryUnknown` ignores, so that it does not get in the way of the user's writes. */
+  /** A write that is not ordered and cannot be retried after an unknown outcome, so that it does not get in the way of the user's writes. */
   readonly isBackground?: boolean;
+  /** A write of a call that began before `end()`, which therefore waits for it. */
+  readonly isPending?: boolean;
+}
+
+export interface RetryUnknownOptions extends CallOptions {
+  /** For the shell, whose user means the latest write. */
+  readonly takesNewest?: boolean;
 }
 
 export type Call = <M extends RpcMethodName>(
@@ -29,10 +38,12 @@ export type Call = <M extends RpcMethodName>(
 /** The interface that a store implements to get a `KvClient`. */
 export interface Backend {
   readonly call: Call;
-  readonly watch: (query: WatchQuery, options: WatchOptions) => AsyncIterable<WatchEvent>;
+  readonly watch: (query: WatchQuery, options: WatchOptions) => AsyncIterable<PutOrDeleteEvent>;
   readonly hasTransactions: boolean;
+  /** Default: that of this process. */
+  readonly runtime?: Runtime;
   /** Absent if the store has no sessions. */
-  readonly retryUnknown?: (options: CallOptions) => Promise<RetriedWrite | null>;
+  readonly retryUnknown?: (options: RetryUnknownOptions) => Promise<RetriedWrite | null>;
 }
 
 export type CallTable = {

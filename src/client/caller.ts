@@ -4,12 +4,14 @@ import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts';
+import { CLIENT_CLOSED, toAbortError } from './call-errors.ts';
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientCallDeadline, TIMED_OUT } from './deadline.ts';
 import type { LeaderFinder } from './leader-finder.ts';
 import { RoundRobin } from './round-robin.ts';
+import { jitter } from './runtime.ts';
 import { authErrorKindOf } from './survey.ts';
 
 export interface ClientCall {
@@ -30,16 +32,24 @@ export interface ClientCall {
   readonly once?: boolean;
   /** Called when an attempt is refused for lack of room. The call continues until its deadline. */
   readonly onFull?: (() => void) | undefined;
+  /** Keeps a write after the earlier writes to its keys. */
+  readonly gate?: AttemptGate;
+  /** True if the error INTERNAL ends the call. */
+  readonly endsOnInternal?: boolean;
+}
+
+/** Decides when an attempt of a write may be sent. */
+export interface AttemptGate {
+  /** Returns the sequence numbers that the attempt must name in `after`, or null if it must `wait`. */
+  begin(): readonly number[] | null;
+  wait(): Promise<void>;
+  /** Called when an attempt has failed. `isUnderstood` is false if the node may not know the parameter `after`. */
+  fail(isUnderstood: boolean): void;
 }
 
 /** Error: the session expired and no attempt of the write was applied, so the write can be sent under a new session. */
 export class WriteSessionExpiredError extends Error {
   override readonly name = 'SessionGone';
-}
-
-/** Converts the error of an aborted call to an AbortError that also gives the write's outcome. */
-export function toAbortError(error: RpcError): RpcError {
-  return Object.defineProperty(error, 'name', { value: 'AbortError' });
 }
 
 /** Milliseconds that a client waits for a response before it asks the other nodes for a newer leader. */
@@ -83,16 +93,21 @@ type Outcome =
   /** Outcome of an attempt: the node could not be reached, and nothing was sent. A retry is safe. */
   | { readonly type: 'unreachable'; readonly error: RpcError }
   /** Outcome of an attempt: the request was sent, and no response has arrived. A write may have been applied. */
-  | { readonly type: 'silent' };
+  | { readonly type: 'silent' }
+  /** Outcome of an attempt: the write must wait for earlier ones, and the node has not accepted it. */
+  | { readonly type: 'held' };
 
-export class RetryingCallExecutor {
+type Failure = Exclude<Outcome, { readonly type: 'answer' | 'held' }>;
+
+export class Caller {
   readonly #pool: NodeConnectionPool;
   readonly #finder: LeaderFinder;
-  readonly #turns = new RoundRobin();
+  readonly #turns: RoundRobin;
 
   constructor(pool: NodeConnectionPool, finder: LeaderFinder) {
     this.#pool = pool;
     this.#finder = finder;
+    this.#turns = new RoundRobin(pool.runtime.clock);
   }
 
   get isClosed(): boolean {
@@ -107,16 +122,25 @@ export class RetryingCallExecutor {
     // The state for retries is created on first use: nearly every call succeeds at the first attempt without it.
     let known: Attempts | null = null;
     const attempts = (): Attempts => {
-      known ??= new Attempts(this.#finder, call, this.#turns, this.#pool.stretch(LONGEST_PAUSE_MS));
+      known ??= new Attempts(this.#finder, call, this.#turns, this.#pool);
       return known;
     };
+    let silenceMs = FIRST_SURVEY_MS;
     while (call.deadline.remainingMs > 0 && !this.#pool.closed) {
       const target = call.to === 'leader' ? this.#finder.target : null;
       const endpoint = target ?? (await this.#choose(call, attempts()));
       if (endpoint === null) break;
       const open = this.#pool.current(endpoint);
-      const outcome = await (open === null ? this.#connect(endpoint, call) : this.#send(endpoint, open, call));
+      const outcome = await (open === null
+        ? this.#connect(endpoint, call, silenceMs)
+        : this.#send(endpoint, open, call, silenceMs));
       if (outcome.type === 'answer') return outcome.value;
+      if (outcome.type === 'held') {
+        await call.gate?.wait();
+        continue;
+      }
+      // All nodes may be far away, so the next one gets more time.
+      if (outcome.type === 'silent' && call.to !== 'leader') silenceMs *= 2;
       if (call.to === 'each-in-turn') this.#turns.avoid(endpoint);
       await attempts().failed(endpoint, outcome);
       // A timer may fire slightly before the call's deadline; the time left is too short for another attempt.
@@ -136,41 +160,65 @@ export class RetryingCallExecutor {
     return endpoint;
   }
 
-  async #connect(endpoint: NodeEndpoint, call: ClientCall): Promise<Outcome> {
+  async #connect(endpoint: NodeEndpoint, call: ClientCall, silenceMs: number): Promise<Outcome> {
     try {
       const connection = await call.deadline.within(this.#pool.connect(endpoint), FIRST_SURVEY_MS);
-      return connection === TIMED_OUT ? unreachable(endpoint, 'no connection in time') : this.#send(endpoint, connection, call);
+      return connection === TIMED_OUT
+        ? unreachable(endpoint, 'no connection in time')
+        : this.#send(endpoint, connection, call, silenceMs);
     } catch (error) {
       if (isOtherCluster(error) || isClientLimit(error)) return { type: 'unreachable', error };
       return unreachable(endpoint, errorMessageOf(error), authErrorKindOf(error));
     }
   }
 
-  async #send(endpoint: NodeEndpoint, connection: NodeConnection, call: ClientCall): Promise<Outcome> {
-    const { deadline } = call;
+  async #send(endpoint: NodeEndpoint, connection: NodeConnection, call: ClientCall, silenceMs: number): Promise<Outcome> {
+    const { deadline, gate } = call;
     const remainingMs = Math.min(Math.ceil(deadline.remainingMs), LIMITS.maxRequestDeadlineMs);
     if (remainingMs === 0) return unreachable(endpoint, 'no time left');
+    const after = gate?.begin();
+    if (after === null) return { type: 'held' };
+    const isPipelined = after !== undefined && after.length > 0;
     const forward = call.forward ?? this.#finder.isRelay(endpoint);
     const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };
-    const request = connection.request(call.method, params, remainingMs);
+    const request = connection.request(call.method, isPipelined ? { ...params, after } : params, remainingMs);
     try {
       // A crowded leader is slow when all its clients call at once, and a search would connect each of them to every node.
-      const firstWaitMs = Math.max(FIRST_SURVEY_MS, Math.min(this.#pool.stretch(FIRST_SURVEY_MS), remainingMs / 3));
+      const firstWaitMs = Math.max(silenceMs, Math.min(this.#pool.stretch(silenceMs), remainingMs / 3));
       for (let waitMs = firstWaitMs; ; waitMs = Math.min(2 * waitMs, this.#pool.stretch(SURVEY_EVERY_MS))) {
         const answer = await deadline.within(request, waitMs);
         if (answer !== TIMED_OUT) return { type: 'answer', value: answer };
-        if (deadline.remainingMs === 0) return { type: 'silent' };
-        // The silent node is given up: the call is a read, which can safely be repeated on another node that may respond sooner.
-        if (call.to === 'each-in-turn') return { type: 'silent' };
-        // The client keeps waiting for a slow leader, since a repeated call would double its load. Only a new leader
-        // ends the wait.
-        if (call.to === 'leader' && (await this.#finder.findsNewerLeader(endpoint, deadline))) return { type: 'silent' };
+        if (deadline.remainingMs === 0 || (await this.#givesUpOn(endpoint, call, request))) break;
       }
-    } catch (error) {
-      if (error instanceof RpcError) return { type: 'error', error };
-      return { type: 'error', error: new RpcError('UNKNOWN_OUTCOME', { detail: errorMessageOf(error) }) };
+      gate?.fail(true);
+      return { type: 'silent' };
+    } catch (thrown) {
+      const error = thrown instanceof RpcError ? thrown : new RpcError('UNKNOWN_OUTCOME', { detail: errorMessageOf(thrown) });
+      // Releases up to 0.4.0 refuse `after`. An attempt without it shows whether the write has another fault.
+      const mayLackAfter = isPipelined && (error.kind === 'INVALID_PARAMS' || error.kind === 'UPGRADE_NEEDED');
+      gate?.fail(!mayLackAfter);
+      return mayLackAfter ? { type: 'held' } : { type: 'error', error };
     }
   }
+
+  /** Whether to try another node while `silent` has not responded to `request`. */
+  async #givesUpOn(silent: NodeEndpoint, { changes, deadline, to }: ClientCall, request: Promise<unknown>): Promise<boolean> {
+    // A read can safely be repeated on another node, which may respond sooner.
+    if (to === 'each-in-turn' || to === 'anyone') return !changes && this.#finder.endpoints.length > 1;
+    if (to !== 'leader') return false;
+    // The client keeps waiting for a slow leader, since a repeated call would double its load.
+    return Promise.race([request.then(() => false), this.#finder.findsOtherRoute(silent, deadline)]);
+  }
+}
+
+/**
+ * Whether an error also tells the outcome of the earlier attempts of a write. The store keeps its refusal like any other reply,
+ * and returns it to each attempt. Only a node of release 0.1.0 finds a plain write too large that another node accepts.
+ */
+function isConclusive({ method, params }: ClientCall, { kind }: RpcError): boolean {
+  if (!('session' in params)) return false;
+  if (kind === 'TOO_LARGE') return (method !== 'kv.put' && method !== 'kv.cas') || 'lease' in params;
+  return kind === 'LEASE_NOT_FOUND' || kind === 'COMPACTED' || kind === 'INVALID_PARAMS';
 }
 
 /** Whether the leader's error means that it runs release 0.1.0, which has neither leases, transactions nor values of any bytes. */
@@ -195,11 +243,11 @@ class Attempts {
   readonly #refusedBy = new Set<NodeEndpoint>();
   #maybeApplied = false;
   #last: RpcError | null = null;
-  readonly #longestPauseMs: number;
+  readonly #pool: NodeConnectionPool;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, longestPauseMs: number) {
-    this.#longestPauseMs = longestPauseMs;
+  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, pool: NodeConnectionPool) {
+    this.#pool = pool;
     this.#turns = turns;
     this.#finder = finder;
     this.#call = call;
@@ -207,7 +255,7 @@ class Attempts {
   }
 
   /** Handles a failed attempt of a call: throws if a retry is pointless, otherwise resolves when the next attempt may start. */
-  async failed(endpoint: NodeEndpoint, outcome: Exclude<Outcome, { readonly type: 'answer' }>): Promise<void> {
+  async failed(endpoint: NodeEndpoint, outcome: Failure): Promise<void> {
     this.#tried.add(endpoint);
     if (outcome.type === 'silent') {
       this.#maybeApplied = true;
@@ -243,6 +291,7 @@ class Attempts {
         return this.#pauseAfterRefusal(error);
       case 'unknown':
         if (this.#call.once && this.#call.changes) throw error;
+        if (this.#call.endsOnInternal && error.kind === 'INTERNAL') throw error;
         this.#maybeApplied = true;
         return this.#prepareRetry(endpoint);
     }
@@ -279,7 +328,9 @@ class Attempts {
   }
 
   #timeoutError(closed: boolean): RpcError {
-    const end = this.#call.deadline.cancelled ? 'Cancelled' : closed ? 'The client was closed' : 'Timed out';
+    const uncancelledEnd = closed ? 'The client was closed' : 'Timed out';
+    const end = this.#call.deadline.cancelled ? 'Cancelled' : uncancelledEnd;
+    const reason = closed ? { reason: CLIENT_CLOSED } : {};
     // UNKNOWN_OUTCOME as the last error is not quoted: it only says that no response arrived, which the message reports anyway.
     const last = this.#last?.kind === 'UNKNOWN_OUTCOME' ? undefined : this.#last?.message;
     const found = this.#finder.failures.join('; ');
@@ -287,16 +338,19 @@ class Attempts {
     const problem = this.#last?.kind === 'NOT_LEADER' && found !== '' ? `${found}.` : (last ?? found);
     const detail = problem === '' ? '' : ` Last error: ${problem}`;
     if (this.#call.changes && this.#maybeApplied) {
-      return new RpcError('UNKNOWN_OUTCOME', { detail: `${end} without an answer; the write may have been applied.${detail}` });
+      return new RpcError('UNKNOWN_OUTCOME', {
+        ...reason,
+        detail: `${end} without an answer; the write may have been applied.${detail}`,
+      });
     }
     const kind = this.#last !== null && REACTION[this.#last.kind] !== 'unknown' ? this.#last.kind : 'NO_QUORUM';
-    return new RpcError(kind, { ...this.#last?.data, detail: `${end}; nothing was changed.${detail}` });
+    return new RpcError(kind, { ...this.#last?.data, ...reason, detail: `${end}; nothing was changed.${detail}` });
   }
 
   #finalError(error: RpcError): Error {
     if (!this.#call.changes) return error;
     if (error.kind === 'SESSION_EXPIRED') return this.#maybeApplied ? error : new WriteSessionExpiredError();
-    if (!this.#maybeApplied) return error;
+    if (!this.#maybeApplied || isConclusive(this.#call, error)) return error;
     return new RpcError('UNKNOWN_OUTCOME', {
       detail: `An earlier attempt may have been applied; the last one said: ${error.message}`,
     });
@@ -338,7 +392,7 @@ class Attempts {
   async #pause(atLeastMs = 0): Promise<void> {
     this.#tried.clear();
     // The pause before a retry has random jitter, so that clients refused together do not retry together.
-    await this.#call.deadline.sleep(Math.max(atLeastMs, this.#pauseMs) * (0.5 + Math.random() / 2));
-    this.#pauseMs = Math.min(2 * this.#pauseMs, this.#longestPauseMs);
+    await this.#call.deadline.sleep(jitter(this.#pool.runtime, Math.max(atLeastMs, this.#pauseMs)));
+    this.#pauseMs = Math.min(2 * this.#pauseMs, this.#pool.stretch(LONGEST_PAUSE_MS));
   }
 }

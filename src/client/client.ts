@@ -5,6 +5,8 @@
  */
 
 import type { LogIndex, NodeId } from '../base/brand.ts';
+import { errorMessageOf } from '../base/cluster-error.ts';
+import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { HistoryResult } from '../store/kv/key-history.ts';
 import type { PrefixUsageAnswer } from '../store/net/api/service.ts';
@@ -15,18 +17,19 @@ import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../stor
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import type { AdminRpcMethodResults, ListedMember } from './admin-results.ts';
 import { isStale, type Route, type RouteOptions, routeOf } from './call.ts';
-import { type ClientCall, RetryingCallExecutor } from './caller.ts';
+import { closedError, forCaller } from './call-errors.ts';
+import { Caller, type ClientCall } from './caller.ts';
 import type { NodeDialer } from './connection.ts';
 import { NodeConnectionPool, type NodeEndpoint } from './connection-pool.ts';
-import { ClientCallDeadline, checkDuration } from './deadline.ts';
+import { ClientCallDeadline, checkDuration, TIMED_OUT } from './deadline.ts';
 import { dialNode, withName } from './dial.ts';
 import { type KeptLease, LeaseRenewer } from './kept-leases.ts';
 import type {
   CallOptions,
   HistoryPage,
   LeaderOrAnyNodeReadRouting,
+  PutOrDeleteEvent,
   ReadOptions,
-  WatchEvent,
   WatchOptions,
   WatchQuery,
 } from './kv-client.ts';
@@ -34,6 +37,9 @@ import { KvClient, type NodeCallOptions } from './kv-client.ts';
 import { LeaderFinder } from './leader-finder.ts';
 import { type LockOptions, Locks, type OwnedName } from './lock/locks.ts';
 import { NameElection } from './lock/name-election.ts';
+import { Mirror, type MirrorOptions } from './recipes/mirror.ts';
+import { type KeyUpdate, type Updated, Updater } from './recipes/updater.ts';
+import { REAL_RUNTIME, type Runtime } from './runtime.ts';
 import { Watches } from './watch/watches.ts';
 import { ExactlyOnceWriter } from './write/exactly-once-writer.ts';
 
@@ -54,6 +60,8 @@ export interface ClientOptions {
   readonly tls?: { readonly ca: string };
   /** Opens a connection to a node. Default: over WebSocket; tests pass their own function. */
   readonly dial?: NodeDialer;
+  /** @internal The clock and randomness. Default: those of this process. */
+  readonly runtime?: Runtime;
 }
 
 interface Subscription {
@@ -77,7 +85,7 @@ export class ClusterClient extends KvClient {
   readonly #renewer = new LeaseRenewer(this);
   readonly #pool: NodeConnectionPool;
   readonly #finder: LeaderFinder;
-  readonly #caller: RetryingCallExecutor;
+  readonly #caller: Caller;
   readonly #writer: ExactlyOnceWriter;
   readonly #defaultDeadlineMs: number;
   readonly #watches: Watches;
@@ -85,6 +93,8 @@ export class ClusterClient extends KvClient {
   readonly #readFrom: LeaderOrAnyNodeReadRouting;
   readonly #traces = new Map<NodeEndpoint, TraceListener>();
   readonly #subscriptions = new Map<NodeEndpoint, Subscription>();
+  readonly #updater = new Updater(this, (options) => this.#deadlineMs(options));
+  #ending: Promise<void> | null = null;
 
   /**
    * Creates a client without opening a connection. Throws a TypeError if `endpoints` is empty or contains a URL that is not ws://
@@ -94,13 +104,15 @@ export class ClusterClient extends KvClient {
     super({
       call: (method, params, route) => this.#call(method, params, route),
       watch: (query, watching) => this.#watch(query, watching),
-      retryUnknown: (retrying) => this.#writer.retryUnknown(this.#deadline(retrying)),
+      retryUnknown: (retrying) => this.#writer.retryUnknown(retrying),
+      runtime: options.runtime ?? REAL_RUNTIME,
       hasTransactions: true,
     });
     if (options.endpoints.length === 0) throw new TypeError('a client needs the URL of at least one node');
     const dial = options.dial ?? dialNode;
     this.#pool = new NodeConnectionPool({
       dial: options.clientName === undefined ? dial : withName(dial, options.clientName),
+      runtime: this.runtime,
       clusterId: options.clusterId,
       urls: options.endpoints.map((endpoint) => toEndpoint(endpoint).url),
       token: options.token,
@@ -115,8 +127,13 @@ export class ClusterClient extends KvClient {
     });
     this.#finder = new LeaderFinder(this.#pool, options.endpoints.map(toEndpoint));
     this.#watches = new Watches(this, this.#pool, this.#finder);
-    this.#caller = new RetryingCallExecutor(this.#pool, this.#finder);
-    this.#writer = new ExactlyOnceWriter(this.#caller, () => this.#finder.failures);
+    this.#caller = new Caller(this.#pool, this.#finder);
+    this.#writer = new ExactlyOnceWriter({
+      runtime: this.runtime,
+      caller: this.#caller,
+      deadlineOf: (call) => this.#deadline(call),
+      failures: () => this.#finder.failures,
+    });
     this.#defaultDeadlineMs = options.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
     this.#readFrom = options.readFrom ?? 'leader';
   }
@@ -131,7 +148,21 @@ export class ClusterClient extends KvClient {
    * that are put with the lease are deleted when it ends.
    */
   async lease({ ttlMs, ...options }: { readonly ttlMs: number } & CallOptions): Promise<KeptLease> {
-    return this.#renewer.grant(ttlMs, options);
+    return await this.#renewer.grant(ttlMs, options, this.#deadlineMs(options));
+  }
+
+  /**
+   * Changes a key based on its current value, exactly once. `change` gets the value, or null if there is none, and is called again
+   * whenever another write comes first. It returns the new value, null to delete the key, or undefined to leave it as it is.
+   */
+  update(key: string, change: KeyUpdate, options: CallOptions = {}): Promise<Updated> {
+    if (this.#ending !== null) return Promise.reject(closedError());
+    return this.#updater.update(key, change, options);
+  }
+
+  /** Reads the keys with a prefix into memory, and keeps that copy up to date through outages and compactions. */
+  mirror(prefix: string, options: MirrorOptions = {}): Promise<Mirror> {
+    return Mirror.open(this, prefix, options);
   }
 
   /** Acquires the distributed lock `name`. Resolves once this process holds it; see `OwnedName.token` before you rely on it. */
@@ -149,7 +180,7 @@ export class ClusterClient extends KvClient {
     return new NameElection(this, this.#locks, name);
   }
 
-  #watch({ previous, ...query }: WatchQuery, options: WatchOptions): AsyncIterable<WatchEvent> {
+  #watch({ previous, ...query }: WatchQuery, options: WatchOptions): AsyncIterable<PutOrDeleteEvent> {
     const params = { ...query, ...(previous === undefined ? {} : { prevKv: previous }) };
     parseRpcParams('kv.watch', params);
     checkDuration('maxOutageMs', options.maxOutageMs ?? 0);
@@ -241,6 +272,40 @@ export class ClusterClient extends KvClient {
     this.#watches.close();
     this.#finder.close();
     this.#pool.close();
+    this.#writer.close();
+  }
+
+  /**
+   * Closes the client in order: refuses new writes, waits for the pending ones, and revokes its locks and the leases of `lease()`.
+   * If that takes longer than the deadline, it closes the client all the same, and rejects.
+   */
+  async end(options: CallOptions = {}): Promise<void> {
+    this.#ending ??= this.#pool.closed ? Promise.resolve() : this.#end(options);
+    await this.#ending;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.end();
+  }
+
+  async #end(options: CallOptions): Promise<void> {
+    try {
+      // Without a deadline of the caller, each pending write ends by its own.
+      const writing = this.#deadline({ ...options, deadlineMs: options.deadlineMs ?? Number.POSITIVE_INFINITY });
+      const idle = this.#updater.untilIdle().then(() => this.#writer.untilIdle());
+      if ((await writing.within(idle)) === TIMED_OUT) {
+        throw new RpcError('NO_QUORUM', { detail: 'The client was closed before its pending writes had finished.' });
+      }
+      const deadlineMs = options.deadlineMs == null ? this.#defaultDeadlineMs : writing.remainingMs;
+      const revoking: RouteOptions = { ...options, deadlineMs, isBackground: true };
+      const leases = [...this.#locks.close(), ...this.#renewer.close()];
+      await Promise.all(leases.map((lease) => this.revokeLease(lease, revoking))).catch((error: unknown) => {
+        const detail = `The client was closed before its locks and leases were released, so they will expire. ${errorMessageOf(error)}`;
+        throw new RpcError('NO_QUORUM', { detail });
+      });
+    } finally {
+      this.close();
+    }
   }
 
   /**
@@ -259,19 +324,10 @@ export class ClusterClient extends KvClient {
 
   #call<M extends RpcMethodName>(method: M, params: unknown, options: RouteOptions): Promise<RpcMethodResult<M>> {
     const route = routeOf(method);
-    if (route === 'write') return this.#write(method, params as object, options);
-    return this.#request(method, params as object, route, options);
-  }
-
-  async #write<M extends RpcMethodName>(method: M, params: object, options: RouteOptions): Promise<RpcMethodResult<M>> {
-    const { deadlineMs, isBackground = false, ordered = true } = options;
-    return this.#writer.write(method, params, {
-      deadline: this.#deadline(options),
-      hasOwnDeadline: deadlineMs != null,
-      isOrdered: ordered && !isBackground,
-      isBackground,
-      after: this.#watches.starting,
-    });
+    if (route !== 'write') return this.#request(method, params as object, route, options);
+    const isNew = method !== 'lease.revoke' && options.isPending !== true;
+    if (this.#ending !== null && isNew) return Promise.reject(closedError());
+    return this.#writer.write(method, params as object, options, this.#watches.starting);
   }
 
   async #request<M extends RpcMethodName>(
@@ -283,17 +339,24 @@ export class ClusterClient extends KvClient {
   ): Promise<RpcMethodResult<M>> {
     if (route !== 'node') parseRpcParams(method, params);
     const call = { method, params, deadline: this.#deadline(options), changes, ...this.#target(route, params, options) };
-    return parseRpcResult(method, await this.#caller.run(call));
+    try {
+      return parseRpcResult(method, await this.#caller.run(call));
+    } catch (error) {
+      throw forCaller(error);
+    }
   }
 
   #target(route: Route, params: object, options: RouteOptions): Pick<ClientCall, 'to' | 'forward' | 'bare' | 'once'> {
     const { node, readFrom = this.#readFrom } = options;
     if (route === 'node') return { to: node === undefined ? 'anyone' : { node }, bare: true, once: options.retry === false };
     if (route !== 'read') return { to: 'leader' };
-    const somewhere = readFrom === 'any' ? 'each-in-turn' : isStale(params) ? 'anyone' : 'leader';
+    const single = isStale(params) ? 'anyone' : 'leader';
+    const somewhere = readFrom === 'any' ? 'each-in-turn' : single;
     const to = node === undefined ? somewhere : { node };
+    // A call for the leader is forwarded only if it goes through a relay.
+    if (to === 'leader') return { to };
     // A follower must ask the leader before a linearizable read.
-    return { to, forward: !isStale(params) && to !== 'leader' };
+    return { to, forward: !isStale(params) };
   }
 
   #deadlineMs({ deadlineMs }: CallOptions): number {
@@ -301,7 +364,7 @@ export class ClusterClient extends KvClient {
   }
 
   #deadline(options: CallOptions): ClientCallDeadline {
-    return new ClientCallDeadline(this.#deadlineMs(options), options.signal ?? null);
+    return new ClientCallDeadline(this.#deadlineMs(options), options.signal ?? null, this.runtime.clock);
   }
 
   #onNotification(endpoint: NodeEndpoint, method: string, params: unknown): void {

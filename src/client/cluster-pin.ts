@@ -1,4 +1,5 @@
 /** Keeps a client with one cluster. After `recover`, two may accept the same token (docs/decisions/0015-identity.md). */
+import type { Clock } from '../base/clock.ts';
 import { RpcError } from '../base/errors.ts';
 import { classifyConnectFailure } from '../store/net/connect-problem.ts';
 import type { NodeConnection } from './connection.ts';
@@ -10,6 +11,7 @@ export interface ClusterPinOptions {
   /** The cluster that the program has named; null for the one that answers first. */
   readonly clusterId: string | null;
   readonly urls: readonly string[];
+  readonly clock: Clock;
   readonly probe: (url: string) => Promise<NodeConnection>;
 }
 
@@ -68,9 +70,9 @@ export class ClusterPin {
       this.#setAside(url, connection);
     };
     await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, PROBE_WAIT_MS);
+      const cancelTimer = this.#options.clock.after(PROBE_WAIT_MS, resolve);
       void Promise.allSettled(this.#options.urls.filter((url) => url !== first).map(checkUrl)).then(() => {
-        clearTimeout(timer);
+        cancelTimer();
         resolve();
       });
     });

@@ -1,8 +1,9 @@
 /** Holds one connection per node for a client, opened on first use and reopened after it closed. */
 
-import { RpcError } from '../base/errors.ts';
+import { closedError } from './call-errors.ts';
 import { ClusterPin } from './cluster-pin.ts';
 import type { NodeConnection, NodeDialer } from './connection.ts';
+import { REAL_RUNTIME, type Runtime } from './runtime.ts';
 
 export interface NodeEndpoint {
   readonly url: string;
@@ -11,6 +12,7 @@ export interface NodeEndpoint {
 
 export interface NodeConnectionPoolOptions {
   readonly dial: NodeDialer;
+  readonly runtime?: Runtime;
   readonly clusterId?: string | undefined;
   /** The endpoints that the program gave. Without `clusterId`, they must agree on the cluster. */
   readonly urls?: readonly string[];
@@ -25,12 +27,17 @@ export interface NodeConnectionPoolOptions {
 /** Half a millisecond for each connection of the node. */
 const CROWD_SHARE = 1 / 20;
 
+/** A handshake takes three round trips, so a node that did not finish one in time gets this many times as long for the next. */
+const SLOW_DIAL_FACTOR = 3;
+
 export class NodeConnectionPool {
+  readonly runtime: Runtime;
   readonly #options: NodeConnectionPoolOptions;
   readonly #open = new Map<NodeEndpoint, NodeConnection>();
   readonly #dialling = new Map<NodeEndpoint, Promise<NodeConnection>>();
   /** Connections that were reported as closed when their successor opened. Their sockets may close much later. */
   readonly #replaced = new WeakSet<NodeConnection>();
+  readonly #slowToDial = new WeakSet<NodeEndpoint>();
   readonly #pin: ClusterPin;
   #closed = false;
   /** The least time between background calls. A node with many connections asks for more. */
@@ -38,10 +45,11 @@ export class NodeConnectionPool {
 
   constructor(options: NodeConnectionPoolOptions) {
     this.#options = options;
+    this.runtime = options.runtime ?? REAL_RUNTIME;
     const { ca, clusterId = null, dial, dialTimeoutMs: timeoutMs, token, urls = [] } = options;
     const probe = (url: string): Promise<NodeConnection> =>
       dial({ url, token, ca, timeoutMs, onNotification: () => {}, onClose: () => {} });
-    this.#pin = new ClusterPin({ clusterId, urls, probe });
+    this.#pin = new ClusterPin({ clusterId, urls, probe, clock: this.runtime.clock });
   }
 
   /** Returns the client's open connection to a node, or null; never opens one. */
@@ -94,11 +102,13 @@ export class NodeConnectionPool {
     const { dial, token, ca, dialTimeoutMs, onNotification, onOpen, onClose } = this.#options;
     let isAdmitted = false;
     const isInUse = (): boolean => isAdmitted && !this.#replaced.has(connection);
+    const timeoutMs = this.stretch(dialTimeoutMs * (this.#slowToDial.has(endpoint) ? SLOW_DIAL_FACTOR : 1));
+    const startedAt = this.runtime.clock.now();
     const connection = await dial({
       url: endpoint.url,
       token,
       ca,
-      timeoutMs: this.stretch(dialTimeoutMs),
+      timeoutMs,
       pollMs: () => this.pollMs,
       onNotification: (method, params) => {
         if (isInUse()) onNotification(endpoint, method, params);
@@ -108,6 +118,9 @@ export class NodeConnectionPool {
         this.#open.delete(endpoint);
         onClose(endpoint);
       },
+    }).finally(() => {
+      if (this.runtime.clock.now() - startedAt > dialTimeoutMs / 2) this.#slowToDial.add(endpoint);
+      else this.#slowToDial.delete(endpoint);
     });
     if (!this.#closed) await this.#pin.admit(endpoint.url, connection);
     const previous = this.#open.get(endpoint);
@@ -126,8 +139,4 @@ export class NodeConnectionPool {
     onOpen(endpoint, connection);
     return connection;
   }
-}
-
-function closedError(): RpcError {
-  return new RpcError('NO_QUORUM', { detail: 'the client is closed' });
 }

@@ -1,15 +1,17 @@
 /** Deadlines, timers and abort signals of client calls. */
-import { setLongTimeout } from '../base/wait.ts';
+import { type Clock, realClock } from '../base/clock.ts';
 import { invalidInput } from './strict-input.ts';
 
 export class ClientCallDeadline {
   readonly #milliseconds: number;
   #at: number;
   readonly #signal: AbortSignal | null;
+  readonly #clock: Clock;
 
-  constructor(milliseconds: number, signal: AbortSignal | null = null) {
+  constructor(milliseconds: number, signal: AbortSignal | null = null, clock: Clock = realClock) {
+    this.#clock = clock;
     this.#milliseconds = milliseconds;
-    this.#at = performance.now() + milliseconds;
+    this.#at = clock.now() + milliseconds;
     this.#signal = signal;
   }
 
@@ -24,7 +26,7 @@ export class ClientCallDeadline {
 
   /** Milliseconds left for the client call; 0 once the deadline has passed or the call was cancelled. */
   get remainingMs(): number {
-    return this.cancelled ? 0 : Math.max(0, this.#at - performance.now());
+    return this.cancelled ? 0 : Math.max(0, this.#at - this.#clock.now());
   }
 
   /**
@@ -42,7 +44,7 @@ export class ClientCallDeadline {
         end();
         resolve(TIMED_OUT);
       };
-      const cancelTimer = setLongTimeout(expire, Math.ceil(Math.min(atMostMs, this.remainingMs)));
+      const cancelTimer = this.#clock.after(Math.ceil(Math.min(atMostMs, this.remainingMs)), expire);
       listeners?.add(expire);
       promise.then(
         (value) => {

@@ -3,10 +3,13 @@
  * never treats a lease as valid longer than the store does. Leases that are due at about the same time share one call.
  */
 
+import type { Clock } from '../base/clock.ts';
 import { LIMITS } from '../base/limits.ts';
-import { setLongTimeout } from '../base/wait.ts';
+import type { RouteOptions } from './call.ts';
+import { asDefinite, closedError, forCaller, mapWrite } from './call-errors.ts';
 import { checkCalls } from './check-calls.ts';
-import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
+import { ClientCallDeadline } from './deadline.ts';
+import type { GrantedLease, KvClient } from './kv-client.ts';
 import { withoutArguments } from './signatures.ts';
 
 /** Error: the lease ended or was not renewed in time. Its keys are deleted, or will be. */
@@ -18,9 +21,13 @@ export class LeaseLostError extends Error {
 const RENEWAL_SHARE = 1 / 3;
 /** Leases that are due within this share of their time to live are renewed in the same call, to save calls. */
 const SHARED_CALL_SHARE = 1 / 10;
+/** A new lease that has used more than this share of its time leaves too little for its first renewal. */
+const MAX_GRANT_SHARE = 1 / 2;
+/** `close` returns at most this many lost leases. Older ones have expired, unless leaders keep changing. */
+const MAX_UNREVOKED = LIMITS.leasesPerCall;
 const MIN_RETRY_MS = 50;
 
-type LeaseCalls = Pick<KvClient, 'grantLease' | 'keepLeasesAlive' | 'revokeLease'>;
+type LeaseCalls = Pick<KvClient, 'grantLease' | 'keepLeasesAlive' | 'revokeLease' | 'runtime'>;
 
 /**
  * A lease that the client renews until it ends: with the process, when it is revoked, or when no renewal succeeds for its whole
@@ -62,8 +69,8 @@ export class KeptLease implements GrantedLease {
     this.renewAt = sentAt + this.ttlMs * RENEWAL_SHARE;
   }
 
-  end(reason: string): void {
-    this.#controller.abort(new LeaseLostError(reason));
+  end(reason: string, options?: { readonly cause: unknown }): void {
+    this.#controller.abort(new LeaseLostError(reason, options));
   }
 }
 
@@ -72,24 +79,62 @@ checkCalls(KeptLease.prototype, { revoke: withoutArguments('await lease.revoke()
 export class LeaseRenewer {
   readonly #client: LeaseCalls;
   readonly #leases = new Set<KeptLease>();
-  readonly #revoking = new Set<KeptLease>();
+  readonly #clock: Clock;
+  /** Leases that have ended here while the store may still have them, each with its revocation if one is in progress. */
+  readonly #unrevoked = new Map<KeptLease, Promise<void> | null>();
+  readonly #gone = new WeakSet<KeptLease>();
   #cancelTimer: () => void = () => {};
   #isClosed = false;
 
   constructor(client: LeaseCalls) {
     this.#client = client;
+    this.#clock = client.runtime.clock;
   }
 
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  async grant(ttlMs: number, options: CallOptions): Promise<KeptLease> {
-    const sentAt = performance.now();
-    return this.keep(await this.#client.grantLease(ttlMs, options), sentAt);
+  /** `deadlineMs` is that of `options`, or else the client's default. */
+  async grant(
+    ttlMs: number,
+    options: RouteOptions,
+    deadlineMs: number = options.deadlineMs ?? LIMITS.requestDeadlineMs,
+  ): Promise<KeptLease> {
+    const sentAt = this.#clock.now();
+    const deadline = new ClientCallDeadline(deadlineMs, options.signal, this.#clock);
+    let kept: Promise<KeptLease> | undefined;
+    return await mapWrite(this.#client.grantLease(ttlMs, options), (granted) => {
+      // The result of a retry comes after the first deadline, and may come several times.
+      const rest = deadline.remainingMs > 0 ? { ...options, deadlineMs: deadline.remainingMs } : { deadlineMs };
+      kept ??= this.#keepFresh(granted, sentAt, rest);
+      return kept;
+    });
   }
 
-  /** Starts to renew a lease. `sentAt`: `performance.now()` before the lease was requested, from which its time counts. */
+  /** A slow grant may have used up the lease's time, as the client must count it. The lease is then renewed, or replaced. */
+  async #keepFresh(
+    granted: GrantedLease,
+    grantSentAt: number,
+    options: RouteOptions & { deadlineMs: number },
+  ): Promise<KeptLease> {
+    const deadline = new ClientCallDeadline(options.deadlineMs, options.signal, this.#clock);
+    const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isBackground: true });
+    let [lease, sentAt] = [granted, grantSentAt];
+    while (this.#clock.now() - sentAt > lease.ttlMs * MAX_GRANT_SHARE) {
+      sentAt = this.#clock.now();
+      const [remainingMs] = await this.#client.keepLeasesAlive([lease.id], rest());
+      if (remainingMs !== null) continue;
+      sentAt = this.#clock.now();
+      lease = await this.#client.grantLease(lease.ttlMs, rest()).catch((error: unknown) => {
+        // A lease that the client never learns of holds no key, and expires.
+        throw asDefinite(error, 'No lease was granted in time.');
+      });
+    }
+    return this.keep(lease, sentAt);
+  }
+
+  /** Starts to renew a lease. `sentAt`: the time before the lease was requested, from which its time counts. */
   keep(granted: GrantedLease, sentAt: number): KeptLease {
     const lease = new KeptLease(granted, sentAt, (revoked) => this.revoke(revoked, `lease ${revoked.id} was revoked`));
     this.#leases.add(lease);
@@ -98,22 +143,49 @@ export class LeaseRenewer {
     return lease;
   }
 
-  /** Does nothing for a lease that has ended. */
-  async revoke(lease: KeptLease, reason: string): Promise<void> {
-    if (!this.#leases.delete(lease)) return;
+  /**
+   * Resolves once the store does not have the lease. It may have one that was lost here, since a new leader restarts its timer.
+   * Does nothing after `close`.
+   */
+  async revoke(lease: KeptLease, reason: string, options: RouteOptions = {}): Promise<void> {
+    if (this.#isClosed || this.#gone.has(lease)) return;
+    this.#leases.delete(lease);
     if (this.#leases.size === 0) this.#cancelTimer();
-    this.#revoking.add(lease);
+    // The listeners of the lease's signal may call this method again, so the revocation is registered first.
+    const revoking = this.#unrevoked.get(lease) ?? this.#sendRevocation(lease, options);
+    this.#unrevoked.set(lease, revoking);
     lease.end(reason);
-    await this.#client.revokeLease(lease.id).finally(() => this.#revoking.delete(lease));
+    try {
+      await revoking;
+    } catch (error) {
+      throw forCaller(error, (retrying) => this.revoke(lease, reason, retrying));
+    }
+  }
+
+  async #sendRevocation(lease: KeptLease, options: RouteOptions): Promise<void> {
+    try {
+      await this.#client.revokeLease(lease.id, options);
+      this.#gone.add(lease);
+      this.#unrevoked.delete(lease);
+    } catch (error) {
+      this.#noteUnrevoked(lease);
+      throw error;
+    }
+  }
+
+  #noteUnrevoked(lease: KeptLease): void {
+    this.#unrevoked.set(lease, null);
+    const [oldest] = this.#unrevoked.keys();
+    if (oldest !== undefined && this.#unrevoked.size > MAX_UNREVOKED) this.#unrevoked.delete(oldest);
   }
 
   /** Stops renewing. Returns the leases that the store may still have. */
   close(): readonly number[] {
-    const open = [...this.#leases, ...this.#revoking];
+    const open = [...this.#leases, ...this.#unrevoked.keys()];
     this.#isClosed = true;
     this.#leases.clear();
     this.#cancelTimer();
-    for (const lease of open) lease.end('the client was closed');
+    for (const lease of open) lease.end('the client was closed', { cause: closedError() });
     return open.map(({ id }) => id);
   }
 
@@ -122,15 +194,16 @@ export class LeaseRenewer {
     if (this.#leases.size === 0) return;
     let next = Number.POSITIVE_INFINITY;
     for (const { renewAt, validUntil } of this.#leases) next = Math.min(next, renewAt, validUntil);
-    this.#cancelTimer = setLongTimeout(() => this.#renewDue(), next - performance.now());
+    this.#cancelTimer = this.#clock.after(next - this.#clock.now(), () => this.#renewDue());
   }
 
   #renewDue(): void {
-    const now = performance.now();
+    const now = this.#clock.now();
     const due: KeptLease[] = [];
     for (const lease of this.#leases) {
       if (lease.validUntil <= now) {
         this.#leases.delete(lease);
+        this.#noteUnrevoked(lease);
         lease.end(`lease ${lease.id} was not kept alive within ${lease.ttlMs} ms: no leader was reached`);
       } else if (lease.renewAt <= now + lease.ttlMs * SHARED_CALL_SHARE) {
         // No renewal of this lease is due while the one being sent is in flight.
@@ -145,18 +218,20 @@ export class LeaseRenewer {
   async #renew(leases: readonly KeptLease[], sentAt: number): Promise<void> {
     const shortest = Math.min(...leases.map(({ ttlMs }) => ttlMs));
     try {
-      const deadlineMs = Math.max(MIN_RETRY_MS, Math.ceil(shortest * RENEWAL_SHARE));
+      // The call finds a new leader by itself, and on a slow link it needs all the time that the leases have left.
+      const deadlineMs = Math.max(MIN_RETRY_MS, Math.ceil(Math.min(...leases.map(({ validUntil }) => validUntil)) - sentAt));
       const remaining = await this.#client.keepLeasesAlive(
         leases.map(({ id }) => id),
         { deadlineMs },
       );
-      leases.forEach((lease, at) => {
+      for (const [at, lease] of leases.entries()) {
+        if (!this.#leases.has(lease)) continue;
         if (remaining[at] !== null) lease.renewed(sentAt);
         else if (this.#leases.delete(lease)) lease.end(`lease ${lease.id} has expired or was revoked`);
-      });
+      }
     } catch {
       // A failed renewal is retried after a short pause. A lease that expires before that ends without another call.
-      const retryAt = performance.now() + Math.max(MIN_RETRY_MS, shortest * SHARED_CALL_SHARE);
+      const retryAt = this.#clock.now() + Math.max(MIN_RETRY_MS, shortest * SHARED_CALL_SHARE);
       for (const lease of leases) lease.renewAt = retryAt;
     }
     this.#schedule();

@@ -1,9 +1,11 @@
 /** The one client of every store. Each method encodes its arguments, makes a call (call.ts) and decodes the result. */
+
 import type { Revision } from '../base/brand.ts';
 import { isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
 import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
 import type { Backend, Call, RouteOptions } from './call.ts';
+import { mapWrite } from './call-errors.ts';
 import type {
   CallOptions,
   DeleteOptions,
@@ -13,15 +15,16 @@ import type {
   LeaseListPage,
   LeaseTimeToLive,
   PutOptions,
+  PutOrDeleteEvent,
   ReadConsistency,
   ReadOptions,
   RetriedWrite,
-  WatchEvent,
   WatchOptions,
   WatchQuery,
   WriteOptions,
   Written,
 } from './kv-types.ts';
+import { REAL_RUNTIME, type Runtime } from './runtime.ts';
 import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';
 import { casTransaction, decodeTransactionResult, encodeLease, encodeTransaction } from './transaction-codec.ts';
 import {
@@ -45,6 +48,11 @@ export class KvClient {
   /** @internal */
   constructor(backend: Backend) {
     this.#backend = backend;
+  }
+
+  /** @internal */
+  get runtime(): Runtime {
+    return this.#backend.runtime ?? REAL_RUNTIME;
   }
 
   /** @internal Whether the store has transactions and leases. */
@@ -73,7 +81,7 @@ export class KvClient {
    * @throws RpcError; with `outcome` `unknown` the value may have been written, or may still be
    */
   async put(key: string, value: KvValueInput, { lease, ...options }: PutOptions = {}): Promise<Written> {
-    return this.call('kv.put', { key, ...encodeWireValue(value), ...encodeLease(lease) }, options);
+    return await this.call('kv.put', { key, ...encodeWireValue(value), ...encodeLease(lease) }, options);
   }
 
   /** Removes a key. `deleted` is false when there was none, or when it did not meet the condition `if`. */
@@ -81,10 +89,12 @@ export class KvClient {
     key: string,
     { if: condition, ...options }: DeleteOptions = {},
   ): Promise<{ readonly deleted: boolean; readonly revision: number }> {
-    if (condition === undefined) return this.call('kv.delete', { key }, options);
+    if (condition === undefined) return await this.call('kv.delete', { key }, options);
     const request = { compare: [{ key, ...condition }], success: [{ delete: key }] };
-    const { results, revision } = await this.transaction(request, options);
-    return { deleted: results[0]?.deleted === 1, revision };
+    return await mapWrite(this.transaction(request, options), ({ results, revision }) => ({
+      deleted: results[0]?.deleted === 1,
+      revision,
+    }));
   }
 
   /**
@@ -100,9 +110,15 @@ export class KvClient {
     const texts = { expect: expect === null ? null : convertKvValueToText(expect), value: convertKvValueToText(value) };
     const isText = !isNonUtf8ByteText(texts.value) && (texts.expect === null || !isNonUtf8ByteText(texts.expect));
     if (lease === undefined && (isText || !this.hasTransactions))
-      return decodeSwap(await this.call('kv.cas', { key, ...texts }, options));
-    const { results, revision, succeeded } = await this.transaction(casTransaction(key, expect, value, lease), options);
-    return { swapped: succeeded, current: succeeded ? texts.value : (results[0]?.kv?.value ?? null), revision };
+      return await mapWrite(this.call('kv.cas', { key, ...texts }, options), decodeSwap);
+    return await mapWrite(
+      this.transaction(casTransaction(key, expect, value, lease), options),
+      ({ results, revision, succeeded }) => ({
+        swapped: succeeded,
+        current: succeeded ? texts.value : (results[0]?.kv?.value ?? null),
+        revision,
+      }),
+    );
   }
 
   /**
@@ -158,13 +174,14 @@ export class KvClient {
    * connections. It starts at once, and leaving the iteration ends it. Throws at once for an invalid query. The iteration throws COMPACTED if no
    * reachable node has the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
    */
-  watch(query: WatchQuery, options: WatchOptions = {}): AsyncIterable<WatchEvent> {
+  watch(query: WatchQuery, options: WatchOptions = {}): AsyncIterable<PutOrDeleteEvent> {
     return this.#backend.watch(query, options);
   }
 
   /**
-   * Retries the newest write of unknown outcome with its original session and sequence number, so that it is applied at
-   * most once. Resolves to null if there is none.
+   * Retries a put, delete or cas of unknown outcome, so that it is applied at most once. Resolves to null if there is none. Prefer
+   * `retry()` of the write's error, which works for any write.
+   * @throws ClusterError if several writes have an unknown outcome, or the write is of another kind
    * @throws RpcError with `outcome` `unknown` while the outcome cannot be determined; SESSION_EXPIRED when it never can
    */
   async retryUnknown(options: CallOptions = {}): Promise<RetriedWrite | null> {
@@ -173,8 +190,9 @@ export class KvClient {
 
   /** Executes a transaction: compares keys, then executes one of two lists of steps. All its changes have one revision. */
   async transaction(request: TransactionRequest, options: WriteOptions = {}): Promise<TransactionResult> {
-    const response = await this.call('kv.txn', encodeTransaction(request), options);
-    return decodeTransactionResult(request, response);
+    return await mapWrite(this.call('kv.txn', encodeTransaction(request), options), (response) =>
+      decodeTransactionResult(request, response),
+    );
   }
 
   /** Deletes all keys of the range in one revision. Fails if there are more than the store can delete at once (10,000). */
@@ -182,8 +200,8 @@ export class KvClient {
     range: KeyRange,
     options: WriteOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
-    const { results, revision } = await this.transaction({ success: [{ delete: range }] }, options);
-    return { deleted: results[0]?.deleted ?? 0, revision };
+    const write = this.transaction({ success: [{ delete: range }] }, options);
+    return await mapWrite(write, ({ results, revision }) => ({ deleted: results[0]?.deleted ?? 0, revision }));
   }
 
   /** Deletes the old versions of keys that were replaced before `revision`, on all nodes. */
@@ -193,8 +211,10 @@ export class KvClient {
 
   /** Grants a lease that the caller must renew with `keepLeasesAlive` before its time to live has passed. */
   async grantLease(ttlMs: number, options: CallOptions = {}): Promise<GrantedLease> {
-    const granted = await this.call('lease.grant', { ttlMs }, options);
-    return { id: granted.lease, ttlMs: granted.ttlMs };
+    return await mapWrite(this.call('lease.grant', { ttlMs }, options), (granted) => ({
+      id: granted.lease,
+      ttlMs: granted.ttlMs,
+    }));
   }
 
   /** Ends the lease and deletes the keys that are attached to it. */

@@ -51,12 +51,16 @@ export interface WatchQuery {
   readonly previous?: boolean;
 }
 
-/** A change of a key. `kv` is the key with its new value. */
-export type WatchEvent =
-  | (KeyChange & { readonly type: 'put'; readonly kv: KeyValue })
-  | (KeyChange & { readonly type: 'delete'; readonly kv: null });
+/** A `WatchEvent` as `watch` yields it: a test of `type` tells TypeScript whether `kv` is null. */
+export type PutOrDeleteEvent =
+  | (WatchEvent & { readonly type: 'put'; readonly kv: KeyValue })
+  | (WatchEvent & { readonly type: 'delete'; readonly kv: null });
 
-interface KeyChange {
+/** A change of a key. */
+export interface WatchEvent {
+  readonly type: 'put' | 'delete';
+  /** The key with its new value; null for a deletion. */
+  readonly kv: KeyValue | null;
   readonly key: string;
   readonly revision: number;
   /**
@@ -114,8 +118,8 @@ export interface NodeCallOptions extends CallOptions {
 
 export interface WriteOptions extends CallOptions {
   /**
-   * Default true: the write waits for this client's earlier writes that touch the same key. With false it is sent at once, and
-   * later writes do not wait for it.
+   * Default true: the write takes effect after this client's earlier writes that touch the same key. With false, it may
+   * overtake them, and later writes may overtake it.
    */
   readonly ordered?: boolean;
 }

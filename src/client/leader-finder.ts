@@ -1,11 +1,14 @@
 /** Finds the cluster's leader for a client, and keeps it in mind for all of its calls. */
 import { z } from 'zod';
+import type { CancelTimer, Clock } from '../base/clock.ts';
 import { LIMITS } from '../base/limits.ts';
 import { sameUrl } from '../base/same-url.ts';
 import type { NodeConnection } from './connection.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientCallDeadline, TIMED_OUT } from './deadline.ts';
-import { type LeaderSurveyResult, surveyNodesForLeader } from './survey.ts';
+import { RoleProbes } from './role-probes.ts';
+import { jitter } from './runtime.ts';
+import { type LeaderSurveyResult, SURVEY_MS, surveyNodesForLeader } from './survey.ts';
 
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 80;
@@ -18,6 +21,9 @@ const LEARN_EVERY_MS = 5_000;
 /** Milliseconds for which a client sends its calls through a follower before it searches for a reachable leader again. */
 const RELAY_MS = 5_000;
 
+/** A call leaves a node that has not answered a request for its role for this much longer than another node needs. */
+const UNREACHABLE_AFTER_MS = 1_000;
+
 export interface LeaderHint {
   readonly leader: string | null;
   readonly url: string | null;
@@ -25,6 +31,8 @@ export interface LeaderHint {
 
 export class LeaderFinder {
   readonly #pool: NodeConnectionPool;
+  readonly #clock: Clock;
+  readonly #probes: RoleProbes;
   readonly #endpoints: NodeEndpoint[];
   /** The endpoints that the program gave. The others were learned from nodes, and may be unreachable from here. */
   #given: ReadonlySet<NodeEndpoint>;
@@ -40,16 +48,19 @@ export class LeaderFinder {
   /** A follower that forwards to a leader which this client cannot reach. After `until`, the client searches again. */
   #relay: { readonly endpoint: NodeEndpoint; readonly until: number } | null = null;
   #survey: Promise<LeaderSurveyResult> | null = null;
-  #learnedAt = performance.now();
-  #idleTimer: NodeJS.Timeout | undefined;
+  #learnedAt: number;
+  #cancelRefresh: CancelTimer = () => {};
   #failures: readonly string[] = [];
 
   constructor(pool: NodeConnectionPool, endpoints: readonly NodeEndpoint[]) {
     this.#pool = pool;
+    this.#clock = pool.runtime.clock;
+    this.#probes = new RoleProbes(pool);
+    this.#learnedAt = this.#clock.now();
     this.#endpoints = [...endpoints];
     this.#given = new Set(endpoints);
     // The first call goes to a random node, so that many clients starting together do not all connect to the first one.
-    this.#target = this.#endpoints[Math.floor(Math.random() * this.#endpoints.length)] ?? null;
+    this.#target = this.#endpoints[Math.floor(pool.runtime.random() * this.#endpoints.length)] ?? null;
   }
 
   get endpoints(): readonly NodeEndpoint[] {
@@ -73,7 +84,7 @@ export class LeaderFinder {
 
   /** The node that receives the next call for the leader; null if the client must first search for the leader. */
   get target(): NodeEndpoint | null {
-    const now = performance.now();
+    const now = this.#clock.now();
     if (this.#relay !== null && now > this.#relay.until) this.lost(this.#relay.endpoint);
     if (now - this.#learnedAt > this.#learnEveryMs) this.#learnFrom([this.#target]);
     return this.#target;
@@ -86,12 +97,17 @@ export class LeaderFinder {
   }
 
   close(): void {
-    clearTimeout(this.#idleTimer);
+    this.#cancelRefresh();
   }
 
   /** Reasons why the client's last search found no leader; empty if it found one. */
   get failures(): readonly string[] {
     return this.#failures;
+  }
+
+  /** Whether the last attempt to reach the node has failed. */
+  isUnreachable(endpoint: NodeEndpoint): boolean {
+    return this.#unreachable.has(endpoint);
   }
 
   /** Whether the client's calls for the leader go through this follower. */
@@ -112,7 +128,7 @@ export class LeaderFinder {
       if (survey !== TIMED_OUT && survey.refusal !== null) throw survey.refusal;
       // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
       // step.
-      await deadline.sleep(pauseMs * (0.5 + Math.random() / 2));
+      await deadline.sleep(jitter(this.#pool.runtime, pauseMs));
     }
     return this.#target;
   }
@@ -160,10 +176,20 @@ export class LeaderFinder {
     return atUrl === null || this.#unreachable.has(atUrl) ? (named ?? atUrl) : atUrl;
   }
 
-  /** Asks all nodes while the presumed leader `silent` does not respond. If another node leads, turns to it. */
-  async findsNewerLeader(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
+  /**
+   * Asks all nodes while `silent`, the presumed leader or a relay, does not respond to a call. True if the call should take another
+   * route: another node leads, or a follower has a leader while `silent` is out of reach or has lost touch with the cluster.
+   */
+  async findsOtherRoute(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
     const survey = await deadline.within(this.#joinSurvey(silent));
-    return survey !== TIMED_OUT && survey.leader !== null && survey.leader !== silent;
+    if (survey === TIMED_OUT) return false;
+    const { follower, leader } = survey;
+    if (leader !== null) return leader !== silent;
+    if (follower === null || follower.endpoint === silent || this.#target === silent) return false;
+    const allowedMs = this.#pool.stretch(UNREACHABLE_AFTER_MS) + (this.#probes.lastAnswer(follower.endpoint)?.tookMs ?? 0);
+    if (this.#probes.silenceMs(silent) > allowedMs) return true;
+    const status = this.#probes.lastAnswer(silent)?.status ?? null;
+    return status !== null && (status.term < follower.term || (status.role !== 'leader' && status.leader === null));
   }
 
   /** Asks all nodes if the id is unknown. Null if no node has it. */
@@ -179,7 +205,7 @@ export class LeaderFinder {
    * request.
    */
   async learnMembers(from: NodeEndpoint, connection: NodeConnection): Promise<void> {
-    const now = performance.now();
+    const now = this.#clock.now();
     this.#unreachable.delete(from);
     this.#refreshLater();
     if (this.#endpoints.every(({ id }) => id !== null) && now - this.#learnedAt <= this.#learnEveryMs) return;
@@ -201,8 +227,8 @@ export class LeaderFinder {
 
   /** A client that makes no calls must hear of moves too. The timer is not renewed once no connection is open. */
   #refreshLater(): void {
-    clearTimeout(this.#idleTimer);
-    if (!this.#pool.closed) this.#idleTimer = setTimeout(() => this.refreshMembers(), this.#learnEveryMs).unref();
+    this.#cancelRefresh();
+    if (!this.#pool.closed) this.#cancelRefresh = this.#clock.inBackground(this.#learnEveryMs, () => this.refreshMembers());
   }
 
   /** Drops unused, learned endpoints that are not in the member list, so that there is room for new members. */
@@ -256,7 +282,7 @@ export class LeaderFinder {
   }
 
   #relayThrough(follower: NodeEndpoint): NodeEndpoint {
-    this.#relay = { endpoint: follower, until: performance.now() + RELAY_MS };
+    this.#relay = { endpoint: follower, until: this.#clock.now() + RELAY_MS };
     this.#target = follower;
     return follower;
   }
@@ -276,10 +302,14 @@ export class LeaderFinder {
     const learned = isGivenReachable ? [...this.#unreachable].filter((endpoint) => !this.#given.has(endpoint)) : [];
     const notAwaited = new Set(silent === null ? learned : [...learned, silent]);
     // The search for the leader gets a copy of the endpoint list, so that it does not wait for members learned meanwhile.
-    const survey = await surveyNodesForLeader(this.#pool, [...this.#endpoints], notAwaited);
+    const survey = await surveyNodesForLeader(this.#pool, this.#probes, [...this.#endpoints], notAwaited);
     const { failed, follower, leader } = survey;
+    // A survey may end before a node has had the time to respond.
+    const isUnreachable = (endpoint: NodeEndpoint): boolean =>
+      this.#unreachable.has(endpoint) || !this.#probes.isAsking(endpoint) || this.#probes.silenceMs(endpoint) >= SURVEY_MS / 2;
+    const unreachable = failed.filter(isUnreachable);
     this.#unreachable.clear();
-    for (const endpoint of failed) this.#unreachable.add(endpoint);
+    for (const endpoint of unreachable) this.#unreachable.add(endpoint);
     // Without a leader, a node that answers may be a leftover copy on the member's old machine.
     for (const { id } of leader === null ? [...this.#endpoints] : failed) this.#adoptAnnounced(id);
     this.#failures = leader === null ? survey.reasons : [];

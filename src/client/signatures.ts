@@ -211,6 +211,24 @@ export const CLIENT_SIGNATURES = {
     all(keys('The query', [/^(start)?rev(ision)?$/, 'use fromRevision'], FILTERS), hasKeys),
     WATCH,
   ),
+  update: call(
+    'await update(key, (value) => newValue, { deadlineMs? })',
+    KEY,
+    callback('The change'),
+    options({}, [CONDITION, [LIFETIMES, 'the key keeps its lease; use cas() or transaction() to set another']]),
+  ),
+  mirror: call(
+    'const copy = await mirror(prefix, { onChange?, signal? })',
+    text('The prefix'),
+    options({ onChange: optional(callback('onChange')), onTrouble: optional(callback('onTrouble')) }, [
+      [/^(on(event|put|delete|data|update)|callback|handler|listener)$/, 'use onChange'],
+      [/^(onerror|maxoutagems)$/, 'use onTrouble, and the signal of the mirror'],
+      [REVISION[0], 'a mirror shows the newest revision'],
+    ]),
+  ),
+  end: call('await end({ deadlineMs? })', (value) =>
+    typeof value === 'function' ? noCallback(value) : CALL(isRecord(value) ? value : undefined),
+  ),
   compact: call('await compact(revision)', number('The revision'), CALL),
   retryUnknown: call('await retryUnknown({ deadlineMs? })', CALL),
   lease: call(
@@ -265,6 +283,12 @@ export const CLIENT_SIGNATURES = {
 
 export const ELECTION_SIGNATURES = {
   campaign: call('const term = await campaign(value, { ttlMs?, deadlineMs? })', VALUE, options(CLAIM_FIELDS, CLAIM_ADVICE)),
+  lead: call(
+    'await lead(value, async ({ signal, fence }) => { … }, { ttlMs?, signal? })',
+    VALUE,
+    callback('The work'),
+    options({ ...CLAIM_FIELDS, deadlineMs: () => 'lead() has no deadline; end it with signal' }, CLAIM_ADVICE),
+  ),
   leader: call('await leader({ deadlineMs? })', CALL),
   observe: syncCall('for await (const leader of observe({ signal? }))', WATCH),
 };

@@ -1,38 +1,27 @@
 /** Asks every node for its Raft role, so that a client finds the leader. */
 
-import { z } from 'zod';
 import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
+import type { RoleAnswer, RoleProbes } from './role-probes.ts';
 
-/** After this time, the search for the leader ends if any node has responded. */
-const STATUS_TIMEOUT_MS = 500;
+/** After this time, the response of a single node ends a survey. */
+export const SURVEY_MS = 500;
+/** After this time, a survey ends without any response. The next one continues to wait for the same requests. */
+const LONGEST_SURVEY_MS = 2_000;
 
-const RoleStatus = z.object({
-  id: z.string().min(1).max(64),
-  role: z.string(),
-  term: z.int().min(0),
-  waitsFor: z.string().max(4_096).optional(),
-  /** Id of the leader that the responding node follows; null if it knows none. */
-  leader: z.string().nullable().default(null),
-});
+const NO_ANSWER = 'no answer in time';
 
 export interface LeaderSurveyResult {
   readonly leader: NodeEndpoint | null;
   /** The follower with the highest term that names a leader; null if there is none. The client asks it if no leader responded. */
-  readonly follower: { readonly endpoint: NodeEndpoint; readonly leader: string } | null;
+  readonly follower: { readonly endpoint: NodeEndpoint; readonly leader: string; readonly term: number } | null;
+  /** The nodes that have not responded, or not yet. */
   readonly failed: readonly NodeEndpoint[];
   /** Reasons why nodes did not respond or cannot elect a leader, for the client's error messages. */
   readonly reasons: readonly string[];
   /** The error if no node responded and at least one refused the token, is full or belongs to another cluster. */
-  readonly refusal: RpcError | null;
-}
-
-interface Answer {
-  readonly endpoint: NodeEndpoint;
-  readonly status: z.infer<typeof RoleStatus> | null;
-  readonly problem: unknown;
   readonly refusal: RpcError | null;
 }
 
@@ -43,68 +32,74 @@ interface Answer {
  */
 export async function surveyNodesForLeader(
   pool: NodeConnectionPool,
+  probes: RoleProbes,
   endpoints: readonly NodeEndpoint[],
   notAwaited: ReadonlySet<NodeEndpoint> = new Set(),
 ): Promise<LeaderSurveyResult> {
-  const responses: Answer[] = [];
+  const responses: RoleAnswer[] = [];
+  let isOver = false;
   const isComplete = (): boolean =>
     endpoints.every((each) => notAwaited.has(each) || responses.some(({ endpoint }) => endpoint === each));
   await new Promise<void>((resolve) => {
-    // After this time, the response of a single node is enough for the search for the leader. Slower connections continue to
-    // open, for the next search.
-    const timer = setTimeout(() => {
-      if (responses.some(({ status }) => status !== null)) resolve();
-    }, STATUS_TIMEOUT_MS);
+    const { clock } = pool.runtime;
+    const hasStatus = (): boolean => responses.some(({ status }) => status !== null);
     const end = (): void => {
-      clearTimeout(timer);
+      cancelTimer();
       resolve();
     };
-    for (const endpoint of endpoints) {
-      void queryNode(pool, endpoint).then((answer) => {
-        responses.push(answer);
-        if (isComplete() || isConclusive(responses, endpoints.length)) end();
-      });
-    }
+    let isLate = false;
+    let cancelTimer = clock.after(SURVEY_MS, () => {
+      isLate = true;
+      if (hasStatus()) resolve();
+      else cancelTimer = clock.after(pool.stretch(LONGEST_SURVEY_MS) - SURVEY_MS, resolve);
+    });
+    const onAnswer = (answer: RoleAnswer): void => {
+      responses.push(answer);
+      if (isComplete() || isConclusive(responses, endpoints.length)) end();
+      else if (isLate && answer.status !== null) {
+        // All nodes are far away. The others get as long after the first response as they would on a short link.
+        isLate = false;
+        cancelTimer();
+        cancelTimer = clock.after(SURVEY_MS, resolve);
+      }
+    };
+    for (const endpoint of endpoints) void probes.ask(endpoint).then((answer) => isOver || onAnswer(answer));
   });
-  const leader = leaderOf(responses)?.endpoint ?? null;
+  isOver = true;
+  const silent = endpoints.filter(
+    (each) => !responses.some(({ endpoint }) => endpoint === each) && probes.silenceMs(each) >= SURVEY_MS,
+  );
+  const follower = followerOf(responses);
+  const claimant = leaderOf(responses);
+  const isDeposed = (follower?.term ?? 0) > (claimant?.status?.term ?? 0);
+  const leader = claimant === null || isDeposed ? null : claimant.endpoint;
   const unanswered = responses.every(({ status }) => status === null);
   return {
     leader,
-    follower: followerOf(responses),
+    follower,
     failed: endpoints.filter((each) => !responses.some(({ endpoint, status }) => endpoint === each && status !== null)),
-    reasons: summarizeNodeFailures(responses),
-    refusal: unanswered ? (responses.find(({ refusal }) => refusal !== null)?.refusal ?? null) : null,
+    reasons: summarizeNodeFailures([...responses, ...silent.map((endpoint) => ({ endpoint, problem: NO_ANSWER }))]),
+    refusal: unanswered && isComplete() ? (responses.flatMap(({ problem }) => refusalOf(problem) ?? [])[0] ?? null) : null,
   };
 }
 
-function isConclusive(responses: readonly Answer[], total: number): boolean {
+function isConclusive(responses: readonly RoleAnswer[], total: number): boolean {
   const terms = responses.flatMap(({ status }) => status?.term ?? []);
   return 2 * terms.length > total && leaderOf(responses)?.status?.term === Math.max(...terms);
 }
 
-function leaderOf(responses: readonly Answer[]): Answer | null {
+function leaderOf(responses: readonly RoleAnswer[]): RoleAnswer | null {
   const leaders = responses.filter(({ status }) => status?.role === 'leader');
   return leaders.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0] ?? null;
 }
 
-function followerOf(responses: readonly Answer[]): LeaderSurveyResult['follower'] {
+function followerOf(responses: readonly RoleAnswer[]): LeaderSurveyResult['follower'] {
   const followers = responses.flatMap(({ endpoint, status }) =>
     status === null || status.leader === null || status.leader === status.id
       ? []
       : [{ endpoint, leader: status.leader, term: status.term }],
   );
   return followers.sort((one, other) => other.term - one.term)[0] ?? null;
-}
-
-async function queryNode(pool: NodeConnectionPool, endpoint: NodeEndpoint): Promise<Answer> {
-  try {
-    const connection = await pool.connect(endpoint);
-    const status = RoleStatus.parse(await connection.request('node.status', {}, pool.stretch(STATUS_TIMEOUT_MS)));
-    endpoint.id = status.id;
-    return { endpoint, status, problem: status.waitsFor ?? null, refusal: null };
-  } catch (error) {
-    return { endpoint, status: null, problem: error, refusal: refusalOf(error) };
-  }
 }
 
 function refusalOf(error: unknown): RpcError | null {
@@ -117,15 +112,13 @@ function refusalOf(error: unknown): RpcError | null {
 export const describeStoppedNode = (id: NodeEndpoint['id']): string => `${id} is not running`;
 
 /** Groups the nodes that failed by reason, for error messages: `n1, n4: no answer in time`. */
-export function summarizeNodeFailures(responses: readonly Pick<Answer, 'endpoint' | 'problem'>[]): readonly string[] {
+export function summarizeNodeFailures(responses: readonly Pick<RoleAnswer, 'endpoint' | 'problem'>[]): readonly string[] {
   const nodes = new Map<string, string[]>();
   for (const { endpoint, problem } of responses) {
     if (problem === null) continue;
     // A request for a node's role changes nothing, so an unknown outcome only means that the node did not respond.
     const isSilent = problem instanceof RpcError && problem.kind === 'UNKNOWN_OUTCOME';
-    const text = isSilent
-      ? 'no answer in time'
-      : (typeof problem === 'string' ? problem : errorMessageOf(problem)).replace(/[.]$/, '');
+    const text = isSilent ? NO_ANSWER : (typeof problem === 'string' ? problem : errorMessageOf(problem)).replace(/[.]$/, '');
     const what = text === describeStoppedNode(endpoint.id) ? 'not running' : text;
     nodes.set(what, [...(nodes.get(what) ?? []), endpoint.id ?? endpoint.url]);
   }

@@ -358,19 +358,6 @@ describe('a write of unknown outcome', () => {
     }
   });
 
-  it('can be asked again no more when so many writes came after it that its number is needed', async () => {
-    const { nodes, store, dial } = fakeCluster(1);
-    const client = clientOf(nodes, dial);
-    await client.put('a', '1');
-    const statements: Deed[] = [{ type: 'die', applied: true }];
-    at(nodes, 0).script = () => statements.shift() ?? { type: 'error', kind: 'NO_QUORUM' };
-    await failure(client.put('b', '2', { deadlineMs: 100 }));
-    at(nodes, 0).script = () => ({ type: 'serve' });
-    for (let i = 0; i < 300; i += 1) await client.put(`k${i}`, '');
-    await expect(client.retryUnknown()).resolves.toBeNull();
-    expect(store.applied).toHaveLength(302);
-  });
-
   it('says so when the store has forgotten its session', async () => {
     const { nodes, dial } = fakeCluster(1);
     const client = clientOf(nodes, dial);
@@ -378,6 +365,7 @@ describe('a write of unknown outcome', () => {
     const statements: Deed[] = [{ type: 'die', applied: true }];
     at(nodes, 0).script = () => statements.shift() ?? { type: 'error', kind: 'SESSION_EXPIRED' };
     await failure(client.put('b', '2', { deadlineMs: 100 }));
+    await expect(client.retryUnknown()).rejects.toMatchObject({ kind: 'SESSION_EXPIRED' });
     await expect(client.retryUnknown()).resolves.toBeNull();
   });
 });

@@ -2,9 +2,11 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { LeaseLostError, LeaseRenewer } from '../../src/client/kept-leases.ts';
+import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 
 /** A store that counts the time of leases from each keep-alive. */
 class FakeLeaseStore {
+  readonly runtime = REAL_RUNTIME;
   readonly ends = new Map<number, number>();
   readonly calls: (readonly number[])[] = [];
   readonly revoked: number[] = [];
@@ -100,6 +102,28 @@ describe('leases that are kept alive', () => {
     expect(leases[0]?.signal.aborted).toBe(true);
     await vi.advanceTimersByTimeAsync(60_000);
     expect(store.calls).toEqual([]);
+  });
+
+  it('is revoked in the store although it was lost here, and again after a failure', async () => {
+    const { leases, store } = keepMany(1);
+    store.isReachable = false;
+    await vi.advanceTimersByTimeAsync(11_000);
+    vi.spyOn(store, 'revokeLease').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+    await expect(leases[0]?.revoke()).rejects.toMatchObject({ kind: 'NO_QUORUM' });
+    await leases[0]?.revoke();
+    expect(store.revoked).toEqual([1]);
+  });
+
+  it.each([9_000, 11_000])('is valid after a grant whose response took %i ms', async (ms) => {
+    const { renewer, store } = keepMany(0);
+    vi.spyOn(store, 'grantLease').mockImplementationOnce(async (ttlMs) => {
+      const granted = store.grant(ttlMs);
+      vi.advanceTimersByTime(ms);
+      return granted;
+    });
+    const lease = await renewer.grant(10_000, { deadlineMs: 20_000 });
+    expect(lease.validUntil - performance.now()).toBe(10_000);
+    expect(store.ends.get(lease.id)).toBe(lease.validUntil);
   });
 
   it('sleeps until the renewal of the longest lease', async () => {

@@ -2,7 +2,7 @@
 import { asLogIndex, asMillis, asRevision, asTerm } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { type Backend, type CallTable, dispatch } from '../../src/client/call.ts';
-import { KvClient, type RetriedWrite, type WatchEvent } from '../../src/client/kv-client.ts';
+import { KvClient, type PutOrDeleteEvent, type RetriedWrite } from '../../src/client/kv-client.ts';
 import type { KeyValue } from '../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../src/store/kv/history.ts';
 import { compareKeys } from '../../src/store/kv/key-order.ts';
@@ -174,7 +174,7 @@ export function fakeBackend(store: FakeStore, enter: (method: string, key: strin
 export class FakeKv extends KvClient {
   readonly calls: { readonly method: string; readonly key: string }[] = [];
   /** What a watch reports before it ends. */
-  readonly events: WatchEvent[] = [];
+  readonly events: PutOrDeleteEvent[] = [];
   readonly versions: FakeStore['versions'];
   fail: RpcError | null = null;
   retried: RetriedWrite | null = null;
@@ -199,7 +199,7 @@ export class FakeKv extends KvClient {
     this.#store.put({ key, value });
   }
 
-  async *#watch(): AsyncGenerator<WatchEvent> {
+  async *#watch(): AsyncGenerator<PutOrDeleteEvent> {
     this.#enter('watch', '');
     yield* this.events;
   }

@@ -1,4 +1,5 @@
 /** The client of a test cluster of etcd. It has the methods of `RaftKvClient`, so that one test runs on both engines. */
+
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { Call } from '../../client/call.ts';
 import { checkCalls } from '../../client/check-calls.ts';
@@ -8,6 +9,8 @@ import { KvClient } from '../../client/kv-client.ts';
 import { Locks } from '../../client/lock/locks.ts';
 import { NameElection } from '../../client/lock/name-election.ts';
 import { readRangePages } from '../../client/range-pages.ts';
+import { Mirror } from '../../client/recipes/mirror.ts';
+import { Updater } from '../../client/recipes/updater.ts';
 import { CLIENT_SIGNATURES } from '../../client/signatures.ts';
 import { invalidInput } from '../../client/strict-input.ts';
 import type { ClusterConfig } from '../../ops/cluster/files/file-schemas.ts';
@@ -47,6 +50,8 @@ class EtcdTestClient extends KvClient implements SharedClient {
   readonly #locks = new Locks(this);
   readonly #transport: EtcdTransport;
   readonly #closed: AbortController;
+  readonly #updater: Updater;
+  readonly #calls: ReadonlySet<Promise<unknown>>;
 
   constructor(members: readonly EtcdMember[], defaultDeadlineMs: number) {
     const transport = new EtcdTransport(
@@ -56,9 +61,12 @@ class EtcdTestClient extends KvClient implements SharedClient {
     const kv = etcdClient(new EtcdCaller(transport, members));
     const closed = new AbortController();
     const untilClosed = (signal?: AbortSignal): AbortSignal => AbortSignal.any([closed.signal, ...(signal ? [signal] : [])]);
+    const calls = new Set<Promise<unknown>>();
     const call: Call = async (method, params, { deadlineMs = defaultDeadlineMs, signal, ...options }) => {
       closed.signal.throwIfAborted();
-      return kv.call(method, params, { ...options, deadlineMs, signal: untilClosed(signal) });
+      const pending = kv.call(method, params, { ...options, deadlineMs, signal: untilClosed(signal) });
+      calls.add(pending);
+      return pending.finally(() => calls.delete(pending));
     };
     super({
       call,
@@ -68,6 +76,16 @@ class EtcdTestClient extends KvClient implements SharedClient {
     });
     this.#transport = transport;
     this.#closed = closed;
+    this.#calls = calls;
+    this.#updater = new Updater(this, ({ deadlineMs = defaultDeadlineMs }) => deadlineMs);
+  }
+
+  update(...[key, change, options = {}]: Parameters<Method<'update'>>): ReturnType<Method<'update'>> {
+    return this.#updater.update(key, change, options);
+  }
+
+  mirror(...[prefix, options = {}]: Parameters<Method<'mirror'>>): ReturnType<Method<'mirror'>> {
+    return Mirror.open(this, prefix, options);
   }
 
   lease(...[{ ttlMs, ...options }]: Parameters<Method<'lease'>>): ReturnType<Method<'lease'>> {
@@ -88,6 +106,21 @@ class EtcdTestClient extends KvClient implements SharedClient {
 
   async *entries(...[prefix = '', options = {}]: Parameters<Method<'entries'>>): ReturnType<Method<'entries'>> {
     for await (const { kvs } of readRangePages(this, { prefix }, options)) yield* kvs;
+  }
+
+  async end(options: Parameters<Method<'end'>>[0] = {}): Promise<void> {
+    if (this.#closed.signal.aborted) return;
+    try {
+      await this.#updater.untilIdle();
+      await Promise.allSettled(this.#calls);
+      await Promise.all([...this.#locks.close(), ...this.#renewer.close()].map((lease) => this.revokeLease(lease, options)));
+    } finally {
+      await this.close();
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.end();
   }
 
   /** Resolves when the locks are released and the connections are closed. */

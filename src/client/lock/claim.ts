@@ -4,10 +4,12 @@
  * user's keys. A claim waits only for the one before it, so a release wakes one process.
  */
 
+import { sleep } from '../../base/clock.ts';
 import { isTransient, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { pause } from '../../base/wait.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
+import type { RouteOptions } from '../call.ts';
+import { CLIENT_CLOSED } from '../call-errors.ts';
 import { type KeptLease, LeaseLostError } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions } from '../kv-types.ts';
@@ -44,7 +46,8 @@ export async function putClaim(
     if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE' || Buffer.byteLength(key) <= LIMITS.keyBytes) throw error;
     throw new RpcError('TOO_LARGE', { detail: `the name of a lock or election is limited to ${LIMITS.lockNameBytes} bytes` });
   };
-  const stored = (await kv.transaction(request, { signal }).catch(explain)).results.at(-1)?.kvs?.[0];
+  const options: RouteOptions = { signal, isBackground: true };
+  const stored = (await kv.transaction(request, options).catch(explain)).results.at(-1)?.kvs?.[0];
   return stored?.lease === lease.id ? stored : null;
 }
 
@@ -87,7 +90,7 @@ export function lossOf({ key }: Claim): string {
 /** Resolves when a claim that was intact at `revision` is deleted or detached from its lease. */
 export function waitUntilGone(kv: KvClient, claim: Claim, revision: number, signal: AbortSignal): Promise<void> {
   const { key } = claim;
-  return retryUntilAborted(signal, async (isRetry) => {
+  return retryUntilAborted(kv, signal, async (isRetry) => {
     // A watch that failed may have missed the change.
     const known = isRetry ? await kv.get(key, { signal }) : { kv: claim, revision };
     if (!isIntact(claim, known.kv)) return;
@@ -101,18 +104,25 @@ export function waitUntilGone(kv: KvClient, claim: Claim, revision: number, sign
 }
 
 /** Repeats `attempt` through outages and compactions, until `signal` aborts. */
-export async function retryUntilAborted<T>(signal: AbortSignal, attempt: (isRetry: boolean) => Promise<T>): Promise<T> {
+export async function retryUntilAborted<T>(
+  kv: Pick<KvClient, 'runtime'>,
+  signal: AbortSignal,
+  attempt: (isRetry: boolean) => Promise<T>,
+  onFailure?: (error: RpcError) => void,
+): Promise<T> {
   for (let isRetry = false; ; isRetry = true) {
     signal.throwIfAborted();
     try {
       return await attempt(isRetry);
     } catch (error) {
       if (!isRecoverable(error)) throw error;
+      onFailure?.(error);
     }
-    await pause(RETRY_MS, signal);
+    await sleep(kv.runtime.clock, RETRY_MS, signal);
   }
 }
 
 export function isRecoverable(error: unknown): error is RpcError {
-  return error instanceof RpcError && (isTransient(error) || error.kind === 'COMPACTED');
+  if (!(error instanceof RpcError) || error.data.reason === CLIENT_CLOSED) return false;
+  return isTransient(error) || error.kind === 'COMPACTED' || error.kind === 'SESSION_EXPIRED';
 }

@@ -1,20 +1,23 @@
 /** The locks and election campaigns of one client. Each is a claim (claim.ts) with its own lease. */
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { setLongTimeout } from '../../base/wait.ts';
+import { asDefinite } from '../call-errors.ts';
 import { checkCalls } from '../check-calls.ts';
-import { checkDuration, onAbort } from '../deadline.ts';
+import { ClientCallDeadline, checkDuration, onAbort } from '../deadline.ts';
 import { type KeptLease, LeaseRenewer } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
 import { withoutArguments } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
+import { warnOfClaimOutage } from '../watch/outage.ts';
 import { type Claim, findPrevious, lossOf, putClaim, retryUntilAborted, waitUntilGone } from './claim.ts';
 
 const DEFAULT_LOCK_TTL_MS = 10_000;
+/** How long a call that has given up waits for the withdrawal of its claim. That continues in the background. */
+export const WITHDRAW_WAIT_MS = 250;
 
 export interface ClaimOptions {
   /** Time after the last keep-alive of this process at which its lock or leadership expires. Default 10,000. */
   readonly ttlMs?: number;
-  /** Limits the wait; 0 takes the name only if it is free. Default: none. */
+  /** Limits the wait, outages included; 0 takes the name only if it is free. Default: none. */
   readonly deadlineMs?: number;
   /** Ends the wait. It does not release a name that is owned. */
   readonly signal?: AbortSignal;
@@ -74,8 +77,18 @@ export class OwnedName {
 
 checkCalls(OwnedName.prototype, { release: withoutArguments('await lock.release()') });
 
-/** Decides what a new claim results in. Null withdraws it. */
-type Turn<T> = (claim: Claim, lease: KeptLease, signal: AbortSignal, onQueued: () => void) => Promise<T>;
+/** One call of `acquire` or `tryAcquire`. */
+interface Wait {
+  readonly name: string;
+  readonly value: KvValueInput;
+  /** Whether the claim waits for older ones. */
+  readonly joinsQueue: boolean;
+  /** Aborts at the deadline, or with the caller's signal. */
+  readonly signal: AbortSignal;
+  /** Runs one step of the call, through outages if the call waits for their end. */
+  readonly persist: <T>(signal: AbortSignal, step: () => Promise<T>) => Promise<T>;
+  isQueued: boolean;
+}
 
 export class Locks {
   readonly #kv: KvClient;
@@ -92,29 +105,14 @@ export class Locks {
 
   /** Resolves once this process owns the name. The claim keeps its place through outages for as long as its lease lives. */
   async acquire(name: string, value: KvValueInput, options: ClaimOptions): Promise<OwnedName> {
-    if (options.deadlineMs === 0) {
-      const owned = await this.tryAcquire(name, value, options);
-      if (owned === null) throw new ClaimTimeoutError(`'${name}' is not free`);
-      return owned;
-    }
-    return this.#claim(name, value, options, async (claim, lease, signal, onQueued) => {
-      for (;;) {
-        const previous = await retryUntilAborted(signal, () => findPrevious(this.#kv, name, claim, signal));
-        signal.throwIfAborted();
-        if (previous === null) return new OwnedName(claim, lease);
-        onQueued();
-        await waitUntilGone(this.#kv, previous.claim, previous.revision, signal);
-      }
-    });
+    const owned = await this.#claim(name, value, options, options.deadlineMs !== 0);
+    if (owned === null) throw new ClaimTimeoutError(`'${name}' is not free`);
+    return owned;
   }
 
   /** Null if the name has an older claim. */
   tryAcquire(name: string, value: KvValueInput, options: ClaimOptions): Promise<OwnedName | null> {
-    return this.#claim(name, value, options, async (claim, lease, signal) => {
-      const previous = await findPrevious(this.#kv, name, claim, signal);
-      signal.throwIfAborted();
-      return previous === null ? new OwnedName(claim, lease) : null;
-    });
+    return this.#claim(name, value, options, false);
   }
 
   /** Ends all claims in this process, and returns their leases for the caller to revoke. */
@@ -122,54 +120,87 @@ export class Locks {
     return this.#renewer.close();
   }
 
-  async #claim<T>(name: string, value: KvValueInput, options: ClaimOptions, turn: Turn<T>): Promise<T> {
-    const { deadlineMs = Number.POSITIVE_INFINITY, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = options;
+  async #claim(name: string, value: KvValueInput, options: ClaimOptions, joinsQueue: boolean): Promise<OwnedName | null> {
+    const { clock } = this.#kv.runtime;
+    const { signal, ttlMs = DEFAULT_LOCK_TTL_MS } = options;
+    const deadlineMs = checkDuration('deadlineMs', options.deadlineMs ?? 0) || Number.POSITIVE_INFINITY;
     const stop = new AbortController();
-    let why = `granted within ${deadlineMs} ms: the cluster did not answer in time`;
-    const onQueued = (): void => {
-      why = `free within ${deadlineMs} ms`;
+    const hasDeadline = Number.isFinite(deadlineMs);
+    // A call that neither joins the queue nor has a deadline ends with the first step that fails.
+    const persists = joinsQueue || Boolean(options.deadlineMs);
+    const persist: Wait['persist'] = (ended, step) => {
+      const startedAt = clock.now();
+      const warn = (error: Error): void => warnOfClaimOutage(this.#kv, name, clock.now() - startedAt, error);
+      return persists ? retryUntilAborted(this.#kv, ended, step, hasDeadline ? undefined : warn) : step();
     };
-    const timeOut = (): void => stop.abort(new ClaimTimeoutError(`'${name}' was not ${why}`));
-    const cancelTimer = setLongTimeout(timeOut, checkDuration('deadlineMs', deadlineMs) || Number.POSITIVE_INFINITY);
+    const wait: Wait = { name, value, joinsQueue, signal: stop.signal, persist, isQueued: false };
+    const timeout = new ClaimTimeoutError();
+    const cancelTimer = hasDeadline ? clock.after(deadlineMs, () => stop.abort(timeout)) : null;
     const stopListening = onAbort(signal, () => stop.abort(signal?.reason));
     try {
       for (;;) {
-        const lease = await this.#renewer.grant(ttlMs, { signal: stop.signal });
-        const ended = AbortSignal.any([stop.signal, lease.signal]);
-        const result = await this.#claimWith(lease, name, value, ended, (claim) => turn(claim, lease, ended, onQueued));
-        if (result !== 'occupied') return result;
+        wait.isQueued = false;
+        const lease = await persist(stop.signal, () => this.#renewer.grant(ttlMs, { signal: stop.signal, isBackground: true }));
+        const result = await this.#claimWith(lease, wait);
+        if (result !== 'again') return result;
       }
     } catch (error) {
-      stop.signal.throwIfAborted();
-      throw error;
+      if (stop.signal.reason !== timeout)
+        throw stop.signal.aborted ? stop.signal.reason : asDefinite(error, `'${name}' was not granted in time.`);
+      const why = wait.isQueued
+        ? `free within ${deadlineMs} ms`
+        : `granted within ${deadlineMs} ms: the cluster did not answer in time`;
+      throw new ClaimTimeoutError(`'${name}' was not ${why}`);
     } finally {
-      cancelTimer();
+      cancelTimer?.();
       stopListening();
     }
   }
 
-  async #claimWith<T>(
-    lease: KeptLease,
-    name: string,
-    value: KvValueInput,
-    signal: AbortSignal,
-    turn: (claim: Claim) => Promise<T>,
-  ): Promise<T | 'occupied'> {
-    let result: T | null = null;
+  /** `again` asks for a new lease: the user's data occupy the key of this one, or it has run out in an outage. */
+  async #claimWith(lease: KeptLease, wait: Wait): Promise<OwnedName | null | 'again'> {
+    const kv = this.#kv;
+    const { name, persist } = wait;
+    const signal = AbortSignal.any([wait.signal, lease.signal]);
+    let owned: OwnedName | null = null;
     try {
-      const claim = await retryUntilAborted(signal, () => putClaim(this.#kv, name, value, lease, signal));
-      if (claim === null) return 'occupied';
+      const claim = await persist(signal, () => putClaim(kv, name, wait.value, lease, signal));
+      if (claim === null) return 'again';
       void this.#guard(claim, lease);
-      result = await turn(claim);
-      return result;
+      for (;;) {
+        const previous = await persist(signal, () => findPrevious(kv, name, claim, signal));
+        signal.throwIfAborted();
+        // After a pause of the process, a response can arrive before the timer of the lease fires.
+        if (this.#hasRunOut(lease)) return 'again';
+        if (previous === null) owned = new OwnedName(claim, lease);
+        if (previous === null || !wait.joinsQueue) return owned;
+        wait.isQueued = true;
+        await waitUntilGone(kv, previous.claim, previous.revision, signal);
+      }
     } catch (error) {
+      if (this.#hasRunOut(lease) && !wait.signal.aborted && !this.isClosed) return 'again';
       // The reason of an abort explains more than the error of the interrupted call.
       signal.throwIfAborted();
       throw error;
     } finally {
-      // If this fails, the lease expires later.
-      if (result === null) await lease.revoke().catch(() => undefined);
+      if (owned === null) await this.#withdraw(lease, wait);
     }
+  }
+
+  #hasRunOut(lease: KeptLease): boolean {
+    return this.#kv.runtime.clock.now() >= lease.validUntil;
+  }
+
+  async #withdraw(lease: KeptLease, { signal }: Wait): Promise<void> {
+    const { clock } = this.#kv.runtime;
+    const revoked = this.#revokeQuietly(lease, `lease ${lease.id} was revoked`);
+    await new ClientCallDeadline(Number.POSITIVE_INFINITY, signal, clock).within(revoked);
+    if (signal.aborted) await new ClientCallDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
+  }
+
+  /** If this fails, the lease expires later. */
+  #revokeQuietly(lease: KeptLease, reason: string): Promise<void> {
+    return this.#renewer.revoke(lease, reason, { isBackground: true }).catch(() => undefined);
   }
 
   /** Tells the holder or waiter when its claim is gone, or cannot be observed. */
@@ -178,6 +209,6 @@ export class Locks {
       () => lossOf(claim),
       (error: unknown) => `the claim ${claim.key} cannot be watched: ${errorMessageOf(error)}`,
     );
-    await this.#renewer.revoke(lease, reason).catch(() => undefined);
+    await this.#revokeQuietly(lease, reason);
   }
 }

@@ -1,6 +1,10 @@
 /** A leader election among the processes that campaign for one name. The first in the queue leads. */
-import { pause } from '../../base/wait.ts';
+
+import { sleep } from '../../base/clock.ts';
+import { RpcError } from '../../base/errors.ts';
+import { closedError } from '../call-errors.ts';
 import { checkCalls } from '../check-calls.ts';
+import { LeaseLostError } from '../kept-leases.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, WatchOptions } from '../kv-types.ts';
 import { ELECTION_SIGNATURES } from '../signatures.ts';
@@ -13,6 +17,14 @@ export interface ElectionWinner {
   readonly value: string;
   /** See `OwnedName.token`. */
   readonly token: number;
+}
+
+/** What the work of `lead` gets. Its `signal` aborts when the leadership is lost, or when the caller's signal does. */
+export type Leadership = Pick<OwnedName, 'token' | 'key' | 'fence' | 'signal'>;
+
+export interface LeadOptions extends Pick<ClaimOptions, 'ttlMs'> {
+  /** Ends the campaign, and tells the work to stop. */
+  readonly signal?: AbortSignal;
 }
 
 interface LeaderRead {
@@ -39,6 +51,40 @@ export class NameElection {
     return this.#locks.acquire(this.name, value, options);
   }
 
+  /**
+   * Runs `work` whenever this process leads. When the leadership is lost, it aborts the work's signal, waits until the work has
+   * returned, and campaigns again. If the work ends by itself, it resigns and settles as the work did. Resolves with undefined
+   * after `options.signal` has aborted.
+   */
+  async lead<T>(
+    value: KvValueInput,
+    work: (leadership: Leadership) => T | Promise<T>,
+    options: LeadOptions = {},
+  ): Promise<T | undefined> {
+    const stop = options.signal ?? new AbortController().signal;
+    while (!stop.aborted) {
+      if (this.#locks.isClosed) throw closedError();
+      const term = await this.campaign(value, { ...options, deadlineMs: Number.POSITIVE_INFINITY }).catch((error: unknown) => {
+        const isLost = error instanceof LeaseLostError || (error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND');
+        if (stop.aborted || isLost) return null;
+        throw error;
+      });
+      if (term === null) continue;
+      const signal = AbortSignal.any([term.signal, stop]);
+      try {
+        const result = await work({ token: term.token, key: term.key, fence: term.fence, signal });
+        if (!signal.aborted) return result;
+      } catch (error) {
+        // Work that is told to stop usually throws.
+        if (!signal.aborted) throw error;
+      } finally {
+        // If this fails, the leadership expires.
+        await term.release().catch(() => undefined);
+      }
+    }
+    return undefined;
+  }
+
   /** Null if no process leads. */
   async leader(options: CallOptions = {}): Promise<ElectionWinner | null> {
     return (await this.#read(options)).leader;
@@ -57,8 +103,9 @@ export class NameElection {
   /** Reads again when the leader may have changed. Null after an abort. */
   async #next(last: LeaderRead, options: WatchOptions): Promise<LeaderRead | null> {
     const { maxOutageMs = Number.POSITIVE_INFINITY, signal } = options;
+    const { clock } = this.#kv.runtime;
     /** The time since which a response is due. Null while a watch that has started limits the outage itself. */
-    let since: number | null = performance.now();
+    let since: number | null = clock.now();
     const onStart = (node: string, revision: number): void => {
       since = null;
       options.onStart?.(node, revision);
@@ -66,18 +113,18 @@ export class NameElection {
     for (let isRetry = false; signal?.aborted !== true; isRetry = true) {
       try {
         if (!isRetry && !(await this.#untilChange(last, { ...options, onStart }))) break;
-        since ??= performance.now();
+        since ??= clock.now();
         return await this.#read(options);
       } catch (error) {
         if (signal?.aborted) break;
         if (this.#locks.isClosed || !isRecoverable(error)) throw error;
         if (error.kind !== 'COMPACTED') {
-          const outageMs = since === null ? (options.maxOutageMs ?? 0) : performance.now() - since;
+          const outageMs = since === null ? (options.maxOutageMs ?? 0) : clock.now() - since;
           if (outageMs >= maxOutageMs) throw error;
           warnOfOutage(this.#kv, options, outageMs, error);
           options.onTrouble?.(error, last.revision);
         }
-        await pause(RETRY_MS, signal);
+        await sleep(clock, RETRY_MS, signal);
       }
     }
     return null;

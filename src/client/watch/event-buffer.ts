@@ -1,13 +1,13 @@
 /** The events that a watch has received and its caller has not read. Drops those that another node repeats. */
 import { LIMITS } from '../../base/limits.ts';
-import type { WatchEvent } from '../kv-types.ts';
+import type { PutOrDeleteEvent } from '../kv-types.ts';
 import { decodeWireKeyValue } from '../values.ts';
 import type { WatchNotice } from './watch-router.ts';
 
 export class EventBuffer {
   /** The first revision of which not all events were received. */
   next = 0;
-  readonly #events: WatchEvent[] = [];
+  readonly #events: PutOrDeleteEvent[] = [];
   #units = 0;
   /** A revision may arrive in parts. The next node repeats it from its first event, in the same order. */
   #newest = { revision: 0, received: 0, fromThisNode: 0 };
@@ -34,10 +34,15 @@ export class EventBuffer {
     this.next = Math.max(this.next, revision + 1);
   }
 
-  take(): WatchEvent | undefined {
+  take(): PutOrDeleteEvent | undefined {
     const event = this.#events.shift();
     if (event !== undefined) this.#units -= unitsOf(event);
     return event;
+  }
+
+  takeAll(): PutOrDeleteEvent[] {
+    this.#units = 0;
+    return this.#events.splice(0);
   }
 
   #isNew(revision: number): boolean {
@@ -52,15 +57,15 @@ export class EventBuffer {
 }
 
 /** Copies the versions, since one notification may serve several watches. */
-export function toWatchEvent(event: WatchNotice['events'][number]): WatchEvent {
+export function toWatchEvent(event: WatchNotice['events'][number]): PutOrDeleteEvent {
   const { prevKv, revision } = event;
-  const change: WatchEvent =
+  const change: PutOrDeleteEvent =
     event.type === 'put'
       ? { type: event.type, key: event.kv.key, revision, kv: decodeWireKeyValue({ ...event.kv }) }
       : { type: event.type, key: event.key, revision, kv: null };
   return prevKv === undefined ? change : { ...change, previous: decodeWireKeyValue(prevKv && { ...prevKv }) };
 }
 
-function unitsOf({ kv, previous }: WatchEvent): number {
+function unitsOf({ kv, previous }: PutOrDeleteEvent): number {
   return (kv?.value.length ?? 0) + (previous?.value.length ?? 0);
 }

@@ -1,4 +1,5 @@
 /** Opens watches on nodes and passes each its notifications. A node gets as many connections as its watches need. */
+import type { Clock } from '../../base/clock.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
@@ -18,7 +19,7 @@ export interface WatchListener {
 
 /** The form that nodes of every release accept. */
 const WATCHES_PER_CONNECTION = 64;
-const ACCEPT_MS = 2_000;
+export const ACCEPT_MS = 2_000;
 
 /** One connection to `node`. The pool holds one for each endpoint object, so further lanes use copies of it. */
 interface NodeWatches {
@@ -43,12 +44,12 @@ export class WatchRouter {
   }
 
   /** Returns the function that cancels the watch. */
-  open(node: NodeEndpoint, params: WatchParams, listener: WatchListener): () => void {
+  open(node: NodeEndpoint, params: WatchParams, listener: WatchListener, acceptMs: number = ACCEPT_MS): () => void {
     this.#lastId += 1;
     const id = this.#lastId;
     const lane = this.#watchesOn(node);
     lane.listeners.set(id, listener);
-    this.#request(lane, id, params).catch((error: unknown) =>
+    this.#request(lane, id, params, acceptMs).catch((error: unknown) =>
       this.#end(lane, id, error instanceof RpcError ? error : lostError(node, errorMessageOf(error))),
     );
     return () => this.#end(lane, id, null);
@@ -79,10 +80,10 @@ export class WatchRouter {
     return lane;
   }
 
-  async #request(lane: NodeWatches, id: number, params: WatchParams): Promise<void> {
+  async #request(lane: NodeWatches, id: number, params: WatchParams, acceptMs: number): Promise<void> {
     const connection = await this.#pool.connect(lane.endpoint);
     if (!lane.listeners.has(id)) return this.#closeIfSpare(lane);
-    const response = await connection.request('kv.watch', { ...params, watch: id }, this.#pool.stretch(ACCEPT_MS));
+    const response = await connection.request('kv.watch', { ...params, watch: id }, this.#pool.stretch(acceptMs));
     const { revision } = parseRpcResult('kv.watch', response);
     lane.listeners.get(id)?.onAccept(revision);
   }
@@ -97,7 +98,7 @@ export class WatchRouter {
     lane.listeners.delete(id);
     if (lane.listeners.size === 0) this.#lanes.delete(lane.endpoint);
     // Also after a timeout: the node may have started the watch.
-    unwatch(this.#pool.current(lane.endpoint), id);
+    unwatch(this.#pool.runtime.clock, this.#pool.current(lane.endpoint), id);
     this.#closeIfSpare(lane);
     listener.onEnd(error);
   }
@@ -107,10 +108,11 @@ export class WatchRouter {
   }
 }
 
-function unwatch(connection: NodeConnection | null, watch: number): void {
+function unwatch(clock: Clock, connection: NodeConnection | null, watch: number): void {
   connection?.request('kv.unwatch', { watch }, ACCEPT_MS).catch((error: unknown) => {
     // The watch would keep its place on the connection.
-    if (error instanceof RpcError && error.kind === 'OVERLOADED') setTimeout(unwatch, ACCEPT_MS, connection, watch).unref();
+    if (error instanceof RpcError && error.kind === 'OVERLOADED')
+      clock.inBackground(ACCEPT_MS, () => unwatch(clock, connection, watch));
   });
 }
 

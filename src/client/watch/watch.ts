@@ -1,22 +1,32 @@
 /** One watch. It moves from node to node, and delivers each change once and in order or ends with an error. */
+
+import { type Clock, sleep } from '../../base/clock.ts';
 import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
-import { pause } from '../../base/wait.ts';
+import { forCaller } from '../call-errors.ts';
 import { refuseIfGone } from '../cluster-pin.ts';
 import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 import { onAbort } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
-import type { CallOptions, WatchEvent, WatchOptions } from '../kv-types.ts';
+import type { CallOptions, PutOrDeleteEvent, WatchOptions } from '../kv-types.ts';
+import { jitter } from '../runtime.ts';
 import { EventBuffer } from './event-buffer.ts';
 import { warnOfOutage } from './outage.ts';
-import { nameOf, type WatchParams, type WatchRouter } from './watch-router.ts';
+import { ACCEPT_MS, nameOf, type WatchParams, type WatchRouter } from './watch-router.ts';
 
 export interface WatchHost {
-  readonly kv: Pick<KvClient, 'get'>;
+  readonly kv: Pick<KvClient, 'get' | 'runtime'>;
   readonly router: WatchRouter;
   readonly endpoints: () => readonly NodeEndpoint[];
+  readonly isUnreachable: (node: NodeEndpoint) => boolean;
   readonly pool: Pick<NodeConnectionPool, 'current' | 'pollMs' | 'stretch'>;
   /** A revision that includes every acknowledged write, and none that this client makes later. */
   readonly startRevision: (options: CallOptions) => Promise<number>;
+}
+
+export interface WatchBatch {
+  readonly events: readonly PutOrDeleteEvent[];
+  /** All events up to this revision have been returned. A later revision may have arrived in part. */
+  readonly completeRevision: number;
 }
 
 type Options = WatchOptions & { readonly deadlineMs: number };
@@ -27,12 +37,15 @@ const LONGEST_PAUSE_MS = 500;
 const MAX_OVERLOAD_MS = 10_000;
 /** A node without a leader accepts a watch, and ends it within 3 s. That does not interrupt an outage. */
 const LEADERLESS_MS = 5_000;
+/** A watch on a slow link allows a node up to this long to accept it. */
+const LONGEST_ACCEPT_MS = 8_000;
 const DONE = { done: true, value: undefined } as const;
 
-export class Watch implements AsyncIterableIterator<WatchEvent> {
+export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   /** Resolves when no further event will be received. */
   readonly ended: Promise<void>;
   readonly #host: WatchHost;
+  readonly #clock: Clock;
   readonly #params: WatchParams;
   readonly #options: Options;
   readonly #buffer = new EventBuffer();
@@ -40,14 +53,17 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   #changed = Promise.withResolvers<void>();
   #hasStarted = false;
   #isCancelled = false;
+  #acceptMs = ACCEPT_MS;
   /** When a node last served the watch, and since when nodes have answered that they have no room for it. */
-  #servedAt = performance.now();
+  #servedAt: number;
   #overloadedAt: number | null = null;
   /** An error that a retry does not fix. Each other node gets one attempt to continue from revision `next`. */
   #refusal: { readonly error: RpcError; readonly next: number; readonly tried: Set<NodeEndpoint> } | null = null;
 
   constructor(host: WatchHost, params: WatchParams, options: Options) {
     this.#host = host;
+    this.#clock = host.kv.runtime.clock;
+    this.#servedAt = this.#clock.now();
     this.#params = params;
     this.#options = options;
     const stopListening = onAbort(options.signal, () => void this.return());
@@ -57,13 +73,24 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
   }
 
   /** Throws the error that ended the watch after all earlier events were returned. */
-  async next(): Promise<IteratorResult<WatchEvent, undefined>> {
+  async next(): Promise<IteratorResult<PutOrDeleteEvent, undefined>> {
     while (this.#buffer.isEmpty && !this.#end.signal.aborted) await this.#changed.promise;
     if (this.#isCancelled || this.#options.signal?.aborted) return DONE;
     const value = this.#buffer.take();
-    if (value === undefined) return this.throw(this.#end.signal.reason);
+    if (value === undefined) return this.throw(forCaller(this.#end.signal.reason));
     if (this.#buffer.isEmpty) this.#wake();
     return { done: false, value };
+  }
+
+  /** Returns all events that have arrived, once there are any or the watch has passed revision `after`. Null after a cancellation. */
+  async nextBatch(after: number): Promise<WatchBatch | null> {
+    const buffer = this.#buffer;
+    while (buffer.isEmpty && buffer.next <= after + 1 && !this.#end.signal.aborted) await this.#changed.promise;
+    if (this.#isCancelled) return null;
+    if (buffer.isEmpty && this.#end.signal.aborted) return this.throw(this.#end.signal.reason);
+    const events = buffer.takeAll();
+    this.#wake();
+    return { events, completeRevision: buffer.next - 1 };
   }
 
   async return(): Promise<typeof DONE> {
@@ -96,15 +123,20 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
     const { signal } = this.#end;
     this.#buffer.next = this.#params.fromRevision ?? (await startRevision({ deadlineMs: this.#options.deadlineMs, signal })) + 1;
     // A random first node spreads the watches over the cluster.
-    const first = endpoints().findIndex(({ id }) => id === this.#options.firstNode);
-    let turn = first < 0 ? Math.floor(Math.random() * endpoints().length) : first;
+    const { runtime } = this.#host.kv;
+    const reachable = endpoints().filter((node) => !this.#host.isUnreachable(node));
+    const candidates = reachable.length > 0 ? reachable : endpoints();
+    const first =
+      endpoints().find(({ id }) => id === this.#options.firstNode) ??
+      candidates[Math.floor(runtime.random() * candidates.length)];
+    let turn = first === undefined ? 0 : endpoints().indexOf(first);
     while (!signal.aborted) {
       const node = endpoints()[turn % endpoints().length];
       if (node === undefined) throw new RpcError('NO_QUORUM', { detail: 'the client knows no node' });
       const error = await this.#receiveFrom(node);
       if (error === null) {
         while (!this.#buffer.isEmpty && !signal.aborted) await this.#changed.promise;
-        this.#servedAt = performance.now();
+        this.#servedAt = this.#clock.now();
         continue;
       }
       await this.#checkRefusal(node, this.#hasStarted ? refuseIfGone(error) : error);
@@ -112,17 +144,17 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
       if (!signal.aborted) this.#options.onTrouble?.(error, this.#buffer.next - 1);
       turn += 1;
       const pauseMs = Math.min(
-        FIRST_PAUSE_MS + (performance.now() - this.#servedAt) / 2,
+        FIRST_PAUSE_MS + (this.#clock.now() - this.#servedAt) / 2,
         this.#host.pool.stretch(LONGEST_PAUSE_MS),
       );
-      await pause(pauseMs * (0.5 + Math.random() / 2), signal);
+      await sleep(this.#clock, jitter(runtime, pauseMs), signal);
     }
   }
 
   /** Resolves with the node's failure, or with null when the watch has ended or its buffer is full. */
   async #receiveFrom(node: NodeEndpoint): Promise<RpcError | null> {
     const { promise, resolve } = Promise.withResolvers<RpcError | null>();
-    const openedAt = performance.now();
+    const openedAt = this.#clock.now();
     const isResumed = this.#hasStarted;
     let isAccepted = false;
     let isLeaderless = false;
@@ -130,23 +162,29 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
       if (isAccepted && this.#buffer.isFull) cancel();
     };
     const params = { ...this.#params, fromRevision: this.#buffer.resume() };
-    const cancel = this.#host.router.open(node, params, {
-      onAccept: (revision) => {
-        isAccepted = true;
-        this.#onStarted(node, revision);
-        leaveIfFull();
+    const cancel = this.#host.router.open(
+      node,
+      params,
+      {
+        onAccept: (revision) => {
+          isAccepted = true;
+          this.#onStarted(node, revision);
+          leaveIfFull();
+        },
+        onNotice: (notice) => {
+          this.#buffer.add(notice);
+          isLeaderless = notice.ended?.kind === 'NO_QUORUM' && this.#clock.now() - openedAt < LEADERLESS_MS;
+          this.#wake();
+          leaveIfFull();
+        },
+        onEnd: resolve,
       },
-      onNotice: (notice) => {
-        this.#buffer.add(notice);
-        isLeaderless = notice.ended?.kind === 'NO_QUORUM' && performance.now() - openedAt < LEADERLESS_MS;
-        if (notice.events.length > 0) this.#wake();
-        leaveIfFull();
-      },
-      onEnd: resolve,
-    });
+      this.#acceptMs,
+    );
     const error = await promise.finally(onAbort(this.#end.signal, cancel));
+    if (error?.kind === 'UNKNOWN_OUTCOME') this.#acceptMs = Math.min(1.5 * this.#acceptMs, LONGEST_ACCEPT_MS);
     const isStillOut = isResumed && isLeaderless && this.#buffer.next === params.fromRevision;
-    if (isAccepted && !isStillOut) this.#servedAt = performance.now();
+    if (isAccepted && !isStillOut) this.#servedAt = this.#clock.now();
     return error;
   }
 
@@ -188,7 +226,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
 
   #checkTime(error: RpcError): void {
     const { deadlineMs, maxOutageMs = Number.POSITIVE_INFINITY } = this.#options;
-    const now = performance.now();
+    const now = this.#clock.now();
     if (now - this.#servedAt >= (this.#hasStarted ? maxOutageMs : deadlineMs)) throw this.#refusal?.error ?? asDefinite(error);
     warnOfOutage(this.#host.kv, this.#options, now - this.#servedAt, error);
     if (error.kind !== 'OVERLOADED') return;

@@ -2,12 +2,12 @@
  * The watches of one client. While it has any, it checks their nodes in the background: a node can keep its connection open
  * and still apply nothing, and an idle client would not learn of new members before all those it knows are gone.
  */
-import { RpcError } from '../../base/errors.ts';
-import { pause } from '../../base/wait.ts';
+import { sleep } from '../../base/clock.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
+import { closedError } from '../call-errors.ts';
 import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 import type { KvClient } from '../kv-client.ts';
-import type { CallOptions, WatchEvent, WatchOptions } from '../kv-types.ts';
+import type { CallOptions, WatchOptions } from '../kv-types.ts';
 import type { LeaderFinder } from '../leader-finder.ts';
 import { Watch, type WatchHost } from './watch.ts';
 import { type WatchParams, WatchRouter } from './watch-router.ts';
@@ -18,7 +18,7 @@ const REVISION_QUERY = { prefix: ' ', countOnly: true } as const;
 
 export class Watches {
   readonly router: WatchRouter;
-  readonly #kv: Pick<KvClient, 'get' | 'range'>;
+  readonly #kv: Pick<KvClient, 'get' | 'range' | 'runtime'>;
   readonly #pool: NodeConnectionPool;
   readonly #finder: LeaderFinder;
   readonly #host: WatchHost;
@@ -26,7 +26,7 @@ export class Watches {
   #starting: Promise<void> | null = null;
   #checks = new AbortController();
 
-  constructor(kv: Pick<KvClient, 'get' | 'range'>, pool: NodeConnectionPool, finder: LeaderFinder) {
+  constructor(kv: Pick<KvClient, 'get' | 'range' | 'runtime'>, pool: NodeConnectionPool, finder: LeaderFinder) {
     this.router = new WatchRouter(pool);
     this.#kv = kv;
     this.#pool = pool;
@@ -35,6 +35,7 @@ export class Watches {
       kv,
       router: this.router,
       endpoints: () => finder.endpoints,
+      isUnreachable: (node) => finder.isUnreachable(node),
       pool,
       startRevision: (options) => this.#start(options),
     };
@@ -45,7 +46,7 @@ export class Watches {
     return this.#starting;
   }
 
-  open(params: WatchParams, options: WatchOptions & { readonly deadlineMs: number }): AsyncIterable<WatchEvent> {
+  open(params: WatchParams, options: WatchOptions & { readonly deadlineMs: number }): Watch {
     const watch = new Watch(this.#host, params, options);
     if (this.#open.size === 0) {
       this.#checks = new AbortController();
@@ -61,7 +62,7 @@ export class Watches {
   }
 
   close(): void {
-    for (const watch of this.#open) watch.fail(new RpcError('NO_QUORUM', { detail: 'the client is closed' }));
+    for (const watch of this.#open) watch.fail(closedError());
   }
 
   #start(options: CallOptions): Promise<number> {
@@ -76,7 +77,7 @@ export class Watches {
   /** Leaves each node that was behind the cluster at one check and has not advanced by the next. */
   async #checkNodes(signal: AbortSignal): Promise<void> {
     let behind = new Map<NodeEndpoint, number>();
-    const wait = (): Promise<unknown> => pause(Math.max(CHECK_MS, this.#pool.pollMs), signal);
+    const wait = (): Promise<unknown> => sleep(this.#pool.runtime.clock, Math.max(CHECK_MS, this.#pool.pollMs), signal);
     for (await wait(); !signal.aborted; await wait()) {
       const committed = await this.#committedRevision({ deadlineMs: CHECK_MS, signal }).catch(() => 0);
       this.#finder.refreshMembers();

@@ -1,207 +1,172 @@
 /**
  * Sends each write of a client with a session and a sequence number, so that it is applied at most once despite retries (Raft
- * dissertation §6.3).
+ * dissertation §6.3). Each write takes a place in the `WriteOrder`, and a `SessionWrite` takes it from there.
  */
+import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
-import { estimateJsonUnits } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { SessionRequestId } from '../../store/kv/commands.ts';
 import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
-import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
-import type { WriteTicket } from '../../store/wire/session-numbers.ts';
-import { type RetryingCallExecutor, toAbortError, WriteSessionExpiredError } from '../caller.ts';
-import { ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
-import type { RetriedWrite } from '../kv-client.ts';
-import { type Footprint, footprintOf } from './footprint.ts';
-import { WriteFence } from './write-fence.ts';
+import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../store/wire/methods.ts';
+import type { RetryUnknownOptions, RouteOptions } from '../call.ts';
+import { forCaller, hasReason, SUPERSEDED } from '../call-errors.ts';
+import type { Caller } from '../caller.ts';
+import { ClientCallDeadline } from '../deadline.ts';
+import type { CallOptions, RetriedWrite } from '../kv-client.ts';
+import type { Runtime } from '../runtime.ts';
+import { footprintOf, NO_KEYS } from './footprint.ts';
+import { SessionWrite, type WriteContext, type WriteTime } from './session-write.ts';
 import { WriteOrder } from './write-order.ts';
 import { ClientWriteSession } from './write-session.ts';
 import { WriteWindow } from './write-window.ts';
 
-export interface WriteCall {
-  readonly deadline: ClientCallDeadline;
-  /** False for the default deadline, which starts again while the writes ahead of this one succeed. */
-  readonly hasOwnDeadline: boolean;
-  readonly isOrdered: boolean;
-  readonly isBackground: boolean;
-  /** The write is not sent before this resolves. */
-  readonly after: Promise<void> | null;
+export interface WriterOptions {
+  readonly runtime: Runtime;
+  readonly caller: Caller;
+  readonly deadlineOf: (options: CallOptions) => ClientCallDeadline;
+  /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
+  readonly failures: () => readonly string[];
 }
 
-export class ExactlyOnceWriter {
-  readonly #caller: RetryingCallExecutor;
-  /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
-  readonly #failures: () => readonly string[];
-  readonly #session: ClientWriteSession;
-  readonly #order = new WriteOrder();
-  readonly #fence = new WriteFence();
-  readonly #window = new WriteWindow();
-  readonly #unknown = new UnknownOutcomeWriteHolder();
+const USE_RETRY = 'Call retry() of the error that the write has thrown.';
 
-  constructor(caller: RetryingCallExecutor, failures: () => readonly string[]) {
-    this.#caller = caller;
-    this.#failures = failures;
-    this.#session = new ClientWriteSession(
+export class ExactlyOnceWriter {
+  readonly #context: WriteContext;
+  readonly #deadlineOf: WriterOptions['deadlineOf'];
+  /** The writes whose callers got an unknown outcome and have learned nothing since. A caller of `retryUnknown` means one. */
+  readonly #unreported = new Set<SessionWrite>();
+  #pendingCount = 0;
+  #idle: PromiseWithResolvers<void> | null = null;
+
+  constructor({ caller, deadlineOf, failures, runtime }: WriterOptions) {
+    const inDoubt = new Set<SessionWrite>();
+    const cancelAll = (): void => {
+      for (const write of inDoubt) write.startCancel();
+    };
+    const session = new ClientWriteSession(
       () => this.#openSession(),
-      () => this.#unknown.release(),
+      cancelAll,
       () => caller.isClosed,
     );
+    const [order, window] = [new WriteOrder(), new WriteWindow()];
+    this.#context = { runtime, caller, order, session, window, inDoubt, failures, advancedAt: 0, pipelinesFrom: 0 };
+    this.#deadlineOf = deadlineOf;
   }
 
-  async write<M extends RpcMethodName>(method: M, params: object, options: WriteCall): Promise<RpcMethodResult<M>> {
+  /** The write is not sent before `after` resolves. */
+  async write<M extends RpcMethodName>(
+    method: M,
+    params: object,
+    options: RouteOptions,
+    after: Promise<void> | null,
+  ): Promise<RpcMethodResult<M>> {
+    const { isBackground = false, ordered = true } = options;
+    const time = this.#timeOf(options);
     // Validates the parameters of a write first, so that an invalid write opens no session.
     const valid = parseRpcParams(method, params);
-    const footprint = options.isOrdered ? footprintOf(method, valid) : null;
-    const place = footprint && this.#order.enter(footprint);
-    let hasSucceeded = false;
+    const place = this.#context.order.enter(ordered && !isBackground ? footprintOf(method, valid) : NO_KEYS);
+    const changes = method !== 'kv.txn' || hasChanges(valid as RpcMethodParams<'kv.txn'>);
+    const write = new SessionWrite(this.#context, place, { method, params, changes, isBackground });
+    const calledAt = this.#context.runtime.clock.now();
+    this.#pendingCount += 1;
     try {
-      if (options.after !== null) await options.deadline.within(options.after);
-      if (place?.turn) await this.#awaitTurn(place.turn, options);
-      const written = await this.#writeOnce(method, params, footprint, options);
-      hasSucceeded = true;
-      return written;
-    } finally {
-      place?.leave(hasSucceeded);
-    }
-  }
-
-  async #awaitTurn(turn: Promise<void>, { deadline, hasOwnDeadline }: WriteCall): Promise<void> {
-    for (;;) {
-      const hasTurn = (await deadline.within(turn)) !== TIMED_OUT;
-      // A long queue that moves is not a failure of the cluster.
-      if (!hasOwnDeadline) deadline.countFrom(this.#order.advancedAt);
-      if (deadline.remainingMs === 0) throw this.#neverSent(deadline, 'It waited for earlier writes to the same key.');
-      if (hasTurn) return;
-    }
-  }
-
-  async #writeOnce<M extends RpcMethodName>(
-    method: M,
-    params: { readonly key?: string },
-    footprint: Footprint | null,
-    { deadline, isBackground }: WriteCall,
-  ): Promise<RpcMethodResult<M>> {
-    for (;;) {
-      const ticket = this.#session.next() ?? (await this.#session.ticket(deadline));
-      if (ticket === null) throw this.#neverSent(deadline);
-      const { request } = ticket;
-      const fenced = this.#fence.begin(request, footprint);
-      const merged = { ...params, ...request, acknowledged: Math.max(request.acknowledged, fenced) };
-      let isUnknown = false;
-      try {
-        if (fenced > 0 && !(await this.#fence.untilEnded(request.session, fenced, deadline))) throw this.#neverSent(deadline);
-        const written = await this.#sendInWindow(method, merged, deadline);
-        ticket.settle();
-        return written;
-      } catch (error) {
-        isUnknown = isRetryable(error);
-        if (!isBackground && isUnknown && isRetryableWriteMethod(method) && params.key !== undefined) {
-          this.#unknown.hold({ method, params: { ...merged, key: params.key }, ticket });
-          throw error;
-        }
-        ticket.settle();
-        if (!(error instanceof WriteSessionExpiredError)) throw error;
-        this.#session.expired(request.session);
-      } finally {
-        this.#fence.end(request, isUnknown ? footprint : null);
-      }
-    }
-  }
-
-  async #sendInWindow<M extends RpcMethodName>(
-    method: M,
-    params: SessionRequestId,
-    deadline: ClientCallDeadline,
-  ): Promise<RpcMethodResult<M>> {
-    const { turn, leave } = this.#window.enter(estimateJsonUnits(params));
-    try {
-      if (turn !== null && (await deadline.within(turn)) === TIMED_OUT) throw this.#neverSent(deadline);
-      // A write that waits for room in the store must not hold up the delete that makes it.
-      return await this.#send(method, params, deadline, false, leave);
-    } finally {
-      leave();
-    }
-  }
-
-  /** Retries the newest write of unknown outcome with its original sequence number. Null if there is none. */
-  async retryUnknown(deadline: ClientCallDeadline): Promise<RetriedWrite | null> {
-    const write = this.#unknown.newest;
-    if (write === null) return null;
-    try {
-      const result = await this.#send(write.method, write.params, deadline, true);
-      this.#unknown.release();
-      return describeRetry(write.method, write.params.key, result);
+      if (after !== null) await time.deadline.within(after);
+      return (await write.run(time)) as RpcMethodResult<M>;
     } catch (error) {
-      if (!isRetryable(error)) this.#unknown.release();
-      throw error;
+      if (isBackground) throw forCaller(error);
+      if (error instanceof RpcError && error.outcome === 'unknown') {
+        // The program had moved on from a write whose outcome the client had found out by itself before this call.
+        for (const other of this.#unreported)
+          if (!other.isInDoubt && other.resolvedAt <= calledAt) this.#unreported.delete(other);
+        this.#unreported.add(write);
+      }
+      throw forCaller(error, (retrying) => this.#retry(write, retrying));
+    } finally {
+      this.#endCall();
     }
   }
 
-  #neverSent(deadline: ClientCallDeadline, cause = ''): RpcError {
-    if (deadline.cancelled)
-      return toAbortError(new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }));
-    const why = ['Time ran out before the write was sent.', cause, this.#failures().join('; ')].filter(Boolean).join(' ');
-    return new RpcError('NO_QUORUM', { detail: why });
+  /** Retries the only write whose outcome is unknown to the program. Null if there is none. */
+  async retryUnknown({ takesNewest = false, ...options }: RetryUnknownOptions): Promise<RetriedWrite | null> {
+    const write = [...this.#unreported].at(-1);
+    if (write === undefined) return null;
+    const { method, params } = write.request;
+    if (takesNewest) for (const other of this.#unreported) if (other !== write) this.#unreported.delete(other);
+    if (this.#unreported.size > 1) {
+      const count = this.#unreported.size;
+      throw new ClusterError(
+        `${count} writes have an unknown outcome, and retryUnknown() cannot tell which is meant. ${USE_RETRY}`,
+      );
+    }
+    if (!isRetryableWriteMethod(method)) {
+      if (takesNewest) return null;
+      throw new ClusterError(
+        `retryUnknown() repeats only a plain put, delete or cas, and this write is a ${method}. ${USE_RETRY}`,
+      );
+    }
+    try {
+      const result = (await this.#retry(write, options)) as RpcMethodResult<typeof method>;
+      return describeRetry(method, (params as { readonly key: string }).key, result);
+    } catch (error) {
+      throw hasReason(error, SUPERSEDED) ? new RpcError('SESSION_EXPIRED', error.data) : error;
+    }
   }
 
-  async #send<M extends RpcMethodName>(
-    method: M,
-    params: object & SessionRequestId,
-    deadline: ClientCallDeadline,
-    again: boolean,
-    onFull?: () => void,
-  ): Promise<RpcMethodResult<M>> {
-    const response = await this.#caller.run({ method, params, deadline, changes: true, to: 'leader', again, onFull });
-    return parseRpcResult(method, response);
+  /** Resolves when no write or retry is in progress. */
+  async untilIdle(): Promise<void> {
+    if (this.#pendingCount === 0) return;
+    this.#idle ??= Promise.withResolvers();
+    await this.#idle.promise;
+  }
+
+  /** Call it after the connections were closed. */
+  close(): void {
+    this.#context.session.wakeAll();
+    for (const write of this.#context.inDoubt) write.wakeDependents();
+  }
+
+  async #retry(write: SessionWrite, options: CallOptions = {}): Promise<unknown> {
+    const time = this.#timeOf(options);
+    this.#pendingCount += 1;
+    try {
+      return await write.retry(time);
+    } catch (error) {
+      throw forCaller(error, (retrying) => this.#retry(write, retrying));
+    } finally {
+      if (!write.isInDoubt) this.#unreported.delete(write);
+      this.#endCall();
+    }
+  }
+
+  #endCall(): void {
+    this.#pendingCount -= 1;
+    if (this.#pendingCount > 0) return;
+    this.#idle?.resolve();
+    this.#idle = null;
+  }
+
+  #timeOf(options: CallOptions): WriteTime {
+    return { deadline: this.#deadlineOf(options), hasOwnDeadline: options.deadlineMs != null };
   }
 
   async #openSession(): Promise<number> {
-    const deadline = new ClientCallDeadline(LIMITS.requestDeadlineMs);
+    const { caller, runtime } = this.#context;
+    const deadline = new ClientCallDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
     const call = { method: 'session.open', params: {}, deadline, changes: false, to: 'leader' } as const;
-    const { session } = parseRpcResult('session.open', await this.#caller.run(call));
+    const { session } = parseRpcResult('session.open', await caller.run(call));
     return session;
   }
 }
 
-export function describeRetry(method: RetriedWrite['method'], key: string, result: RpcMethodResult<typeof method>): RetriedWrite {
-  const changed = 'deleted' in result ? result.deleted : 'swapped' in result ? result.swapped : true;
-  return { method, key, revision: result.revision, changed };
+function hasChanges({ failure, success }: RpcMethodParams<'kv.txn'>): boolean {
+  return [...success, ...failure].some(({ type }) => type !== 'range');
 }
 
-/** Whether the outcome is unknown and the store still knows the sequence number, so that a retry is safe. */
-function isRetryable(error: unknown): boolean {
-  return error instanceof RpcError && error.outcome === 'unknown' && error.kind !== 'SESSION_EXPIRED';
+export function describeRetry(method: RetriedWrite['method'], key: string, result: RpcMethodResult<typeof method>): RetriedWrite {
+  const { revision } = result;
+  if ('deleted' in result) return { method, key, revision, changed: result.deleted };
+  return { method, key, revision, changed: 'swapped' in result ? result.swapped : true };
 }
 
 export function isRetryableWriteMethod(method: string): method is RetriedWrite['method'] {
   return method === 'kv.put' || method === 'kv.delete' || method === 'kv.cas';
-}
-
-interface RetryableUnknownWrite {
-  readonly method: RetriedWrite['method'];
-  /** Original request parameters of the write of unknown outcome, with its session and sequence number. */
-  readonly params: { readonly key: string } & SessionRequestId;
-  readonly ticket: WriteTicket;
-}
-
-/**
- * Holds a client's write of unknown outcome for a retry. Its sequence number stays open, so the store keeps the response. After
- * release, the write cannot be retried: the store may have evicted the response.
- */
-class UnknownOutcomeWriteHolder {
-  #held: RetryableUnknownWrite | null = null;
-
-  get newest(): RetryableUnknownWrite | null {
-    return this.#held;
-  }
-
-  hold(write: RetryableUnknownWrite): void {
-    if (this.#held?.ticket !== write.ticket) this.release();
-    this.#held = write;
-  }
-
-  release(): void {
-    this.#held?.ticket.settle();
-    this.#held = null;
-  }
 }

@@ -21,6 +21,9 @@ export interface Footprint {
   readonly spans: readonly Span[];
 }
 
+/** The footprint of a write that is not ordered. */
+export const NO_KEYS: Footprint = { points: [], spans: [] };
+
 /** `params` must be valid. */
 export function footprintOf(method: RpcMethodName, params: unknown): Footprint {
   if (method === 'kv.txn') return ofTransaction(params as RpcMethodParams<'kv.txn'>);
@@ -64,9 +67,4 @@ export function conflicts(a: Point | Span, b: Point | Span): boolean {
   if (!a.changes && !b.changes) return false;
   if ('key' in a) return 'key' in b ? a.key === b.key : contains(b, a.key);
   return 'key' in b ? contains(a, b.key) : isBefore(a.start, b.end) && isBefore(b.start, a.end);
-}
-
-export function overlap(a: Footprint, b: Footprint): boolean {
-  const others = [...b.points, ...b.spans];
-  return [...a.points, ...a.spans].some((one) => others.some((other) => conflicts(one, other)));
 }

@@ -1,73 +1,164 @@
 /**
- * Keeps the writes of one client in the order of their calls where they touch the same key. A write is sent only when the earlier
- * ones have ended: a node may refuse one call and accept the next, and a retry may go to another node.
+ * Keeps the writes of one client in the order of their calls where they touch the same key.
+ *
+ * A write enters with its footprint, and gets the earlier writes that conflict with it as its blockers. It need not wait for their
+ * responses. Once they are all in flight, it is sent with their sequence numbers in `after`, and the leader refuses it unless they
+ * precede it in the log. A write leaves through `finish` if it is in the log, or through `drop` if it never will be. One with an
+ * unknown outcome stays through `suspend`, since it may still be on its way, until it is retried or a later write has it cancelled.
  */
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import type { SessionRequestId } from '../../store/kv/commands.ts';
 import { conflicts, contains, covers, type Footprint, type Point, type Span } from './footprint.ts';
 
-/** As many as may be open for different keys: those that wait for a sequence number, and those that have one. */
-const MAX_WAITING = LIMITS.proposalQueue + LIMITS.sessionReplies / 2;
+/** Limits the writes behind earlier writes to the same keys. It equals the client's limit for unrelated writes. */
+const MAX_BLOCKED = LIMITS.proposalQueue + LIMITS.sessionReplies / 2;
+/** Beyond this many, the oldest cancelled write counts as superseded, since its keys are not tracked any longer. */
+const MAX_CANCELLED = LIMITS.proposalQueue;
+const NONE: readonly number[] = [];
 
+/** A write's place in the order. */
 export interface Place {
-  /** Null if the write may be sent immediately. */
-  readonly turn: Promise<void> | null;
-  /** Called once, when the write has ended. */
-  readonly leave: (hasSucceeded: boolean) => void;
-}
-
-interface Write {
   readonly footprint: Footprint;
-  /** The writes that wait for this one. */
-  readonly later: Write[];
-  /** The number of writes that this one waits for. */
-  earlier: number;
-  hasLeft: boolean;
-  start: (() => void) | null;
+  /**
+   * `dropped` and `cancelled` writes are not in the log. A dropped one stays only to lead later writes to its blockers, and a
+   * cancelled one to learn whether a later write supersedes it.
+   */
+  state: 'active' | 'unknown' | 'dropped' | 'cancelled' | 'superseded' | 'finished';
+  readonly blockers: Set<Place>;
+  readonly dependents: Set<Place>;
+  /** True once a later write has entered the log after this one's number. */
+  isOvertaken: boolean;
+  /** The identity of the attempt in flight, if later writes may name it in `after`. */
+  inFlight: SessionRequestId | null;
+  /** Called when the write may be able to continue. */
+  wake: (() => void) | null;
+  /** Starts to cancel the write while its outcome is unknown. */
+  cancel: (() => void) | null;
 }
 
 /** The newest write that changes a key, and those after it that only read the key. Older ones are ahead of these. */
 interface KeyUsers {
-  writer: Write | null;
-  readers: Set<Write> | null;
+  writer: Place | null;
+  readers: Set<Place> | null;
 }
 
 export class WriteOrder {
   readonly #points = new Map<Point['key'], KeyUsers>();
-  readonly #spans = new Map<Span, Write>();
-  #waiting = 0;
-  #advancedAt = 0;
-
-  /** When a write for which others waited has last succeeded, on the clock of `performance.now()`. */
-  get advancedAt(): number {
-    return this.#advancedAt;
-  }
+  readonly #spans = new Map<Span, Place>();
+  /** The active writes that had blockers when they entered. */
+  readonly #blocked = new Set<Place>();
+  readonly #cancelled = new Set<Place>();
 
   /** Throws OVERLOADED if too many writes wait. */
   enter(footprint: Footprint): Place {
-    const earlier = this.#findEarlier(footprint);
-    if (earlier.size > 0 && this.#waiting >= MAX_WAITING) {
-      const detail = `${MAX_WAITING} writes of this client are waiting for earlier writes to the same keys. Await them, or pass { ordered: false }.`;
+    const blockers = this.#findEarlier(footprint);
+    if (blockers.size > 0 && this.#blocked.size >= MAX_BLOCKED) {
+      const detail = `${MAX_BLOCKED} writes of this client are waiting for earlier writes to the same keys. Await them, or pass { ordered: false }.`;
       throw new RpcError('OVERLOADED', { detail });
     }
-    const write: Write = { footprint, later: [], earlier: earlier.size, hasLeft: false, start: null };
-    this.#add(write);
-    const leave = (hasSucceeded: boolean): void => {
-      write.hasLeft = true;
-      if (hasSucceeded && write.later.length > 0) this.#advancedAt = performance.now();
-      // A write that gives up while it waits keeps its place, or the later ones would overtake the earlier ones.
-      if (write.earlier === 0) this.#finish(write);
+    const place: Place = {
+      footprint,
+      state: 'active',
+      blockers,
+      dependents: new Set(),
+      isOvertaken: false,
+      inFlight: null,
+      wake: null,
+      cancel: null,
     };
-    if (earlier.size === 0) return { turn: null, leave };
-    for (const each of earlier) each.later.push(write);
-    this.#waiting += 1;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    write.start = resolve;
-    return { turn: promise, leave };
+    // The loop also visits the blockers that it adds.
+    for (const blocker of blockers) {
+      if (blocker.state === 'active' || blocker.state === 'unknown') {
+        blocker.dependents.add(place);
+        continue;
+      }
+      blockers.delete(blocker);
+      if (blocker.state === 'cancelled') this.#supersede(blocker);
+      else for (const earlier of blocker.blockers) blockers.add(earlier);
+    }
+    if (blockers.size > 0) this.#blocked.add(place);
+    this.#add(place);
+    return place;
   }
 
-  #findEarlier({ points, spans }: Footprint): Set<Write> {
-    const found = new Set<Write>();
+  /**
+   * Returns the sequence numbers that the write must name in `after`, or null if it must wait. `session` is null while it has none.
+   * Has the blockers with an unknown outcome cancelled.
+   */
+  predecessorsOf({ blockers }: Place, session: number | null, mayPipeline: boolean): readonly number[] | null {
+    if (blockers.size === 0) return NONE;
+    const sequences: number[] = [];
+    for (const { cancel, inFlight, state } of blockers) {
+      if (state === 'unknown') cancel?.();
+      if (inFlight !== null && inFlight.session === (session ?? inFlight.session)) sequences.push(inFlight.sequence);
+    }
+    return mayPipeline && sequences.length === blockers.size && sequences.length <= LIMITS.writePredecessors ? sequences : null;
+  }
+
+  /** Called when an attempt of the write is sent. */
+  send(place: Place, request: SessionRequestId): void {
+    place.inFlight = request;
+    for (const dependent of place.dependents) wakeIfNear(dependent);
+  }
+
+  /** The write is in the log, and therefore its blockers are too. */
+  finish(place: Place): void {
+    place.state = 'finished';
+    this.#remove(place);
+  }
+
+  /** The write has ended, and cannot be applied later. Its dependents must still follow its blockers. */
+  drop(place: Place): void {
+    place.state = 'dropped';
+    this.#blocked.delete(place);
+    for (const dependent of place.dependents) {
+      dependent.blockers.delete(place);
+      for (const blocker of place.blockers) {
+        dependent.blockers.add(blocker);
+        blocker.dependents.add(dependent);
+      }
+      this.#advance(dependent);
+      if (place.blockers.size > 0) dependent.wake?.();
+    }
+    place.dependents.clear();
+    if (place.blockers.size === 0) this.#remove(place);
+  }
+
+  /** The outcome of the write is unknown. `cancel` is called whenever a later write needs it out of the way. */
+  suspend(place: Place, cancel: () => void): void {
+    place.state = 'unknown';
+    place.cancel = cancel;
+    this.#blocked.delete(place);
+    for (const dependent of place.dependents) dependent.wake?.();
+  }
+
+  /** The write is retried. It must be `unknown` or `cancelled`. */
+  resume(place: Place): void {
+    place.state = 'active';
+    this.#cancelled.delete(place);
+  }
+
+  /** The log has another command under the write's number. The write may be sent again unless a later one supersedes it. */
+  markCancelled(place: Place): void {
+    place.state = 'cancelled';
+    place.inFlight = null;
+    place.cancel = null;
+    this.#leaveBlockers(place);
+    if (place.isOvertaken || [...place.dependents].some(({ state }) => state !== 'dropped')) this.#supersede(place);
+    else if (place.footprint.points.length + place.footprint.spans.length > 0) this.#cancelled.add(place);
+    const [oldest] = this.#cancelled;
+    if (oldest !== undefined && this.#cancelled.size > MAX_CANCELLED) this.#supersede(oldest);
+  }
+
+  #supersede(place: Place): void {
+    place.state = 'superseded';
+    this.#cancelled.delete(place);
+    this.#remove(place);
+  }
+
+  #findEarlier({ points, spans }: Footprint): Set<Place> {
+    const found = new Set<Place>();
     const addUsers = ({ writer, readers }: KeyUsers, changes: boolean): void => {
       if (writer !== null) found.add(writer);
       if (changes) for (const reader of readers ?? []) found.add(reader);
@@ -77,52 +168,63 @@ export class WriteOrder {
       if (users !== undefined) addUsers(users, changes);
     }
     for (const span of spans) for (const [key, users] of this.#points) if (contains(span, key)) addUsers(users, span.changes);
-    for (const [other, write] of this.#spans) {
+    for (const [other, place] of this.#spans) {
       const isInWay = (part: Point | Span): boolean => conflicts(part, other);
-      if (points.some(isInWay) || spans.some(isInWay)) found.add(write);
+      if (points.some(isInWay) || spans.some(isInWay)) found.add(place);
     }
     return found;
   }
 
-  #add(write: Write): void {
-    for (const span of write.footprint.spans) {
+  #add(place: Place): void {
+    for (const span of place.footprint.spans) {
       if (span.changes) this.#dropCovered(span);
-      this.#spans.set(span, write);
+      this.#spans.set(span, place);
     }
-    for (const { key, changes } of write.footprint.points) {
+    for (const { key, changes } of place.footprint.points) {
       const { writer = null, readers = null } = this.#points.get(key) ?? {};
-      this.#points.set(key, changes ? { writer: write, readers: null } : { writer, readers: (readers ?? new Set()).add(write) });
+      this.#points.set(key, changes ? { writer: place, readers: null } : { writer, readers: (readers ?? new Set()).add(place) });
     }
   }
 
-  /** Later writes need to wait only for the one that changes this span. */
+  /** Later writes need to follow only the one that changes this span. */
   #dropCovered(span: Span): void {
     for (const key of this.#points.keys()) if (contains(span, key)) this.#points.delete(key);
     for (const other of this.#spans.keys()) if (covers(span, other)) this.#spans.delete(other);
   }
 
-  #finish(first: Write): void {
-    const finished = [first];
-    for (const write of finished) {
-      this.#remove(write);
-      for (const next of write.later) {
-        next.earlier -= 1;
-        if (next.earlier > 0) continue;
-        this.#waiting -= 1;
-        if (next.hasLeft) finished.push(next);
-        else next.start?.();
-      }
-    }
+  /** Called when a write has lost a blocker. */
+  #advance(place: Place): void {
+    if (place.state === 'dropped' && place.blockers.size === 0) this.#remove(place);
+    else wakeIfNear(place);
   }
 
-  #remove(write: Write): void {
-    for (const span of write.footprint.spans) this.#spans.delete(span);
-    for (const { key } of write.footprint.points) {
+  #leaveBlockers(place: Place): void {
+    for (const blocker of place.blockers) {
+      blocker.dependents.delete(place);
+      blocker.isOvertaken = true;
+    }
+    place.blockers.clear();
+  }
+
+  #remove(place: Place): void {
+    this.#blocked.delete(place);
+    this.#leaveBlockers(place);
+    for (const span of place.footprint.spans) this.#spans.delete(span);
+    for (const { key } of place.footprint.points) {
       const users = this.#points.get(key);
       if (users === undefined) continue;
-      if (users.writer === write) users.writer = null;
-      users.readers?.delete(write);
+      if (users.writer === place) users.writer = null;
+      users.readers?.delete(place);
       if (users.writer === null && !users.readers?.size) this.#points.delete(key);
     }
+    for (const dependent of place.dependents) {
+      dependent.blockers.delete(place);
+      this.#advance(dependent);
+    }
   }
+}
+
+/** A write with thousands of blockers would otherwise examine them all whenever one makes progress. */
+function wakeIfNear({ blockers, wake }: Place): void {
+  if (blockers.size <= LIMITS.writePredecessors) wake?.();
 }

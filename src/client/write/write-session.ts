@@ -17,13 +17,22 @@ export class ClientWriteSession {
   readonly #waiting: (() => void)[] = [];
 
   /**
-   * `open` requests a new write session and resolves to its id, within its own deadline. `onFull` is called when too many
-   * sequence numbers are open, and may settle a write that is only held for a retry.
+   * `open` requests a new write session and resolves to its id, within its own deadline. `onFull` is called when a write
+   * waits for a sequence number.
    */
   constructor(open: () => Promise<number>, onFull: () => void, isClosed: () => boolean) {
     this.#isClosed = isClosed;
     this.#open = open;
     this.#onFull = onFull;
+  }
+
+  /** How many writes can get a sequence number at once. */
+  get room(): number {
+    return this.#numbers.room;
+  }
+
+  get hasWaiters(): boolean {
+    return this.#waiting.length > 0;
   }
 
   /** Returns the session and sequence number for the client's next write, or null if the write must wait. */
@@ -36,12 +45,12 @@ export class ClientWriteSession {
    * prevented a new session, or with OVERLOADED when too many writes wait. In all these cases nothing was sent.
    */
   async ticket(deadline: ClientCallDeadline): Promise<WriteTicket | null> {
-    while (deadline.remainingMs > 0) {
+    while (deadline.remainingMs > 0 && !this.#isClosed()) {
       if (!this.#numbers.isOpen) await this.#ensureOpen(deadline);
       if (!this.#numbers.isOpen) continue;
-      if (this.#numbers.room === 0) this.#onFull();
       const ticket = this.next();
       if (ticket !== null) return ticket;
+      this.#onFull();
       await this.#waitForSlot(deadline);
     }
     return null;
@@ -50,6 +59,10 @@ export class ClientWriteSession {
   /** Called when the store no longer knows write session `id`. Later writes use a new session. */
   expired(id: number): void {
     if (!this.#numbers.expired(id)) return;
+    this.wakeAll();
+  }
+
+  wakeAll(): void {
     for (const wake of this.#waiting.splice(0)) wake();
   }
 

@@ -12,7 +12,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type Backend, type Call, isReadOnly, isStale, type RouteOptions, routeOf } from '../../client/call.ts';
 import { isFinal } from '../../client/caller.ts';
-import { KvClient, type WatchEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
+import { KvClient, type PutOrDeleteEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
 import { toWatchEvent } from '../../client/watch/event-buffer.ts';
 import { describeRetry, isRetryableWriteMethod } from '../../client/write/exactly-once-writer.ts';
 import { type FlightVerb, isAuxiliary } from '../../ops/cluster/trace/debugger.ts';
@@ -345,7 +345,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   /** Watches at the leader, and continues at the next one after the last complete revision. */
-  async *#watch({ previous = false, ...query }: WatchQuery, options: WatchOptions): AsyncGenerator<WatchEvent> {
+  async *#watch({ previous = false, ...query }: WatchQuery, options: WatchOptions): AsyncGenerator<PutOrDeleteEvent> {
     let fromRevision = query.fromRevision ?? (await this.#send('kv.range', { countOnly: true }, options)).revision + 1;
     const isWanted = (): boolean => options.signal?.aborted !== true;
     for (; isWanted(); await this.#sleep(PAUSE_MS)) {

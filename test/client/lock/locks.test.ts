@@ -203,3 +203,36 @@ describe('an election', () => {
     await observer.return(undefined);
   });
 });
+
+describe('work under leadership', () => {
+  it('stops when the leadership is lost, and runs again with a larger token', async () => {
+    const { connect } = await startStore();
+    const [kv, operator] = [connect(), connect()];
+    const tokens: number[] = [];
+    const result = await kv.election('scheduler').lead('a', async ({ key, signal, token }) => {
+      if (tokens.push(token) === 2) return 'done';
+      await Promise.all([once(signal, 'abort'), operator.delete(key)]);
+      throw signal.reason;
+    });
+    expect([result, await kv.election('scheduler').leader()]).toEqual(['done', null]);
+    expect(tokens[1]).toBeGreaterThan(tokens[0] ?? 0);
+  });
+
+  it('keeps the leadership until work that was told to stop has returned', async () => {
+    const election = (await startStore()).connect().election('scheduler');
+    const stop = new AbortController();
+    const seen: unknown[] = [];
+    const work = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
+      stop.abort();
+      seen.push(signal.aborted, (await election.leader())?.value);
+    };
+    await election.lead('a', work, { signal: stop.signal });
+    expect([...seen, await election.leader()]).toEqual([true, 'a', null]);
+  });
+
+  it('resigns and rejects when the work throws', async () => {
+    const election = (await startStore()).connect().election('scheduler');
+    await expect(election.lead('a', () => Promise.reject(new Error('a bug')))).rejects.toThrow('a bug');
+    expect(await election.leader()).toBeNull();
+  });
+});

@@ -1,70 +1,18 @@
-/** The real client, handlers and state machine, in virtual time, with a network that delays, refuses and loses calls. */
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { pause } from '../../../src/base/wait.ts';
-import { ClusterClient } from '../../../src/client/client.ts';
+import type { ClusterClient } from '../../../src/client/client.ts';
 import type { WriteOptions } from '../../../src/client/kv-client.ts';
-import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import { createPublicRpcHandlers } from '../../../src/store/net/api/client-api.ts';
-import type { AppliedCommandReply } from '../../../src/store/net/api/service.ts';
-import type { RpcCallContext } from '../../../src/store/net/rpc/rpc-handler.ts';
-import { MachineService } from '../../support/machine-service.ts';
+import { connect, type Network, outcomeOf, settle, slow } from '../../support/one-node-client.ts';
 
-/** What happens to one attempt of a write. */
-type Network = (serve: () => Promise<unknown>, params: object) => Promise<unknown>;
+afterEach(() => void vi.restoreAllMocks());
 
-class LoggingStore extends MachineService {
-  /** The numbers in the values `#N`, in the order in which their writes changed the store. */
-  readonly applied: number[] = [];
-
-  override async propose(command: KvCommand): Promise<AppliedCommandReply> {
-    const before = this.machine.revision;
-    const reply = super.propose(command);
-    if (this.machine.revision > before) this.applied.push(Number(/#(\d+)/.exec(JSON.stringify(command))?.[1]));
-    return reply;
-  }
-}
-
-function connect(network: Network): { readonly kv: ClusterClient; readonly store: LoggingStore } {
-  const self = asNodeId('n1');
-  const store = new LoggingStore(self);
-  const handlers = createPublicRpcHandlers({ self, clusterId: 'c', service: store, admin: store, forwarder: null });
-  const context = { role: 'client', connection: { callerName: null } } as unknown as RpcCallContext;
-  const request = async (method: string, params: object): Promise<unknown> => {
-    if (method === 'node.status') return { id: self, role: 'leader', term: 1, leader: self };
-    const serve = async (): Promise<unknown> => handlers.get(method)?.(params, context);
-    return 'session' in params ? network(serve, params) : serve();
-  };
-  const dial = async () => ({ open: true, request, close: () => {} });
-  const kv = new ClusterClient({ endpoints: [{ id: self, url: 'ws://127.0.0.1/n1' }], token: 'secret', dial });
-  onTestFinished(() => kv.close());
-  return { kv, store };
-}
-
-const slow =
-  (ms: number): Network =>
-  (serve) =>
-    pause(ms).then(serve);
-
-const outcomeOf = (call: Promise<unknown>): Promise<string> =>
-  call.then(
-    () => 'applied',
-    (error: RpcError) => error.outcome,
-  );
-
-async function settle<T>(calls: readonly Promise<T>[], ms = 60_000): Promise<T[]> {
-  const all = Promise.all(calls);
-  await vi.advanceTimersByTimeAsync(ms);
-  return all;
-}
-
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
-afterEach(() => {
-  vi.useRealTimers();
-  vi.restoreAllMocks();
-});
+/** A node of release 0.4.0, which does not know `after`. */
+const older =
+  (network: Network): Network =>
+  (serve, params) =>
+    'after' in params ? Promise.reject(new RpcError('INVALID_PARAMS')) : network(serve, params);
 
 describe('under faults', () => {
   const KEYS = ['a/1', 'a/2', 'b/1', 'b/2'];
@@ -72,8 +20,9 @@ describe('under faults', () => {
   it.each(Array.from({ length: 40 }, (_, seed) => seed))('keeps the order of writes that share a key, seed %i', async (seed) => {
     const random = createSeededRandom(seed);
     vi.spyOn(Math, 'random').mockImplementation(() => random.next());
-    const { kv, store } = connect(async (serve) => {
+    const { kv, store } = connect(async (serve, params) => {
       const fate = random.next();
+      if (seed % 4 === 0 && 'after' in params && random.next() < 0.01) throw new RpcError('INVALID_PARAMS');
       await pause(random.integer(0, 20));
       if (fate < 0.1) throw new RpcError('NOT_LEADER');
       if (fate < 0.2) throw new RpcError('OVERLOADED');
@@ -100,7 +49,12 @@ describe('under faults', () => {
         },
       ];
       const { call, ...keys } = kinds[random.integer(0, 6)] ?? put;
-      writes.push({ ...keys, outcome: outcomeOf(call()) });
+      const retryAfterMs = random.next() < 0.5 ? random.integer(0, 2_000) : null;
+      const retry = (error: RpcError): Promise<unknown> =>
+        error.retry === undefined || retryAfterMs === null
+          ? Promise.reject(error)
+          : pause(retryAfterMs).then(() => error.retry?.());
+      writes.push({ ...keys, outcome: outcomeOf(call().catch(retry)) });
       if (random.next() < 0.4) await vi.advanceTimersByTimeAsync(random.integer(0, 150));
     }
     const outcomes = await settle(writes.map(({ outcome }) => outcome));
@@ -131,6 +85,7 @@ describe('writes that are sent at once', () => {
       (kv, id) => kv.transaction({ success: [{ delete: { prefix: `${id}/` } }, { put: `k${id}`, value: `#${id}` }] }),
     ],
     ['only read the same key', (kv, id) => kv.transaction({ ...reading, success: [{ put: `k${id}`, value: `#${id}` }] })],
+    ['change the same key', (kv, id) => kv.put('k', `#${id}`)],
     ['are not ordered', (kv, id) => kv.put('k', `#${id}`, { ordered: false })],
   ])('%s', async (_, write) => {
     const { kv, store } = connect(slow(100));
@@ -142,16 +97,25 @@ describe('writes that are sent at once', () => {
 });
 
 describe('a write that waits for its turn', () => {
+  it('does not hold up a write to another key', async () => {
+    const { kv, store } = connect((serve, { key }) => pause(key === 'k' ? 1_000 : 1).then(serve));
+    const calls = Array.from({ length: 1_000 }, (_, id) => kv.put('k', `#${id}`));
+    await vi.advanceTimersByTimeAsync(10);
+    await settle([kv.put('other', '#1000')], 10);
+    await settle(calls);
+    expect(store.applied).toEqual([1_000, ...calls.keys()]);
+  });
+
   it('outlasts the default deadline while the writes ahead succeed, but not its own', async () => {
-    const { kv } = connect(slow(100));
+    const { kv } = connect(older(slow(100)));
     const calls = Array.from({ length: 200 }, (_, id) => kv.put('k', `#${id}`, id === 150 ? { deadlineMs: 5_000 } : {}));
     expect(await settle(calls.map(outcomeOf))).toEqual(calls.map((_, id) => (id === 150 ? 'definite' : 'applied')));
   });
 
   it('fails within the default deadline when the cluster does not answer', async () => {
     const { kv } = connect(() => new Promise(() => {}));
-    const calls = Array.from({ length: 50 }, (_, id) => outcomeOf(kv.put('k', `#${id}`)));
-    expect(await settle(calls, 5_010)).toEqual(calls.map((_, id) => (id === 0 ? 'unknown' : 'definite')));
+    const calls = Array.from({ length: 500 }, (_, id) => outcomeOf(kv.put('k', `#${id}`)));
+    expect(await settle(calls, 5_010)).toEqual(calls.map((_, id) => (id < 192 ? 'unknown' : 'definite')));
   });
 
   it('is refused when thousands wait already', async () => {
@@ -178,10 +142,10 @@ it('does not let the retry of an unknown write undo a later write to its key', a
   expect(store.applied).toEqual([1]);
 });
 
-it('does not cancel an older write to another key when it fences an unknown one', async () => {
+it('neither cancels nor waits for an older write to another key when it cancels an unknown one', async () => {
   const delays: Record<string, number> = { '#0': 300, '#1': 1_000 };
-  const { kv, store } = connect((serve, params) => pause(delays[Reflect.get(params, 'value')] ?? 0).then(serve));
+  const { kv, store } = connect((serve, params) => pause(delays[String(params['value'])] ?? 0).then(serve));
   const calls = [kv.put('other', '#0'), kv.put('k', '#1', { deadlineMs: 50 }), kv.put('k', '#2')];
   expect(await settle(calls.map(outcomeOf))).toEqual(['applied', 'unknown', 'applied']);
-  expect(store.applied).toEqual([0, 2]);
+  expect(store.applied).toEqual([2, 0]);
 });

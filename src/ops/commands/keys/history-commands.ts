@@ -9,7 +9,7 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type {
   KeyHistoryWithOptionalOrigins,
   KeyVersionWithOptionalOrigin,
-  WatchEvent,
+  PutOrDeleteEvent,
   WatchQuery,
 } from '../../../client/kv-client.ts';
 import { predictEtcdDatabaseAction } from '../../explain/database-consequence.ts';
@@ -165,14 +165,14 @@ function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
   };
 }
 
-function eventLine({ type, key, revision, kv, previous }: WatchEvent): string {
+function eventLine({ type, key, revision, kv, previous }: PutOrDeleteEvent): string {
   const before = previous === undefined ? '' : `  was ${previous === null ? '(nil)' : formatStoredValue(previous.value)}`;
   return type === 'put'
     ? `rev ${revision}  put ${quoteConsoleShellWord(key)} ${formatStoredValue(kv?.value ?? '')}${before}`
     : `rev ${revision}  del ${quoteConsoleShellWord(key)}${before}`;
 }
 
-function eventFields({ type, key, revision, kv }: WatchEvent): readonly string[] {
+function eventFields({ type, key, revision, kv }: PutOrDeleteEvent): readonly string[] {
   return [String(revision), type, key, kv?.value ?? ''];
 }
 

@@ -6,6 +6,7 @@ import { formatDuration, formatElapsedTime } from '../../../base/text/duration.t
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import type { RetryUnknownOptions } from '../../../client/call.ts';
 import type { RetriedWrite, Written } from '../../../client/kv-client.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
@@ -188,9 +189,10 @@ const retry = defineCommand({
   effect: 'changes',
   run: async (context, args) => {
     const started = performance.now();
-    const done = await context.driver.kv.retryUnknown(callOptions(context, args));
+    const options: RetryUnknownOptions = { ...callOptions(context, args), takesNewest: true };
+    const done = await context.driver.kv.retryUnknown(options);
     if (done === null) {
-      const why = 'nothing to retry: no write here had an unknown result, or too many writes have followed it';
+      const why = 'nothing to retry: no put, delete or cas here had an unknown result';
       return { lines: [`(error) ${why}`, '  read the key instead'], json: { retried: null }, exit: 1, prose: true };
     }
     const name = RETRIED_WRITES[done.method];

@@ -6,8 +6,8 @@ import type {
   KeyHistoryWithOptionalOrigins,
   KeyVersionWithOptionalOrigin,
   KvClient,
+  PutOrDeleteEvent,
   ReadOptions,
-  WatchEvent,
 } from '../../../client/kv-client.ts';
 
 /** Maximum number of key versions in one response. Each version costs a request to etcd. */
@@ -107,7 +107,7 @@ const putOf = (kv: NonNullable<Awaited<ReturnType<KvClient['get']>>['kv']>): Key
 });
 
 /** Yields the events of an etcd watch until none has arrived for `silenceMs` milliseconds: all old events were then sent. */
-async function* untilSilent(events: AsyncIterable<WatchEvent>, silenceMs: number): AsyncGenerator<WatchEvent> {
+async function* untilSilent(events: AsyncIterable<PutOrDeleteEvent>, silenceMs: number): AsyncGenerator<PutOrDeleteEvent> {
   const iterator = events[Symbol.asyncIterator]();
   for (;;) {
     let timer: NodeJS.Timeout | undefined;

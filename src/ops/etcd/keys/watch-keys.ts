@@ -2,7 +2,7 @@
 import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
-import type { WatchEvent, WatchOptions, WatchQuery } from '../../../client/kv-client.ts';
+import type { PutOrDeleteEvent, WatchOptions, WatchQuery } from '../../../client/kv-client.ts';
 import type { Event, WatchResponse } from '../../../store/etcd-proto/generated/messages.ts';
 import { ETCD_DEADLINE_MS, type EtcdCaller } from '../caller.ts';
 import { classifyEtcdFailure, EtcdCallError, GRPC_CODES } from '../transport/call-error.ts';
@@ -16,7 +16,7 @@ export async function* watchEtcdKeys(
   caller: EtcdCaller,
   query: WatchQuery,
   options: WatchOptions & { readonly needsLeader?: boolean },
-): AsyncGenerator<WatchEvent> {
+): AsyncGenerator<PutOrDeleteEvent> {
   const { deadlineMs = ETCD_DEADLINE_MS, maxOutageMs = Number.POSITIVE_INFINITY, needsLeader = true } = options;
   const { signal } = options;
   const isAborted = (): boolean => signal?.aborted === true;
@@ -67,10 +67,10 @@ function cancellationOf({ compact_revision, cancel_reason }: WatchResponse): Err
   return new EtcdCallError(message, { wasSent: true, grpcCode: GRPC_CODES.invalidArgument });
 }
 
-function decodeEvent({ kv, prev_kv, type }: Event, { previous }: WatchQuery): readonly WatchEvent[] {
+function decodeEvent({ kv, prev_kv, type }: Event, { previous }: WatchQuery): readonly PutOrDeleteEvent[] {
   if (kv === undefined) return [];
   const position = { key: bytesToText(kv.key), revision: Number(kv.mod_revision) };
-  const event: WatchEvent =
+  const event: PutOrDeleteEvent =
     type === 'DELETE' ? { type: 'delete', ...position, kv: null } : { type: 'put', ...position, kv: decodeKeyValue(kv) };
   return [previous === true ? { ...event, previous: prev_kv === undefined ? null : decodeKeyValue(prev_kv) } : event];
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
-import { KvClient, type WatchEvent } from '../../../../src/client/kv-client.ts';
+import { KvClient, type PutOrDeleteEvent } from '../../../../src/client/kv-client.ts';
 import { loadRecentKeys, type RecentKeysRequest, recentKeys } from '../../../../src/console/panes/cluster/recent-keys.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
@@ -13,7 +13,7 @@ import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 /** A store of 500 keys, written in descending order. Its watch replays the history and then waits, as a real one does. */
 function largeStore(compactedBelow = 0) {
   const store = new FakeStore();
-  const history: WatchEvent[] = [];
+  const history: PutOrDeleteEvent[] = [];
   const put = (key: string): void => {
     store.put({ key, value: 'v' });
     history.push({ type: 'put', key, revision: history.length + 1, kv: store.rows.get(key) ?? expect.fail(key) });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
-import type { KvClient, WatchEvent } from '../../../../src/client/kv-client.ts';
+import type { KvClient, PutOrDeleteEvent } from '../../../../src/client/kv-client.ts';
 import type { PartialCommandResult } from '../../../../src/ops/commands/command.ts';
 import { formatForTerminal, stringifyTerminalSafeJson } from '../../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../../src/ops/shell/run-line.ts';
@@ -37,7 +37,7 @@ function clusterWith(calls: Partial<KvClient>) {
   return contextOf({ ...cluster, kv: withMethods(cluster.kv, calls) });
 }
 
-async function* told(...events: readonly WatchEvent[]): AsyncGenerator<WatchEvent> {
+async function* told(...events: readonly PutOrDeleteEvent[]): AsyncGenerator<PutOrDeleteEvent> {
   yield* events;
 }
 
@@ -106,7 +106,7 @@ describe('get and range --rev', () => {
 });
 
 describe('watch', () => {
-  const events: readonly WatchEvent[] = [
+  const events: readonly PutOrDeleteEvent[] = [
     { type: 'put', key: 'k', revision: 4, kv: kvOf('1', 4), previous: null },
     { type: 'delete', key: 'k', revision: 6, kv: null, previous: kvOf('1', 4) },
   ];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { WatchEvent, WatchOptions } from '../../../../src/client/kv-client.ts';
+import type { PutOrDeleteEvent, WatchOptions } from '../../../../src/client/kv-client.ts';
 import type { CommandContext, PartialCommandResult } from '../../../../src/ops/commands/command.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { cli } from '../../../cli/fake-io.ts';
@@ -9,7 +9,7 @@ import { contextOf, type FakeCluster, fakeCluster } from '../fake-cluster.ts';
 /** A cluster in which nothing changes while a watch waits. */
 function quietCluster(): FakeCluster {
   const cluster = fakeCluster();
-  async function* watch(_query: unknown, { signal }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<WatchEvent> {
+  async function* watch(_query: unknown, { signal }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<PutOrDeleteEvent> {
     if (signal?.aborted !== true) await new Promise((resolve) => signal?.addEventListener('abort', resolve));
     signal?.throwIfAborted();
   }
@@ -126,7 +126,7 @@ describe('claim', () => {
 
 it.each(['watch web', 'claim web --listen'])('%s reports an outage once, and its end, also in a pipe', async (line) => {
   const cluster = fakeCluster();
-  async function* watch(_query: unknown, { onStart, onTrouble }: WatchOptions = {}): AsyncGenerator<WatchEvent> {
+  async function* watch(_query: unknown, { onStart, onTrouble }: WatchOptions = {}): AsyncGenerator<PutOrDeleteEvent> {
     onStart?.('n1', 7);
     for (const node of ['n1', 'n2']) onTrouble?.(new Error(`${node} is down`), 7);
     onStart?.('n3', 7);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
-import type { ReadOptions, WatchEvent, WatchQuery } from '../../../../src/client/kv-client.ts';
+import type { PutOrDeleteEvent, ReadOptions, WatchQuery } from '../../../../src/client/kv-client.ts';
 import { EtcdKeyHistoryReader } from '../../../../src/ops/etcd/keys/key-history.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
 
@@ -20,7 +20,7 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
     if (revision < compacted) throw new RpcError('COMPACTED');
     return { kv: at(revision), revision };
   };
-  async function* watch({ fromRevision = 1 }: WatchQuery): AsyncGenerator<WatchEvent> {
+  async function* watch({ fromRevision = 1 }: WatchQuery): AsyncGenerator<PutOrDeleteEvent> {
     if (fromRevision < compacted) throw new RpcError('COMPACTED', { compactedBelow: compacted });
     for (const [revision] of changes) {
       const kv = at(revision);

@@ -1,0 +1,59 @@
+/** The errors with which the client's calls end. */
+import { RpcError } from '../base/errors.ts';
+import type { WriteRetry } from '../base/write-retry.ts';
+
+/** The `reason` of an error that the closing of the client has caused. */
+export const CLIENT_CLOSED = 'client-closed';
+/** The `reason` with which `retry()` reports that a later write to the same key has cancelled its write. */
+export const SUPERSEDED = 'superseded';
+
+export const closedError = (): RpcError => new RpcError('NO_QUORUM', { detail: 'the client is closed', reason: CLIENT_CLOSED });
+
+export const hasReason = (error: unknown, reason: string): error is RpcError =>
+  error instanceof RpcError && error.data.reason === reason;
+
+/** Converts the error of an aborted call to an AbortError that also gives the write's outcome. */
+export function toAbortError(error: RpcError): RpcError {
+  return Object.defineProperty(error, 'name', { value: 'AbortError' });
+}
+
+/**
+ * Copies an RpcError, since it may come from a socket or a timer, and several calls may share it. When an async function makes
+ * the copy, its stack shows the functions that await the call.
+ */
+export function forCaller(error: unknown, retry?: WriteRetry): unknown {
+  if (!(error instanceof RpcError)) return error;
+  const copy = new RpcError(error.kind, error.data);
+  if (error.name !== copy.name) toAbortError(copy);
+  if (retry !== undefined && copy.outcome === 'unknown') setRetry(copy, retry);
+  return copy;
+}
+
+/** For a call whose writes leave nothing behind that the caller could use, whether they were applied or not. */
+export function asDefinite(error: unknown, detail: string): unknown {
+  if (!(error instanceof RpcError) || error.outcome === 'definite') return error;
+  return new RpcError('NO_QUORUM', { ...error.data, detail });
+}
+
+/** The method is not enumerable, like those of a class. */
+export function setRetry(error: RpcError, retry: WriteRetry): void {
+  Object.defineProperty(error, 'retry', { value: retry, configurable: true, writable: true });
+}
+
+/** Converts the result of a write, also if it comes from the `retry()` of its error. */
+export async function mapWrite<Raw, Result>(
+  write: Promise<Raw>,
+  convert: (raw: Raw) => Result | Promise<Result>,
+): Promise<Result> {
+  let raw: Raw;
+  try {
+    raw = await write;
+  } catch (error) {
+    if (error instanceof RpcError && error.retry !== undefined) {
+      const { retry } = error;
+      setRetry(error, (options) => mapWrite(retry(options) as Promise<Raw>, convert));
+    }
+    throw error;
+  }
+  return convert(raw);
+}

@@ -1,0 +1,195 @@
+import { sleep } from '../../base/clock.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import { compareKeys } from '../../store/kv/key-order.ts';
+import { CLIENT_CLOSED, hasReason } from '../call-errors.ts';
+import { onAbort } from '../deadline.ts';
+import type { KvClient } from '../kv-client.ts';
+import type { CallOptions, PutOrDeleteEvent, WatchOptions } from '../kv-types.ts';
+import { isRecoverable } from '../lock/claim.ts';
+import { readRangePages, retryReadWhenCompacted } from '../range-pages.ts';
+import { warnOfOutage } from '../watch/outage.ts';
+import { Watch, type WatchBatch } from '../watch/watch.ts';
+
+const RETRY_MS = 200;
+
+export interface MirrorOptions extends CallOptions {
+  /**
+   * Called after the mirror has changed, with the differences; `previous` is what the mirror had before. It is not called for the
+   * keys that the mirror starts with. If it throws, the mirror ends.
+   */
+  readonly onChange?: (changes: readonly PutOrDeleteEvent[], mirror: Mirror) => void;
+  /** Called when a node fails. The mirror keeps its keys, which may be out of date until a node serves it again. */
+  readonly onTrouble?: (error: Error, revision: number) => void;
+}
+
+/**
+ * A copy in memory of the keys with a prefix. It reads them at one revision and watches from the next. If the nodes have compacted
+ * changes that it has missed, it reads the keys again and reports the differences. It changes by whole revisions, so it always
+ * shows a state that the store once had.
+ */
+export class Mirror implements Iterable<KeyValue> {
+  readonly #kv: KvClient;
+  readonly #prefix: string;
+  readonly #options: MirrorOptions;
+  readonly #end = new AbortController();
+  #keys = new Map<string, KeyValue>();
+  #revision = 0;
+
+  private constructor(kv: KvClient, prefix: string, options: MirrorOptions) {
+    this.#kv = kv;
+    this.#prefix = prefix;
+    this.#options = options;
+  }
+
+  /** @internal */
+  static async open(kv: KvClient, prefix: string, options: MirrorOptions): Promise<Mirror> {
+    const mirror = new Mirror(kv, prefix, options);
+    await mirror.#load(options.signal);
+    const stopListening = onAbort(options.signal, () => mirror.close());
+    void mirror
+      .#follow()
+      .catch((error: unknown) => mirror.#fail(error))
+      .finally(stopListening);
+    return mirror;
+  }
+
+  /** The revision of the store that the mirror shows. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get size(): number {
+    return this.#keys.size;
+  }
+
+  /** Aborts when the mirror stops following the store: it or its client was closed, or the error in `reason` has ended it. */
+  get signal(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  /** Takes the whole key, with the prefix. Null if the key does not exist. */
+  get(key: string): KeyValue | null {
+    return this.#keys.get(key) ?? null;
+  }
+
+  /** Iterates over the keys in the order of their UTF-8 bytes. */
+  [Symbol.iterator](): Iterator<KeyValue> {
+    return [...this.#keys.values()].sort((one, other) => compareKeys(one.key, other.key)).values();
+  }
+
+  /** The keys stay readable. */
+  close(): void {
+    this.#end.abort();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  async #load(signal: AbortSignal | undefined): Promise<void> {
+    const { deadlineMs } = this.#options;
+    const options = { ...(deadlineMs === undefined ? {} : { deadlineMs }), ...(signal && { signal }) };
+    await retryReadWhenCompacted(async () => {
+      const keys = new Map<string, KeyValue>();
+      let revision: number | null = null;
+      for await (const page of readRangePages(this.#kv, { prefix: this.#prefix }, options)) {
+        for (const kv of page.kvs) keys.set(kv.key, kv);
+        revision ??= page.revision;
+      }
+      this.#keys = keys;
+      this.#revision = revision ?? 0;
+    });
+  }
+
+  async #follow(): Promise<void> {
+    const { clock } = this.#kv.runtime;
+    const { signal } = this.#end;
+    const { onTrouble } = this.#options;
+    const watching: WatchOptions = { signal, ...(onTrouble && { onTrouble }) };
+    let isCompacted = false;
+    let servedAt = clock.now();
+    const onStart = (): void => {
+      servedAt = clock.now();
+    };
+    while (!signal.aborted) {
+      try {
+        if (isCompacted) await this.#reload();
+        isCompacted = false;
+        await this.#applyChanges(
+          this.#kv.watch({ prefix: this.#prefix, fromRevision: this.#revision + 1 }, { ...watching, onStart }),
+        );
+        return this.close();
+      } catch (error) {
+        if (signal.aborted || !isRecoverable(error)) throw error;
+        isCompacted ||= error.kind === 'COMPACTED';
+        if (error.kind === 'COMPACTED') servedAt = clock.now();
+        else onTrouble?.(error, this.#revision);
+        warnOfOutage(this.#kv, watching, clock.now() - servedAt, error);
+        await sleep(clock, RETRY_MS, signal);
+      }
+    }
+  }
+
+  async #applyChanges(watch: AsyncIterable<PutOrDeleteEvent>): Promise<void> {
+    let partial: readonly PutOrDeleteEvent[] = [];
+    for await (const { events, completeRevision } of batchesOf(watch, this.#revision)) {
+      const received = [...partial, ...events];
+      partial = received.filter(({ revision }) => revision > completeRevision);
+      const changes = received.slice(0, received.length - partial.length).map((event) => this.#apply(event));
+      this.#revision = completeRevision;
+      this.#report(changes);
+    }
+  }
+
+  #apply(event: PutOrDeleteEvent): PutOrDeleteEvent {
+    const previous = this.get(event.key);
+    if (event.type === 'put') this.#keys.set(event.key, event.kv);
+    else this.#keys.delete(event.key);
+    return { ...event, previous };
+  }
+
+  /** A key that has disappeared is reported as deleted at the new revision. */
+  async #reload(): Promise<void> {
+    const before = this.#keys;
+    await this.#load(this.#end.signal);
+    const changes: PutOrDeleteEvent[] = [];
+    for (const [key, kv] of this.#keys) {
+      const previous = before.get(key) ?? null;
+      if (previous?.modRevision !== kv.modRevision) changes.push({ type: 'put', key, revision: kv.modRevision, kv, previous });
+    }
+    for (const [key, previous] of before) {
+      if (!this.#keys.has(key)) changes.push({ type: 'delete', key, revision: this.#revision, kv: null, previous });
+    }
+    this.#report(changes.sort((one, other) => one.revision - other.revision));
+  }
+
+  #report(changes: readonly PutOrDeleteEvent[]): void {
+    try {
+      if (changes.length > 0 && !this.#end.signal.aborted) this.#options.onChange?.(changes, this);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** No call of the program can throw the error, and a mirror that stops in silence would serve old data for ever. */
+  #fail(error: unknown): void {
+    if (this.#end.signal.aborted) return;
+    this.#end.abort(error);
+    if (hasReason(error, CLIENT_CLOSED)) return;
+    this.#kv.runtime.warn(`raftkv-tui: the mirror of '${this.#prefix}' has ended: ${errorMessageOf(error)}`, {
+      code: 'RAFTKV_MIRROR_ENDED',
+      detail: 'Its keys do not change any more. Its signal has the error as its reason.',
+    });
+  }
+}
+
+/** The watches of other stores do not report where a revision ends, so each of their events counts as a whole one. */
+async function* batchesOf(watch: AsyncIterable<PutOrDeleteEvent>, after: number): AsyncGenerator<WatchBatch> {
+  if (watch instanceof Watch) {
+    for (let batch = await watch.nextBatch(after); batch !== null; batch = await watch.nextBatch(batch.completeRevision))
+      yield batch;
+  } else {
+    for await (const event of watch) yield { events: [event], completeRevision: event.revision };
+  }
+}

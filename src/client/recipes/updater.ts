@@ -1,0 +1,136 @@
+import { RpcError } from '../../base/errors.ts';
+import type { WriteRetry } from '../../base/write-retry.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import type { RouteOptions } from '../call.ts';
+import { hasReason, SUPERSEDED, setRetry, toAbortError } from '../call-errors.ts';
+import { ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
+import type { KvClient } from '../kv-client.ts';
+import type { CallOptions } from '../kv-types.ts';
+import { jitter } from '../runtime.ts';
+import type { TransactionResult, TransactionStep } from '../transaction.ts';
+import { convertKvValueToText, type KvValueInput } from '../values.ts';
+
+type NewValue = KvValueInput | null | undefined;
+
+/** Returns the new value of a key: null deletes it, and undefined leaves it as it is. It may be called several times. */
+export type KeyUpdate = (value: string | null, kv: KeyValue | null) => NewValue | Promise<NewValue>;
+
+export interface Updated {
+  /** The value after the update; null if the key does not exist. */
+  readonly value: string | null;
+  readonly changed: boolean;
+  readonly revision: number;
+}
+
+const FIRST_PAUSE_MS = 2;
+const LONGEST_PAUSE_MS = 100;
+
+/**
+ * Changes keys by read-modify-write. It reads a key, computes the new value, and writes it in a transaction that requires the
+ * revision which it has read. It starts again only when it knows that the transaction has changed nothing. A client's updates of
+ * one key run one after the other, since they would otherwise defeat each other.
+ */
+export class Updater {
+  readonly #kv: KvClient;
+  readonly #deadlineMsOf: (options: CallOptions) => number;
+  /** For each key, the end of its newest update. These promises never reject. */
+  readonly #tails = new Map<string, Promise<unknown>>();
+  #advancedAt = 0;
+
+  /** @internal */
+  constructor(kv: KvClient, deadlineMsOf: (options: CallOptions) => number) {
+    this.#kv = kv;
+    this.#deadlineMsOf = deadlineMsOf;
+  }
+
+  async update(key: string, change: KeyUpdate, options: CallOptions): Promise<Updated> {
+    const { clock } = this.#kv.runtime;
+    const deadline = new ClientCallDeadline(this.#deadlineMsOf(options), options.signal, clock);
+    const earlier = this.#tails.get(key);
+    const done = Promise.withResolvers<void>();
+    const tail: Promise<unknown> = Promise.all([earlier, done.promise]).then(
+      () => this.#tails.get(key) === tail && this.#tails.delete(key),
+    );
+    this.#tails.set(key, tail);
+    try {
+      for (let isWaiting = earlier !== undefined; isWaiting; ) {
+        isWaiting = (await deadline.within(Promise.resolve(earlier))) === TIMED_OUT;
+        // As for other writes, a long queue that moves does not use up the default deadline.
+        if (options.deadlineMs == null) deadline.countFrom(this.#advancedAt);
+        if (deadline.remainingMs === 0) throw timeoutError(deadline, `It waited for earlier updates of '${key}'.`);
+      }
+      const updated = await this.#run(key, change, deadline, options);
+      if (this.#tails.get(key) !== tail) this.#advancedAt = clock.now();
+      return updated;
+    } finally {
+      done.resolve();
+    }
+  }
+
+  async untilIdle(): Promise<void> {
+    await Promise.all(this.#tails.values());
+  }
+
+  async #run(key: string, change: KeyUpdate, deadline: ClientCallDeadline, options: CallOptions): Promise<Updated> {
+    const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isPending: true });
+    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+      const { kv, revision } = await this.#kv.get(key, { ...rest(), consistency: 'linearizable' });
+      const next = await change(kv?.value ?? null, kv);
+      if (next === undefined || (next === null && kv === null)) return { value: kv?.value ?? null, changed: false, revision };
+      const value = next === null ? null : convertKvValueToText(next);
+      const lease = kv?.lease === undefined ? {} : { lease: kv.lease };
+      const step: TransactionStep = next === null ? { delete: key } : { put: key, value: next, ...lease };
+      const write = this.#kv.transaction({ compare: [{ key, modRevision: kv?.modRevision ?? 0 }], success: [step] }, rest());
+      const updated = await this.#settle(write, value, (retrying) => this.update(key, change, retrying));
+      if (updated !== null) return updated;
+      await deadline.sleep(jitter(this.#kv.runtime, pauseMs));
+      if (deadline.remainingMs === 0) throw timeoutError(deadline, `Other writes to '${key}' kept coming first.`);
+    }
+  }
+
+  /** Null if the transaction has changed nothing. If that is unknown, the error's `retry()` finds out, and continues the update. */
+  async #settle(
+    write: Promise<TransactionResult>,
+    value: string | null,
+    startAgain: (options: CallOptions) => Promise<Updated>,
+  ): Promise<Updated | null> {
+    try {
+      const { revision, succeeded } = await write;
+      return succeeded ? { value, changed: true, revision } : null;
+    } catch (error) {
+      if (hasReason(error, SUPERSEDED)) return null;
+      if (error instanceof RpcError && error.retry !== undefined)
+        setRetry(error, this.#continuation(error.retry, value, startAgain));
+      throw error;
+    }
+  }
+
+  /** However often the returned function is called, the update starts again only once. */
+  #continuation(
+    retryWrite: WriteRetry,
+    value: string | null,
+    startAgain: (options: CallOptions) => Promise<Updated>,
+  ): WriteRetry {
+    let second: Promise<Updated> | null = null;
+    const retry = async (options: CallOptions = {}): Promise<unknown> => {
+      try {
+        const { revision, succeeded } = (await retryWrite(options)) as TransactionResult;
+        if (succeeded) return { value, changed: true, revision };
+      } catch (error) {
+        if (error instanceof RpcError && error.retry !== undefined) setRetry(error, retry);
+        if (!hasReason(error, SUPERSEDED)) throw error;
+      }
+      if (second !== null) return second.catch((error: RpcError) => error.retry?.(options) ?? Promise.reject(error));
+      second = startAgain(options);
+      return second;
+    };
+    return retry;
+  }
+}
+
+function timeoutError(deadline: ClientCallDeadline, cause: string): RpcError {
+  const error = new RpcError('OVERLOADED', {
+    detail: `${deadline.cancelled ? 'Cancelled' : 'Timed out'}; nothing was changed. ${cause}`,
+  });
+  return deadline.cancelled ? toAbortError(error) : error;
+}

@@ -1,0 +1,77 @@
+import { z } from 'zod';
+import { LIMITS } from '../base/limits.ts';
+import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
+
+/** Long enough for any link on which a call can succeed within the default deadline. */
+const PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;
+
+const RoleStatus = z.object({
+  id: z.string().min(1).max(64),
+  role: z.string(),
+  term: z.int().min(0),
+  waitsFor: z.string().max(4_096).optional(),
+  /** Id of the leader that the responding node follows; null if it knows none. */
+  leader: z.string().nullable().default(null),
+});
+
+export interface RoleAnswer {
+  readonly endpoint: NodeEndpoint;
+  /** Null if the request has failed. */
+  readonly status: z.infer<typeof RoleStatus> | null;
+  /** The error of the request, or the reason why the node cannot elect a leader. */
+  readonly problem: unknown;
+  readonly tookMs: number;
+}
+
+/**
+ * Asks nodes for their Raft role. A survey is short, so that a silent node does not delay it, and a distant node may need longer
+ * than that. Each node therefore has at most one request in flight, which all surveys share until it ends.
+ */
+export class RoleProbes {
+  readonly #pool: NodeConnectionPool;
+  readonly #pending = new WeakMap<NodeEndpoint, { readonly askedAt: number; readonly answer: Promise<RoleAnswer> }>();
+  readonly #answers = new WeakMap<NodeEndpoint, RoleAnswer>();
+
+  constructor(pool: NodeConnectionPool) {
+    this.#pool = pool;
+  }
+
+  /** Never rejects. */
+  ask(endpoint: NodeEndpoint): Promise<RoleAnswer> {
+    const askedAt = this.#pool.runtime.clock.now();
+    const pending = this.#pending.get(endpoint) ?? { askedAt, answer: this.#request(endpoint, askedAt) };
+    this.#pending.set(endpoint, pending);
+    return pending.answer;
+  }
+
+  isAsking(endpoint: NodeEndpoint): boolean {
+    return this.#pending.has(endpoint);
+  }
+
+  /** For how long the node has been asked without a response. */
+  silenceMs(endpoint: NodeEndpoint): number {
+    const now = this.#pool.runtime.clock.now();
+    return now - (this.#pending.get(endpoint)?.askedAt ?? now);
+  }
+
+  lastAnswer(endpoint: NodeEndpoint): RoleAnswer | null {
+    return this.#answers.get(endpoint) ?? null;
+  }
+
+  async #request(endpoint: NodeEndpoint, askedAt: number): Promise<RoleAnswer> {
+    let status: RoleAnswer['status'] = null;
+    let problem: unknown;
+    try {
+      const connection = await this.#pool.connect(endpoint);
+      status = RoleStatus.parse(await connection.request('node.status', {}, this.#pool.stretch(PROBE_TIMEOUT_MS)));
+      endpoint.id = status.id;
+      problem = status.waitsFor ?? null;
+    } catch (error) {
+      problem = error;
+    }
+    const answer = { endpoint, status, problem, tookMs: this.#pool.runtime.clock.now() - askedAt };
+    this.#pending.delete(endpoint);
+    this.#answers.set(endpoint, answer);
+    return answer;
+  }
+}

@@ -1,0 +1,306 @@
+import { assert } from '../../base/assert.ts';
+import { RpcError } from '../../base/errors.ts';
+import { estimateJsonUnits } from '../../base/json-size.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { parseRpcResult } from '../../store/wire/check.ts';
+import type { RpcMethodName } from '../../store/wire/methods.ts';
+import type { WriteTicket } from '../../store/wire/session-numbers.ts';
+import { CLIENT_CLOSED, SUPERSEDED, toAbortError } from '../call-errors.ts';
+import { type AttemptGate, type Caller, type ClientCall, WriteSessionExpiredError } from '../caller.ts';
+import { ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
+import type { Runtime } from '../runtime.ts';
+import type { Place, WriteOrder } from './write-order.ts';
+import type { ClientWriteSession } from './write-session.ts';
+import type { WriteWindow } from './write-window.ts';
+
+/** Pipelined writes leave this many sequence numbers to the writes of other keys. */
+const RESERVED_NUMBERS = LIMITS.sessionReplies / 8;
+/** After a node has refused `after`, writes wait for their blockers' responses for this long. The leader may be newer by then. */
+const NO_PIPELINE_MS = 10_000;
+const CANCEL_PAUSE_MS = 100;
+
+/** What the writes of one client share. */
+export interface WriteContext {
+  readonly runtime: Runtime;
+  readonly caller: Caller;
+  readonly order: WriteOrder;
+  readonly session: ClientWriteSession;
+  readonly window: WriteWindow;
+  /** The writes that keep a sequence number because their outcome is unknown. */
+  readonly inDoubt: Set<SessionWrite>;
+  /** Returns the reasons why nodes cannot be reached. */
+  readonly failures: () => readonly string[];
+  /** When a write that others had to follow has last succeeded. */
+  advancedAt: number;
+  pipelinesFrom: number;
+}
+
+export interface WriteRequest {
+  readonly method: RpcMethodName;
+  readonly params: object;
+  /** False for a transaction that only reads, which gets no log entry. */
+  readonly changes: boolean;
+  /** True if the write is never retried after an unknown outcome. It must not be ordered. */
+  readonly isBackground: boolean;
+}
+
+export interface WriteTime {
+  readonly deadline: ClientCallDeadline;
+  /** False for the default deadline, which starts again while the writes ahead of this one succeed. */
+  readonly hasOwnDeadline: boolean;
+}
+
+type Resolution = { readonly result: unknown } | { readonly error: unknown };
+
+/**
+ * One write, from its call until its outcome is known. `run` sends it, and is called again for each `retry()`.
+ *
+ * A write with an unknown outcome keeps its sequence number, so the store keeps its reply and a retry is not applied twice. It is
+ * cancelled when a later write needs its keys or its number. For that, the client sends a command without effect under the same
+ * number, and the store applies whichever of the two arrives first. If that was the write, the client fetches its result for a
+ * later retry. Otherwise, a retry sends the write under a new number, unless a later write has superseded it.
+ */
+export class SessionWrite {
+  readonly request: WriteRequest;
+  /** When the write has last ceased to be in doubt. */
+  resolvedAt = 0;
+  readonly #context: WriteContext;
+  readonly #place: Place;
+  #ticket: WriteTicket | null = null;
+  #resolution: Resolution | null = null;
+  #hasSentCancel = false;
+  /** A retry or cancellation in progress. It never rejects. */
+  #work: Promise<unknown> | null = null;
+
+  constructor(context: WriteContext, place: Place, request: WriteRequest) {
+    this.#context = context;
+    this.#place = place;
+    this.request = request;
+  }
+
+  get isInDoubt(): boolean {
+    return this.#context.inDoubt.has(this);
+  }
+
+  async run(time: WriteTime): Promise<unknown> {
+    try {
+      if (this.#hasSentCancel) await this.#cancel(time);
+      if (this.#resolution !== null || this.#place.state === 'superseded') return this.#report();
+      this.#context.order.resume(this.#place);
+      return this.#succeed(await this.#send(time));
+    } catch (error) {
+      this.#fail(error);
+      throw error;
+    }
+  }
+
+  async retry(time: WriteTime): Promise<unknown> {
+    while (this.#work !== null) {
+      if ((await time.deadline.within(this.#work)) !== TIMED_OUT) continue;
+      throw new RpcError('UNKNOWN_OUTCOME', { detail: 'Timed out without an answer; the write may have been applied.' });
+    }
+    return await this.#alone(this.run(time));
+  }
+
+  /** Finds out the outcome in the background, and makes sure that the write cannot be applied later. */
+  startCancel(): void {
+    const { caller, runtime } = this.#context;
+    if (this.#work !== null || !this.isInDoubt || caller.isClosed) return;
+    const deadline = new ClientCallDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
+    // A cancellation first has the earlier writes cancelled, and there may be hundreds of them. The promise bounds the stack.
+    const cancelling = Promise.resolve().then(() => this.#cancel({ deadline, hasOwnDeadline: true }));
+    this.#alone(cancelling).catch(() => runtime.clock.inBackground(CANCEL_PAUSE_MS, () => this.#offerCancel()));
+  }
+
+  #alone<T>(work: Promise<T>): Promise<T> {
+    const release = (): void => {
+      this.#work = null;
+    };
+    this.#work = work.then(release, release);
+    return work;
+  }
+
+  wakeDependents(): void {
+    for (const { wake } of this.#place.dependents) wake?.();
+  }
+
+  /** Lets the writes that this one holds up ask for its cancellation. They may have asked while it was busy. */
+  #offerCancel(): void {
+    if (!this.isInDoubt || this.#work !== null) return;
+    this.wakeDependents();
+    if (this.#context.session.hasWaiters) this.startCancel();
+  }
+
+  #report(): unknown {
+    if (this.#resolution === null) {
+      const detail = 'The write was not applied and never will be: a later write of this client to the same key has replaced it.';
+      throw new RpcError('INVALID_REQUEST', { detail, reason: SUPERSEDED });
+    }
+    if ('error' in this.#resolution) throw this.#resolution.error;
+    return this.#resolution.result;
+  }
+
+  #succeed(result: unknown): unknown {
+    this.#resolution = { result };
+    this.#freeNumber();
+    if (this.#place.dependents.size > 0) this.#context.advancedAt = this.#context.runtime.clock.now();
+    this.#context.order.finish(this.#place);
+    return result;
+  }
+
+  #fail(error: unknown): void {
+    if (this.#resolution !== null || this.#place.state === 'superseded') return;
+    const { inDoubt, order, runtime } = this.#context;
+    if (isUnanswered(error) && !this.request.isBackground) {
+      inDoubt.add(this);
+      order.suspend(this.#place, () => this.startCancel());
+      runtime.clock.inBackground(CANCEL_PAUSE_MS, () => this.#offerCancel());
+      return;
+    }
+    this.#resolution = { error };
+    this.#freeNumber();
+    order.drop(this.#place);
+  }
+
+  #freeNumber(): void {
+    if (this.#context.inDoubt.delete(this)) this.resolvedAt = this.#context.runtime.clock.now();
+    this.#hasSentCancel = false;
+    this.#ticket?.settle();
+    this.#ticket = null;
+  }
+
+  /** Rejects if the outcome is still unknown. */
+  async #cancel(time: WriteTime): Promise<void> {
+    const { order, runtime } = this.#context;
+    this.#hasSentCancel = true;
+    // Nodes of every release accept a delete, also when the store is full. No key has this name.
+    const params = { key: `cancelled-write/${[0, 1].map(() => runtime.random().toString(36).slice(2)).join('')}` };
+    // The store returns the write's own reply if it has one. A node turns that into an error unless the write is a delete. Up to
+    // release 0.2.0, the error is INTERNAL.
+    const endsOnInternal = this.request.method !== 'kv.delete';
+    const hasTakenNumber = await this.#call('kv.delete', params, time, { endsOnInternal }).then(
+      (response) => !parseRpcResult('kv.delete', response).deleted,
+      (error: unknown) => (isUnanswered(error) ? Promise.reject(error) : false),
+    );
+    if (hasTakenNumber) {
+      this.#freeNumber();
+      order.markCancelled(this.#place);
+      return;
+    }
+    try {
+      this.#succeed(await this.#send(time));
+    } catch (error) {
+      if (isUnanswered(error)) throw error;
+      this.#fail(error);
+    }
+  }
+
+  async #send(time: WriteTime): Promise<unknown> {
+    const { method, params } = this.request;
+    const { session, window } = this.#context;
+    if (this.isInDoubt) return parseRpcResult(method, await this.#call(method, params, time, {}));
+    for (;;) {
+      if (this.#place.blockers.size > 0) await this.#awaitBlockers(time);
+      this.#ticket = session.next() ?? (await session.ticket(time.deadline));
+      if (this.#ticket === null) throw this.#neverSent(time.deadline);
+      const { request } = this.#ticket;
+      const { turn, leave } = window.enter(estimateJsonUnits(params));
+      try {
+        if (turn !== null && (await time.deadline.within(turn)) === TIMED_OUT) throw this.#neverSent(time.deadline);
+        // A write that waits for room in the store, or for another write, must not hold up the write that it needs.
+        return parseRpcResult(method, await this.#call(method, params, time, { onFull: leave }));
+      } catch (error) {
+        const isExpired = error instanceof WriteSessionExpiredError;
+        if (!isExpired) throw error;
+        this.#freeNumber();
+        session.expired(request.session);
+      } finally {
+        leave();
+      }
+    }
+  }
+
+  /** A write takes its sequence number only after its blockers, or it could hold the last number while they need one. */
+  async #awaitBlockers(time: WriteTime): Promise<void> {
+    const { caller, order, session } = this.#context;
+    while (order.predecessorsOf(this.#place, null, this.#mayPipeline && session.room > RESERVED_NUMBERS) === null) {
+      if (!caller.isClosed) await this.#wait(this.#nextChange(), time);
+      if (time.deadline.remainingMs > 0 && !caller.isClosed) continue;
+      throw this.#neverSent(time.deadline, 'It waited for earlier writes to the same key.');
+    }
+  }
+
+  get #mayPipeline(): boolean {
+    return this.request.changes && this.#context.runtime.clock.now() >= this.#context.pipelinesFrom;
+  }
+
+  #nextChange(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#place.wake = resolve;
+    });
+  }
+
+  async #wait(change: Promise<void>, { deadline, hasOwnDeadline }: WriteTime): Promise<void> {
+    await deadline.within(change);
+    // A long queue that moves is not a failure of the cluster.
+    if (!hasOwnDeadline) deadline.countFrom(this.#context.advancedAt);
+  }
+
+  #call(
+    method: RpcMethodName,
+    own: object,
+    time: WriteTime,
+    options: Pick<ClientCall, 'endsOnInternal' | 'onFull'>,
+  ): Promise<unknown> {
+    const context = this.#context;
+    const place = this.#place;
+    const { changes } = this.request;
+    const request = this.#ticket?.request;
+    assert(request !== undefined, 'a write is sent with a sequence number');
+    let change: Promise<void> | null = null;
+    const gate: AttemptGate = {
+      begin: () => {
+        const after = context.order.predecessorsOf(place, request.session, place.blockers.size > 0 && this.#mayPipeline);
+        change = after === null ? this.#nextChange() : null;
+        if (after !== null && changes) context.order.send(place, request);
+        return after;
+      },
+      wait: async () => {
+        options.onFull?.();
+        if (change !== null) await this.#wait(change, time);
+      },
+      fail: (isUnderstood) => {
+        place.inFlight = null;
+        if (!isUnderstood) context.pipelinesFrom = context.runtime.clock.now() + NO_PIPELINE_MS;
+      },
+    };
+    const { deadline } = time;
+    const params = { ...own, ...request };
+    const { endsOnInternal = false, onFull } = options;
+    return context.caller.run({
+      method,
+      params,
+      deadline,
+      changes,
+      to: 'leader',
+      again: this.isInDoubt,
+      gate,
+      endsOnInternal,
+      onFull,
+    });
+  }
+
+  #neverSent(deadline: ClientCallDeadline, cause = ''): RpcError {
+    if (deadline.cancelled)
+      return toAbortError(new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }));
+    if (this.#context.caller.isClosed)
+      return new RpcError('NO_QUORUM', { detail: 'The client was closed before the write was sent.', reason: CLIENT_CLOSED });
+    const why = ['Time ran out before the write was sent.', cause, this.#context.failures().join('; ')];
+    return new RpcError('NO_QUORUM', { detail: why.filter(Boolean).join(' ') });
+  }
+}
+
+/** Whether the write may have been applied, and the store can still tell. */
+function isUnanswered(error: unknown): boolean {
+  return error instanceof RpcError && error.kind === 'UNKNOWN_OUTCOME';
+}

@@ -1,0 +1,70 @@
+/** The real client, handlers and state machine under fake timers, with a network that a test controls. */
+import { onTestFinished, vi } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
+import { RpcError } from '../../src/base/errors.ts';
+import { pause } from '../../src/base/wait.ts';
+import { ClusterClient } from '../../src/client/client.ts';
+import type { KvCommand } from '../../src/store/kv/commands.ts';
+import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
+import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';
+import type { RpcCallContext } from '../../src/store/net/rpc/rpc-handler.ts';
+import { MachineService } from './machine-service.ts';
+
+/** What happens to one attempt of a write. */
+export type Network = (serve: () => Promise<unknown>, params: Readonly<Record<string, unknown>>) => Promise<unknown>;
+
+class LoggingStore extends MachineService {
+  /** The numbers in the values `#N`, in the order in which their writes changed the store. */
+  readonly applied: number[] = [];
+
+  override async propose(command: KvCommand): Promise<AppliedCommandReply> {
+    const request = command.type === 'open-session' ? null : command.request;
+    if (request?.after?.some((earlier) => !this.machine.hasUsedSequence(request.session, earlier)))
+      throw new RpcError('OVERLOADED');
+    const before = this.machine.revision;
+    const reply = super.propose(command);
+    if (this.machine.revision > before) this.applied.push(Number(/#(\d+)/.exec(JSON.stringify(command))?.[1]));
+    return reply;
+  }
+}
+
+export function connect(network: Network): { readonly kv: ClusterClient; readonly store: LoggingStore } {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const self = asNodeId('n1');
+  const store = new LoggingStore(self);
+  const handlers = createPublicRpcHandlers({ self, clusterId: 'c', service: store, admin: store, forwarder: null });
+  const context = { role: 'client', connection: { callerName: null } } as unknown as RpcCallContext;
+  const request = async (method: string, params: Record<string, unknown>): Promise<unknown> => {
+    if (method === 'node.status') return { id: self, role: 'leader', term: 1, leader: self };
+    const serve = async (): Promise<unknown> => handlers.get(method)?.(params, context);
+    return 'session' in params ? network(serve, params) : serve();
+  };
+  const dial = async () => ({
+    open: true,
+    request: (method: string, params: object) => request(method, { ...params }),
+    close: () => {},
+  });
+  const kv = new ClusterClient({ endpoints: [{ id: self, url: 'ws://127.0.0.1/n1' }], token: 'secret', dial });
+  onTestFinished(() => {
+    kv.close();
+    vi.useRealTimers();
+  });
+  return { kv, store };
+}
+
+export const slow =
+  (ms: number): Network =>
+  (serve) =>
+    pause(ms).then(serve);
+
+export const outcomeOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'applied',
+    (error: RpcError) => error.outcome,
+  );
+
+export async function settle<T>(calls: readonly Promise<T>[], ms = 60_000): Promise<T[]> {
+  const all = Promise.all(calls);
+  await vi.advanceTimersByTimeAsync(ms);
+  return all;
+}
