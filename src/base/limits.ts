@@ -140,6 +140,10 @@ export const LIMITS = {
   readQueue: 8_192,
   requestDeadlineMs: 5_000,
   maxRequestDeadlineMs: 60_000,
+  /** Time for a node to hand over and finish its calls at SIGTERM. The command `stop` kills it after 3 s. */
+  stopMs: 2_000,
+  /** How long a stopping node waits for calls that an active client may have sent before it learned of the stop. */
+  stopLingerMs: 300,
   eventRing: 4_096,
   logTailEntries: 64,
   /** A response of `node.log` ends after entries of this size, since each is decoded for its row. */

@@ -4,8 +4,10 @@ import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { KeyValue } from '../../src/store/etcd-proto/generated/messages.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { EtcdWriters } from '../support/etcd-writers.ts';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { openSlowRelay } from '../support/slow-relay.ts';
-import { sharedCluster } from './in-home.ts';
+import { ids, sharedCluster } from './in-home.ts';
 
 // No election may interrupt the calls, even on a loaded machine.
 const OPTIONS = { nodes: 3, etcdApi: 'no-login', electionMs: 2_000 } as const;
@@ -133,6 +135,32 @@ async function bursts({ connect }: Store): Promise<object> {
   return { small: await burst(0, 1_500, 10), large: await Promise.all([0, 1, 2].map((at) => burst(at, 10, 500_000))) };
 }
 
+/** Writes through each node while each is stopped and started in turn. Returns the outcomes that are neither done nor refused. */
+async function rollingRestart({ cluster, endpoints, run }: Store): Promise<object> {
+  const writers = endpoints.map((endpoint, at) => new EtcdWriters(endpoint, `restart${run}/${at}/`));
+  onTestFinished(async () => void (await Promise.all(writers.map((each) => each.stop()))));
+  const progress = async (): Promise<void> => {
+    const before = writers.map(({ acknowledged }) => acknowledged.size);
+    await expect.poll(() => writers.every(({ acknowledged }, at) => acknowledged.size > (before[at] ?? 0)), PATIENCE).toBe(true);
+  };
+  const leader = await cluster.leader();
+  for (const node of [leader, ...ids(3).filter((id) => id !== leader)]) {
+    await progress();
+    await cluster.fault(`restart ${node}`);
+  }
+  await progress();
+  await Promise.all(writers.map((each) => each.stop()));
+  const reader = new EtcdGrpc(endpoints[0] ?? '');
+  onTestFinished(() => reader.close());
+  const range = { key: Buffer.from(`restart${run}/`), range_end: Buffer.from(`restart${run}0`), keys_only: true };
+  const stored = new Set((await reader.call('Range', range)).kvs.map(({ key }) => String(key)));
+  return {
+    lost: writers.flatMap(({ acknowledged }) => [...acknowledged].filter((key) => !stored.has(key))),
+    refusedButStored: writers.flatMap(({ refused }) => [...refused].filter((key) => stored.has(key))),
+    otherOutcomes: writers.flatMap(({ otherOutcomes }) => otherOutcomes),
+  };
+}
+
 describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, () => {
   const clusters = [sharedCluster({ ...OPTIONS, engine: 'etcd' }), sharedCluster(OPTIONS)];
 
@@ -156,5 +184,18 @@ describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, ()
       const ok = new Set(['ok']);
       expect(await compare(bursts, roundTripMs)).toEqual({ small: ok, large: [ok, ok, ok] });
     });
+
+    it.runIf(roundTripMs > 0 || RUNS_FULL_SEARCHES)(
+      'lose no write in a rolling restart, and this store leaves none in doubt',
+      async () => {
+        const [real, ours] = await Promise.all(
+          clusters.map(async (cluster) => rollingRestart(await reach(await cluster(), roundTripMs))),
+        );
+        // etcd 3.4 leaves some writes in doubt: it drops proposals while it hands over, and closes connections with calls open.
+        expect(real).toMatchObject({ lost: [], refusedButStored: [] });
+        expect(ours).toEqual({ lost: [], refusedButStored: [], otherOutcomes: [] });
+      },
+      120_000,
+    );
   });
 });

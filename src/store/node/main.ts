@@ -16,6 +16,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   const stopped = Promise.withResolvers<number>();
   const running = Promise.withResolvers<RunningNode>();
   let node: RunningNode | null = null;
+  let isStopping = false;
   // Until its configuration is read, the node is known only by that file.
   let log = createNodeLogger(configFile);
   const fatal = (error: Error): void => {
@@ -33,7 +34,8 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
       // If the signal arrives while the node is still reading its store, the process ends immediately, since the node has
       // acknowledged nothing.
       if (node === null) return stopped.resolve(EXIT.ok);
-      node.stop().then(() => stopped.resolve(EXIT.ok), fatal);
+      if (!isStopping) drainAndStop(node).then(() => stopped.resolve(EXIT.ok), fatal);
+      isStopping = true;
     });
   }
   // Commands send no faults to a paused node, and do not learn when a signal from outside resumes it.
@@ -62,6 +64,11 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     return error instanceof NodeConfigError ? EXIT.config : isDiskError(error) ? EXIT.disk : EXIT.failed;
   }
   return stopped.promise;
+}
+
+async function drainAndStop(node: RunningNode): Promise<void> {
+  await node.drain();
+  await node.stop();
 }
 
 function isDiskError(error: unknown): boolean {

@@ -14,11 +14,14 @@ import { ReadPacer } from '../net/api/read-pacer.ts';
 import { KeyWatchRegistry } from '../net/api/watches.ts';
 import { ClientTable } from '../net/clients/client-table.ts';
 import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
+import type { AuthenticatedCaller } from '../net/handshake.ts';
 import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
 import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../net/rpc/rpc-socket.ts';
+import { ServedSockets } from '../net/rpc/served-sockets.ts';
+import type { FrameSocket } from '../net/socket.ts';
 import type { RaftMessage } from '../raft/messages.ts';
 import { describeStateDivergence } from '../replica/divergence.ts';
 import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
@@ -44,6 +47,7 @@ import type { ClaimedFolder, MemoryMonitor, NodeHost, NodeListener, ProcessMonit
 import { LazyMetrics } from './lazy-metrics.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import type { NodeLogger } from './node-log.ts';
+import { stopInOrder } from './orderly-stop.ts';
 import { PeerMembership } from './peer-membership.ts';
 import { NodeEventPublisher } from './publisher.ts';
 import { createRaftTransport } from './raft-transport.ts';
@@ -106,6 +110,7 @@ export class NodeParts {
     readonly admin: ReplicaService;
     readonly watches: KeyWatchRegistry;
   };
+  readonly #served: ServedSockets;
   #server: NodeListener | null = null;
   #etcd: EtcdPort | null = null;
   readonly #readStatus: () => MemberStatus;
@@ -160,6 +165,7 @@ export class NodeParts {
     const shared = { pace: new ReadPacer(clock).run, watches, forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
     this.#handlers = this.#createHandlers();
+    this.#served = new ServedSockets(clock, () => Math.max(0, ...this.#peers.links().map(({ rttMs }) => rttMs ?? 0)));
     const probed = { replica: this.#replica, handlers: this.#handlers, status: this.#readStatus };
     host.probe?.onAssembled({ ...probed, faults: opened.faults, transport });
   }
@@ -203,25 +209,7 @@ export class NodeParts {
       pages,
       onConnection: (socket, identity, isInternal) => {
         if (identity.role === 'peer') this.#peers.accept(identity.node, socket, identity.route);
-        else {
-          const { name, role } = identity;
-          const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
-          // Faults are healed with the admin token, so they never affect it here.
-          const link = isInternal
-            ? undefined
-            : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
-          new RpcSocket(socket, {
-            clock,
-            role,
-            link,
-            callerName: name,
-            handlers: this.#handlers,
-            admission,
-            pollMs: this.#limits.connections.pollMs,
-            log: this.#wireLog,
-            onBug: this.#onBug,
-          });
-        }
+        else this.#serveClient(socket, identity, isInternal, admission);
       },
     });
     if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, { admission, pages });
@@ -232,6 +220,29 @@ export class NodeParts {
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
     // opening it.
     this.#reportServing();
+  }
+
+  #serveClient(
+    socket: FrameSocket,
+    { name, role }: Exclude<AuthenticatedCaller, { role: 'peer' }>,
+    isInternal: boolean,
+    admission: CallAdmissionController,
+  ): void {
+    const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
+    // Faults are healed with the admin token, so they never affect it here.
+    const link = isInternal ? undefined : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
+    const served = new RpcSocket(socket, {
+      clock: this.#host.clock,
+      role,
+      link,
+      callerName: name,
+      handlers: this.#handlers,
+      admission,
+      pollMs: this.#limits.connections.pollMs,
+      log: this.#wireLog,
+      onBug: this.#onBug,
+    });
+    this.#served.add(served, isInternal);
   }
 
   async #openEtcdPort(
@@ -277,6 +288,20 @@ export class NodeParts {
     this.#reloadFailure = undefined;
     this.#server?.replaceCredentials(loaded.accessTokens, loaded.tls);
     this.#etcd?.replaceCredentials(loaded.etcdTls ?? loaded.tls);
+  }
+
+  async drain(): Promise<void> {
+    const hasFinished = await stopInOrder({
+      clock: this.#host.clock,
+      electionMs: this.#loaded.config.electionMs ?? LIMITS.electionMs,
+      status: () => this.#replica.coreStatus(),
+      links: () => this.#peers.links(),
+      transferLeadership: (to) => this.#replica.transferLeadership(to),
+      refuseForwardedCalls: () => this.#served.refuseForwardedCalls(),
+      ports: this.#etcd === null ? [this.#served] : [this.#served, this.#etcd],
+    });
+    if (!hasFinished) this.#log('info', 'not waiting longer for calls in flight');
+    this.#served.close();
   }
 
   async stop(whileLocked?: (folder: ClaimedFolder) => Promise<void>): Promise<void> {

@@ -21,6 +21,8 @@ export interface RunningNode {
   readFaultPlan(): void;
   /** Reports in the node's status that the credentials could not be read again. */
   noteReloadFailure(error: Error): void;
+  /** Hands over the leadership, announces the stop, and waits a bounded time for the calls in flight. Call `stop` next. */
+  drain(): Promise<void>;
   /** Stops the node: fails all waiting calls, closes the port and the log, and releases the data directory. */
   stop(): Promise<void>;
 }
@@ -70,6 +72,11 @@ export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks:
     },
     readFaultPlan: () => node.readFaultPlan(),
     noteReloadFailure: (error) => node.noteReloadFailure(error),
+    drain: async () => {
+      isStopping = true;
+      await refilled;
+      await node.drain();
+    },
     stop: async () => {
       isStopping = true;
       await refilled;

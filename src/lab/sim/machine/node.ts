@@ -4,7 +4,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
 import type { NodeProbe, ProbedParts } from '../../../store/node/host.ts';
-import { startNode } from '../../../store/node/start-node.ts';
+import { type RunningNode, startNode } from '../../../store/node/start-node.ts';
 import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { ReplicaOptions } from '../../../store/replica/options.ts';
@@ -79,6 +79,7 @@ export class SimNode {
   #firstStart: { readonly campaignsAtOnce: boolean } | null = null;
   #life = 0;
   #process: SimProcess | null = null;
+  #started: Promise<RunningNode> | null = null;
   #parts: ProbedParts | null = null;
   #quotaBytes: number | null;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
@@ -168,9 +169,15 @@ export class SimNode {
     const json = { ...settings, id, leaseReads: replicaSettings.leaseMs !== undefined, readQuota: () => this.#quotaBytes };
     const firstStart = this.#firstStart && { isNewCluster: true, ...this.#firstStart };
     const onFatal = (error: Error): void => this.#inPromise(self, () => this.#fatal(error));
-    startNode(host, loadSimConfig(json, host.files), { ...firstStart, onFatal }).catch((error: Error) =>
-      this.#inPromise(self, () => this.#refuse(error)),
-    );
+    this.#started = startNode(host, loadSimConfig(json, host.files), { ...firstStart, onFatal });
+    this.#started.catch((error: Error) => this.#inPromise(self, () => this.#refuse(error)));
+  }
+
+  /** Does what SIGTERM does to a node that is up: it finishes its calls, and then its process ends. */
+  async terminate(): Promise<void> {
+    const life = this.#life;
+    await (await this.#started)?.drain();
+    if (life === this.#life) this.crash('stopped');
   }
 
   /** Runs a check that a promise of the node has called. The node must not catch what it throws. */

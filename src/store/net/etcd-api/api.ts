@@ -123,7 +123,9 @@ export class EtcdApi {
 
   /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
   async #waitUntilReady(timeoutMs: number): Promise<boolean> {
-    return (await poll(() => this.#hasCaughtUp && this.#service.servingError() === null, { timeoutMs })) !== null;
+    const isReady = (): boolean => this.#hasCaughtUp && this.#service.servingError() === null;
+    await poll(() => isReady() || this.#isStopping, { timeoutMs });
+    return isReady();
   }
 
   get watches(): number {

@@ -55,6 +55,10 @@ export class EtcdConnection {
   /** Requests that a fault has delayed and that have not run yet. They outlive the socket. */
   #lateRequests = 0;
   #hasEnded = false;
+  /** The calls that have not been answered, each with a function that fails it. */
+  readonly #openCalls = new Set<(error: EtcdError) => void>();
+  /** When a call last ended. */
+  #activeAt = Number.NEGATIVE_INFINITY;
   /** Whether it has a place among the node's connections. */
   isAdmitted = false;
   isPlain = true;
@@ -96,6 +100,24 @@ export class EtcdConnection {
 
   get isOpen(): boolean {
     return !this.socket.destroyed;
+  }
+
+  /** Notes a call that a stopping node waits for. Call the returned function when its answer has been sent. */
+  track(fail: (error: EtcdError) => void): () => void {
+    this.#openCalls.add(fail);
+    return () => {
+      this.#openCalls.delete(fail);
+      this.#activeAt = performance.now();
+    };
+  }
+
+  /** Whether a call is open, or ended so recently that its answer or the next call may be on the way. */
+  get isActive(): boolean {
+    return this.#openCalls.size > 0 || performance.now() - this.#activeAt < LIMITS.stopLingerMs;
+  }
+
+  failOpenCalls(error: EtcdError): void {
+    for (const fail of this.#openCalls) fail(error);
   }
 
   secured(socket: TLSSocket): void {

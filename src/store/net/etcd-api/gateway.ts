@@ -13,7 +13,7 @@ import type { EtcdApi } from './api.ts';
 import { type Call, expiryOf, isStream, type StreamMethod } from './call.ts';
 import { ETCD_MINOR_VERSION, ETCD_VERSION } from './cluster.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
-import { CODES, cancelledError, etcdError, ownError } from './errors.ts';
+import { CODES, cancelledError, type EtcdError, etcdError, ownError } from './errors.ts';
 import { ObjectScanner, splitObjects } from './json-objects.ts';
 import { answerProbe, type ProbedNode } from './probes.ts';
 import type { RequestBudget, Reservation } from './request-budget.ts';
@@ -41,6 +41,7 @@ export interface GatewayParts {
   readonly authenticator: Pick<HandshakeAuthenticator, 'judgePage'>;
   readonly pages: HttpPageHandler;
   readonly node: ProbedNode;
+  readonly isStopping: () => boolean;
 }
 
 /** `link` is set once the caller is known. */
@@ -55,9 +56,17 @@ export async function serveGateway(
   response: ServerResponse,
 ): Promise<void> {
   const exchange: Exchange = { link: null };
-  const reply = (bytes: number, write: () => void): void =>
-    exchange.link?.isFaulty ? exchange.link.pass('replies', bytes, write) : write();
+  let isAnswered = false;
+  const reply = (bytes: number, write: () => void): void => {
+    if (isAnswered) return;
+    isAnswered = true;
+    // The client's next call then fails to connect, which leaves no doubt about its outcome.
+    if (parts.isStopping() && !response.headersSent) response.setHeader('Connection', 'close');
+    if (exchange.link?.isFaulty) exchange.link.pass('replies', bytes, write);
+    else write();
+  };
   const send = (status: number, json: object): void => {
+    if (isAnswered || response.destroyed) return;
     const body = Buffer.isBuffer(json) ? json : toBytes(json);
     connection.bufferedBytes += body.length;
     response.once('close', () => {
@@ -65,20 +74,23 @@ export async function serveGateway(
     });
     reply(body.length, () => response.writeHead(status, { ...HEADERS, 'Content-Length': body.length }).end(body));
   };
+  const fail = ({ code, message }: EtcdError): void => {
+    const status = HTTP_STATUS[code] ?? 500;
+    // etcd 3.6 calls the field `code`, and earlier releases `grpc_code`.
+    const line = `${JSON.stringify({ error: { code, grpc_code: code, http_code: status, message } })}\n`;
+    if (!response.headersSent) send(status, { error: message, message, code });
+    else if (!response.writableEnded) reply(0, () => response.end(line));
+  };
+  response.once('close', connection.track(fail));
   try {
     const answer = await route(parts, connection, request, response, exchange);
     if (answer === null) reply(0, () => response.end());
-    else if ('contentType' in answer) sendHttpPage(response, answer);
-    else send(...answer);
+    else if (!('contentType' in answer)) send(...answer);
+    else if (!isAnswered) sendHttpPage(response, answer);
   } catch (error) {
     if (response.destroyed) return;
     if (exchange.link !== null) exchange.link.counters.errors += 1;
-    const { code, message } = error instanceof MalformedJsonError ? ownError('invalid', error.message) : parts.api.explain(error);
-    const status = HTTP_STATUS[code] ?? 500;
-    // etcd 3.6 calls the field `code`, and earlier releases `grpc_code`.
-    if (response.headersSent)
-      reply(0, () => response.end(`${JSON.stringify({ error: { code, grpc_code: code, http_code: status, message } })}\n`));
-    else send(status, { error: message, message, code });
+    fail(error instanceof MalformedJsonError ? ownError('invalid', error.message) : parts.api.explain(error));
   }
   // The rest of the body is dropped, so that the client can finish sending and read the response.
   request.resume();

@@ -6,7 +6,7 @@
  * still holds one stream window, so that window shrinks with the number of such calls on the port. It is wide while a client
  * sends large requests and the port has room for them.
  */
-import { performServerHandshake, type ServerHttp2Session } from 'node:http2';
+import { constants, performServerHandshake, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../base/assert.ts';
@@ -56,6 +56,7 @@ export class GrpcSession {
   #sendsLargeRequests = false;
   #isWindowOpen = false;
   #isTuning = false;
+  #isStopping = false;
   #settings = { maxConcurrentStreams: OPEN_CALLS, initialWindowSize: STREAM_WINDOW_BYTES.usual };
 
   constructor(socket: Socket, connection: EtcdConnection, budget: RequestBudget, unread: { calls: number }) {
@@ -68,6 +69,21 @@ export class GrpcSession {
       .on('ping', noteClientWork)
       .on('goaway', noteClientWork);
     this.http2.on('localSettings', () => this.#tuneSoon());
+  }
+
+  /**
+   * Sends GOAWAY with the last stream that was accepted. The client then knows that later ones have not run, and sends them
+   * elsewhere. The socket stays open, since a reset could make the client miss this frame.
+   */
+  announceStop(): void {
+    this.#isStopping = true;
+    if (!this.http2.destroyed) this.http2.goaway();
+  }
+
+  /** HTTP/2 still accepts streams until the GOAWAY has left. They must not run, because that frame says that they did not. */
+  refusesStream(stream: ServerHttp2Stream): boolean {
+    if (this.#isStopping) stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    return this.#isStopping;
   }
 
   /** Notes a stream or a wait for a lock. These must not use up the streams that other calls need. */

@@ -49,6 +49,7 @@ export class GrpcServer {
       noteClientWork();
       stream.on('error', ignore).on('close', noteClientWork);
       onCall();
+      if (session.refusesStream(stream)) return;
       const call = new GrpcCall(stream, headers);
       this.#respond(call, connection, session).catch((error) => {
         if (call.link !== null && call.isOpen) call.link.counters.errors += 1;
@@ -78,6 +79,10 @@ export class GrpcServer {
     if (method === 'Authenticate') await this.#authenticate(call, connection);
     else {
       const context = contextOf(call, connection);
+      call.stream.on(
+        'close',
+        connection.track((error) => call.end(error)),
+      );
       if (isStream(method) || waitsForTurn(method)) session.addLongLived(call);
       await (isStream(method) ? this.#serveStream(method, call, context) : this.#serveUnary(method, call, context, session));
     }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
+import { pause } from '../../../base/wait.ts';
 import type { EtcdApiStatus } from '../../replica/status.ts';
 import type { ClientTable } from '../clients/client-table.ts';
 import type { ConnectionTable } from '../connection-table.ts';
@@ -16,8 +17,10 @@ import { isLoopbackHost } from '../ws-limits.ts';
 import { EtcdApi, type EtcdApiOptions } from './api.ts';
 import { alarmsOf } from './cluster.ts';
 import { EtcdConnection } from './connection.ts';
+import { etcdError } from './errors.ts';
 import { type GatewayParts, serveGateway } from './gateway.ts';
 import { GrpcServer } from './grpc.ts';
+import type { GrpcSession } from './grpc-session.ts';
 import { RefusedClients } from './refused-clients.ts';
 import { RequestBudget } from './request-budget.ts';
 
@@ -40,6 +43,8 @@ export interface EtcdPortOptions extends EtcdApiOptions {
 const LOGIN_MS = 30_000;
 const KEEP_ALIVE_MS = 30_000;
 const CHECK_EVERY_MS = 500;
+/** Time for the last frames to reach the system before the sockets close. */
+const FLUSH_MS = 10;
 const TLS_HANDSHAKE = 0x16;
 const HTTP2_PREFACE = 'PRI';
 
@@ -57,6 +62,9 @@ export class EtcdPort {
   readonly #budget: RequestBudget;
   readonly #refused: RefusedClients;
   readonly #closed = new AbortController();
+  readonly #sessions = new Set<GrpcSession>();
+  /** Set once the port accepts no more connections. */
+  #listenerClosed: Promise<unknown> | null = null;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: EtcdPortOptions) {
@@ -74,7 +82,14 @@ export class EtcdPort {
       isLearner: () => service.members().some(({ id, role }) => id === options.self && role === 'learner'),
       canRead: () => api.isHealthy(),
     };
-    const gateway: GatewayParts = { api, authenticator, budget: this.#budget, pages, node };
+    const gateway: GatewayParts = {
+      api,
+      authenticator,
+      budget: this.#budget,
+      pages,
+      node,
+      isStopping: () => this.#listenerClosed !== null,
+    };
     this.#http.on('request', (request, response) => {
       noteClientWork();
       const connection = this.#connections.get(peerOf(request.socket));
@@ -120,13 +135,31 @@ export class EtcdPort {
     for (const connection of this.#connections.values()) if (connection.hasRemovedToken) connection.destroy();
   }
 
+  /** Accepts no more connections, sends GOAWAY, and ends the streams. Other calls finish. */
+  announceStop(): void {
+    if (this.#listenerClosed !== null) return;
+    this.#listenerClosed = new Promise((resolve) => this.#listener.close(resolve));
+    for (const session of this.#sessions) session.announceStop();
+    this.#api.endStreams();
+  }
+
+  get isDrained(): boolean {
+    return ![...this.#connections.values()].some(({ isActive }) => isActive);
+  }
+
+  /** Calls that are still open get a status before their connection closes. They may have been proposed. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#closed.abort();
-    this.#api.endStreams();
-    const closed = new Promise((resolve) => this.#listener.close(resolve));
+    this.announceStop();
+    if (this.#connections.size > 0) {
+      // The calls that the stopped replica has failed report their own errors first.
+      await new Promise(setImmediate);
+      for (const connection of this.#connections.values()) connection.failOpenCalls(etcdError('timedOut'));
+      await pause(FLUSH_MS);
+    }
     for (const connection of this.#connections.values()) connection.destroy();
-    await closed;
+    await this.#listenerClosed;
   }
 
   #accept(socket: Socket): void {
@@ -170,7 +203,10 @@ export class EtcdPort {
     if (connection === undefined) socket.destroy();
     else if (isGrpc) {
       this.#refused.observe(peer, socket);
-      this.#grpc.serve(socket, connection, () => this.#refused.noteCall(peer));
+      const session = this.#grpc.serve(socket, connection, () => this.#refused.noteCall(peer));
+      this.#sessions.add(session);
+      connection.socket.once('close', () => this.#sessions.delete(session));
+      if (this.#listenerClosed !== null) session.announceStop();
     } else this.#http.emit('connection', socket);
   }
 }

@@ -40,6 +40,10 @@ export class ConnectionFrameAdmission {
       controller?.join({ ...handlers, hasRoom, pause: () => socket.pause(), resume: () => this.#resume(hasRoom()) }) ?? null;
   }
 
+  get calls(): number {
+    return this.#calls;
+  }
+
   receive(frame: Buffer): void {
     // A large frame always waits for the next turn of admission. Served here, it would share a turn of the event loop with the
     // replication of its write, and with a second frame.

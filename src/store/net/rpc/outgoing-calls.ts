@@ -20,6 +20,7 @@ export interface UnsentCallReason {
 
 export const OVERLOADED: UnsentCallReason = { kind: 'OVERLOADED', data: { retryAfterMs: OVERLOADED_RETRY_AFTER_MS } };
 export const CLOSED: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'The connection is closed; nothing was sent.' } };
+const NOT_RUN: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'The node stopped before it ran the call.' } };
 const UNREAD: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'Earlier calls got no response; nothing was sent.' } };
 const TIMED_OUT: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: {} };
 const CUT_OFF: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: { detail: 'The connection closed before the answer.' } };
@@ -69,9 +70,11 @@ export class OutgoingRpcCalls {
     if (this.#sent.delete(reply.id as number) && this.#queued.size > 0) this.#sendQueued();
   }
 
-  close(): void {
+  /** `hasAnsweredAll`: the other end has stated that it answered every call that it ran. */
+  close(hasAnsweredAll = false): void {
     this.#cancelTimer();
-    for (const id of this.#deadlines.keys()) this.#fail(id, this.#queued.delete(id) ? CLOSED : CUT_OFF);
+    const unanswered = hasAnsweredAll ? NOT_RUN : CUT_OFF;
+    for (const id of this.#deadlines.keys()) this.#fail(id, this.#queued.delete(id) ? CLOSED : unanswered);
   }
 
   #sendOrQueue(id: number, call: string): void {

@@ -18,6 +18,9 @@ import type { RpcSocketOptions } from './rpc-handler.ts';
 import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
 import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, refuseUnparsedCall } from './wire-errors.ts';
 
+const GOING_AWAY = 1001;
+/** The reason with which a stopping node states that it has answered every call that it ran. */
+const DRAINED = 'drained';
 const TRY_AGAIN_LATER = 1013;
 const POLICY_VIOLATION = 1008;
 const UNSUPPORTED_DATA = 1003;
@@ -39,6 +42,7 @@ export class RpcSocket {
   readonly #liveness: ConnectionLivenessMonitor;
   readonly #closeListeners: (() => void)[] = [];
   #badFrames = 0;
+  #refusal: { readonly kind: ErrorKind; readonly onRefused: () => void } | null = null;
 
   constructor(socket: FrameSocket, options: RpcSocketOptions) {
     const { handlers, admission, log, onBug, role, peer = null, clock = realClock } = options;
@@ -135,6 +139,21 @@ export class RpcSocket {
     this.#socket.close(code, reason);
   }
 
+  /** Calls of the other end that have started and are not answered yet. */
+  get runningCalls(): number {
+    return this.#admission.calls;
+  }
+
+  /** Answers all further calls with this error. */
+  refuseCalls(kind: ErrorKind, onRefused: () => void): void {
+    this.#refusal = { kind, onRefused };
+  }
+
+  /** Closes the connection if every call that ran is answered, and tells that to the other end. Faults may hold answers back. */
+  closeIfAnswered(): void {
+    if (this.runningCalls === 0 && this.link?.isFaulty !== true) this.close(GOING_AWAY, DRAINED);
+  }
+
   terminate(): void {
     this.#socket.terminate();
   }
@@ -162,6 +181,11 @@ export class RpcSocket {
   }
 
   #serve(frame: RpcCallFrame, bytes: number): void {
+    if (this.#refusal !== null) {
+      this.#refusal.onRefused();
+      this.#dispatcher.refuse(frame, this.#refusal.kind, {});
+      return;
+    }
     const { length } = frame.calls;
     if (!this.#admission.begin(length, bytes)) {
       this.close(TRY_AGAIN_LATER, 'too many calls in flight');
@@ -222,7 +246,7 @@ export class RpcSocket {
   #onClosed(code: number, reason: string): void {
     this.#liveness.stop();
     this.#admission.close();
-    this.#calls.close();
+    this.#calls.close(code === GOING_AWAY && reason === DRAINED);
     this.#options.onClose?.(code, reason);
     for (const listener of this.#closeListeners) listener();
   }

@@ -60,6 +60,12 @@ export class EtcdNodes {
     return loadNodeConfig(join(this.folder, `n${at}.json`));
   }
 
+  /** Stops the node as SIGTERM does. */
+  async terminateNode(at: number): Promise<void> {
+    await this.#nodes.get(at)?.drain();
+    await this.stopNode(at);
+  }
+
   async stopNode(at: number): Promise<void> {
     await this.#nodes.get(at)?.stop();
     this.#nodes.delete(at);
