@@ -10,11 +10,13 @@ import { randomTransactionLoad, type TransactionLoad } from './clients/store-use
 import { type ConfigDifferences, describeDifferences, randomDifferences } from './faults/differences.ts';
 import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
 import { randomFirstStart, SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from './faults/first-start.ts';
+import { chooseHardship, type Hardship } from './faults/hardships.ts';
 import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock.ts';
 import { randomMemberChangeCount } from './faults/member-changes.ts';
 import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-disks.ts';
 import { DEFAULT_SIM_REPLICA_LIMITS, randomizeSimSmallLimits, type SimReplicaResourceLimits } from './faults/small-limits.ts';
 import { describeUnhealedSimFault, SIM_UNHEALED_FAULT_KINDS, type UnhealedSimNodeFault } from './faults/unhealed-fault.ts';
+import { chooseWrongFolders, type WrongFolders } from './faults/wrong-folders.ts';
 import type { MillisecondRange } from './machine/disk.ts';
 import { type Distances, describeDistances, drawDistances } from './machine/distances.ts';
 import { createSimNodeIds } from './machine/node-settings.ts';
@@ -70,6 +72,9 @@ export interface SimOptions {
   readonly firstStart: SimClusterFirstStartPlan;
   readonly memberChanges: number;
   readonly lostDisks: SimDiskLossExtent;
+  readonly folders: WrongFolders;
+  /** A lasting condition of the disks that the healed cluster goes through; null: none. */
+  readonly hardship: Hardship | null;
   /** A kind of fault that replaces every fourth fault in the simulation's schedule; null: none. */
   readonly storm: 'echo' | 'short-reigns' | null;
   /** A fault that stays for a while after the simulation has healed all others; null: none. The cluster must work despite it. */
@@ -105,7 +110,16 @@ export interface SimOptionOverrides {
   readonly etcdApi?: boolean;
   /** Whether the nodes are in distant regions: in every seed (true), in none (false), or in some (absent). */
   readonly distant?: boolean;
+  /** Whether data folders are mixed up: in every seed that allows it (true), in none (false), or in some (absent). */
+  readonly folders?: boolean;
+  /** Default: some seeds draw one. */
+  readonly hardship?: Hardship | null;
 }
+
+type UsualOptions = Omit<
+  SimOptions,
+  'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances' | 'cutsAreFirewalls' | 'folders' | 'hardship'
+>;
 
 const SECONDS = 12;
 const NEVER = 1_000_000;
@@ -127,7 +141,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
   const seconds = overrides.seconds ?? SECONDS;
   const leases = drawLeases(seed);
   const nodes = overrides.nodes ?? drawFewNodes(seed) ?? pick([3, 3, 4, 5, 5, 6, 7]);
-  const usual: Omit<SimOptions, 'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances' | 'cutsAreFirewalls'> = {
+  const usual: UsualOptions = {
     seed,
     nodes,
     seconds,
@@ -172,7 +186,26 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return spreadOut(vary({ ...usual, ...drawAims(usual), drawsEdges: false, distances: null }), overrides);
+  return complete(usual, overrides);
+}
+
+function complete(usual: UsualOptions, overrides: SimOptionOverrides): SimOptions {
+  const drawn = { ...usual, ...drawAims(usual), ...drawDiskTrouble(usual, overrides) };
+  return spreadOut(vary({ ...drawn, drawsEdges: false, distances: null }), overrides);
+}
+
+/** Folders are mixed up only while the members stay the same, so that it is clear which of them are a minority. */
+function drawDiskTrouble(
+  usual: UsualOptions,
+  overrides: SimOptionOverrides,
+): Pick<SimOptions, 'folders' | 'hardship' | 'lostDisks'> {
+  const { differences, lostDisks, memberChanges, nodes, seed } = usual;
+  const { hardship = chooseHardship(seed) } = overrides;
+  const allowsFolders = nodes >= 3 && memberChanges === 0 && differences.wrongList === null && lostDisks !== 'majority';
+  const folders = allowsFolders ? chooseWrongFolders(seed, overrides.folders) : 'none';
+  // A disk that takes longer than two election timeouts counts as stuck.
+  const isTooSlow = hardship === 'slow-disks' && differences.timeouts === 'each process';
+  return { folders, hardship: isTooSlow ? null : hardship, lostDisks: folders === 'all' ? 'none' : lostDisks };
 }
 
 /**
@@ -420,6 +453,8 @@ function faultRows(options: SimOptions): readonly (readonly [name: string, value
     ['quota', options.quotaBytes === null ? 'none' : `${options.quotaBytes} bytes`],
     ['first start', firstStartWords(options.firstStart)],
     ['lost disks', options.lostDisks === 'none' ? 'none' : `of a ${options.lostDisks}`],
+    ['wrong folders', options.folders],
+    ['hardship', options.hardship ?? 'none'],
     ['member changes', String(options.memberChanges)],
     ['storm', options.storm ?? 'none'],
     ['left unhealed', ailment === null ? 'nothing' : describeUnhealedSimFault(ailment)],

@@ -2,6 +2,7 @@
  * Simulates a cluster for one seed: first with faults, then healed. Then checks that the cluster works and that all nodes are
  * equal.
  */
+
 import { assert, InvariantViolation } from '../../base/assert.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -12,6 +13,7 @@ import type { InjectedSimClientBugs } from './clients/client-attempt.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
 import { SimClientWorkload, type SimOperationOutcomeCounts } from './clients/workload.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
+import { fillAllDisks, type Hardship, type HardshipContext, rotInUse, slowAllDisks } from './faults/hardships.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
 import { SimFaultInjector } from './faults/injector.ts';
 import { randomFaultSchedule } from './faults/nemesis.ts';
@@ -181,12 +183,14 @@ class Simulation {
     this.#injector.heal();
     this.#cluster.correctNodes();
     this.#workload.calm();
+    await this.#correctFolders();
     await this.#injectUnhealedFault();
     if (this.#setting.options.lostDisks === 'majority' && (await this.#checkHalt())) return;
     const healedAt = this.#cluster.queue.now;
     this.#workload.expectProgress();
     await this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
     this.#progressMs = this.#cluster.queue.now - healedAt;
+    await this.#endure('full-disks', fillAllDisks);
     this.#workload.stop();
     await this.#until('all pending operations finish', () => this.#workload.isIdle);
     // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
@@ -201,6 +205,44 @@ class Simulation {
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
     await this.#waitForLeases();
     await this.#refillAtDistance();
+    await this.#endure('slow-disks', slowAllDisks);
+    await this.#endure('rot-in-use', rotInUse);
+  }
+
+  /** The cluster replaces outdated folders by itself where it can. An operator stops the other wrong nodes, and later fixes them. */
+  async #correctFolders(): Promise<void> {
+    const cluster = this.#cluster;
+    const { folders } = this.#injector;
+    await this.#until('an outdated folder is refilled without an operator', () => !folders.expectsRefill);
+    const stopped = folders.stopWrongNodes();
+    const intact = [...cluster.nodes.values()].filter(({ keepsVote }) => keepsVote);
+    if (stopped.length > 0 && intact.length > cluster.nodes.size / 2)
+      await this.#expectProgress('a majority of intact disks serves once the wrong nodes are gone');
+    folders.returnFolders(stopped);
+  }
+
+  async #endure(hardship: Hardship, endure: (context: HardshipContext) => Promise<void>): Promise<void> {
+    const { options } = this.#setting;
+    if (options.hardship !== hardship) return;
+    const cluster = this.#cluster;
+    await cluster.until(
+      () => cluster.isSettled && cluster.voters.every(({ keepsVote }) => keepsVote),
+      SETTLING_MS * this.#slowdown,
+    );
+    await endure({
+      cluster,
+      random: createSeededRandom(options.seed).fork(hardship),
+      note: (who, what) => this.#trace.note(who, what),
+      expect: (invariant, done) => this.#until(invariant, done),
+      expectProgress: (invariant) => this.#expectProgress(invariant),
+    });
+  }
+
+  /** Every client must succeed although a member may be away. */
+  async #expectProgress(invariant: string): Promise<void> {
+    const sinceMs = this.#cluster.queue.now;
+    this.#workload.expectProgress();
+    await this.#until(invariant, () => this.#workload.hasProgressed(sinceMs, true));
   }
 
   /** Replaces one more disk in the calm cluster. Under faults, a change of leader would hide a leader that never fills it. */
@@ -256,11 +298,8 @@ class Simulation {
     await this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS * this.#slowdown);
     const heal = await injectUnhealedSimFault(this.#cluster, ailment);
     if (heal === null) return;
-    const { queue } = this.#cluster;
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
-    const sinceMs = queue.now;
-    this.#workload.expectProgress();
-    await this.#until('a cluster with one faulty part makes progress', () => this.#workload.hasProgressed(sinceMs, true));
+    await this.#expectProgress('a cluster with one faulty part makes progress');
     await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
     await this.#until('a cluster with one faulty part has a leader', () => this.#cluster.hasLeader());

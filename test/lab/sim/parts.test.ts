@@ -1,4 +1,3 @@
-/** The simulator's own parts: a wrong world would pass wrong code. */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asRevision, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
@@ -11,6 +10,7 @@ import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { SimDisk } from '../../../src/lab/sim/machine/disk.ts';
 import { VirtualTimeQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import { SimDiskDurabilityChecker } from '../../../src/lab/sim/machine/ledger.ts';
+import { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { SimTrace } from '../../../src/lab/sim/trace.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand, SessionRequestId, TransactionOperation } from '../../../src/store/kv/commands.ts';
@@ -81,14 +81,17 @@ describe('virtual time', () => {
 describe('a simulated disk', () => {
   const diskOf = (onCrashPoint: () => void = () => {}) => {
     const queue = new VirtualTimeQueue();
-    const disk = new SimDisk({
-      now: () => 0,
-      queue,
-      random: createSeededRandom(1),
-      syncMs: [1, 1],
-      enter: (run) => run(),
-      onCrashPoint,
-    });
+    const disk = new SimDisk(
+      {
+        now: () => 0,
+        queue,
+        random: createSeededRandom(1),
+        syncMs: [1, 1],
+        enter: (run) => run(),
+        onCrashPoint,
+      },
+      new SimFolder(asNodeId('n1')),
+    );
     const settle = (): void => {
       while (queue.step(Number.POSITIVE_INFINITY));
     };

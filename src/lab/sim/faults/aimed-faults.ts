@@ -39,6 +39,11 @@ export function drawAimedFaults(options: SimOptions, draw: SimFaultRandomizer, e
   for (const window of MEMBER_WINDOWS) aim(window, 0.6);
   for (const window of ['new-leader', 'uncommitted-configuration'] as const)
     aim(window, 0.3, [{ kind: random.next() < 0.5 ? 'remove-member' : 'update-member', node: draw.target() }]);
+  // A learner may then know of its promotion without being able to store it.
+  aim('joint-configuration', 0.3, [
+    { kind: 'full-peers', node: 'trigger', forMs: draw.ms(300, 2_500) },
+    { kind: 'crash', node: 'trigger', downMs: draw.ms(300, 2_500) },
+  ]);
   // The leader then has the only copy of the entry that removes it, and the other voter cannot win without it.
   faults.push({ kind: 'split', node: 'trigger', keeps: 'none', forMs: draw.ms(600, 1_500), atMs: 0, when: 'removed-from-pair' });
   // A leader completes its own removal only if no other node takes over.

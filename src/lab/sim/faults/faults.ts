@@ -1,9 +1,11 @@
 /** All faults of the simulator as data: what breaks, where, when, and for how long. A schedule is a list of them. */
+
 import { SIM_CLOCK_FAULTS } from './kinds/clock.ts';
 import { randomCrashOptions, SIM_PROCESS_FAULTS } from './kinds/crash.ts';
 import type { SimFaultContext, SimFaultDescriptor } from './kinds/descriptor.ts';
 import { SIM_DISK_FAULTS } from './kinds/disk.ts';
 import type { SimFaultRandomizer } from './kinds/draw.ts';
+import { SIM_FOLDER_FAULTS } from './kinds/folder.ts';
 import { SIM_DISTURBANCE_FAULTS, SIM_ELECTION_FAULTS } from './kinds/leadership.ts';
 import { SIM_LINK_FAULTS } from './kinds/link.ts';
 import { SIM_MEMBER_FAULTS } from './kinds/members.ts';
@@ -13,6 +15,7 @@ const SIM_FAULTS = {
   ...SIM_PROCESS_FAULTS,
   ...SIM_LINK_FAULTS,
   ...SIM_DISK_FAULTS,
+  ...SIM_FOLDER_FAULTS,
   ...SIM_CLOCK_FAULTS,
   ...SIM_DISTURBANCE_FAULTS,
   ...SIM_ELECTION_FAULTS,
@@ -41,7 +44,7 @@ interface AnySimFaultDescriptor {
 export const SIM_FAULT_KINDS = Object.keys(SIM_FAULTS) as readonly SimFaultKind[];
 
 /**
- * Kinds of simulated faults of which each seed draws some. Schedules of their own add the other kinds (new-disks.ts,
+ * Kinds of simulated faults of which each seed draws some. Schedules of their own add the other kinds (new-disks.ts, wrong-folders.ts,
  * nemesis.ts, member-changes.ts, aimed-faults.ts).
  */
 export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.filter(

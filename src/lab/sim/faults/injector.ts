@@ -1,4 +1,5 @@
 /** Injects the faults of a schedule into a simulated cluster, and heals them all in the end. */
+
 import type { NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { LinkFault } from '../../../store/fault/plan.ts';
@@ -7,6 +8,7 @@ import type { PendingSimDiskOperation } from '../../../store/storage/memory/memo
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 import { describeSimFault, injectSimFault, type ScheduledSimFault, type SimFaultKind } from './faults.ts';
+import { FolderOperator } from './folder-operator.ts';
 import type { SimFaultContext } from './kinds/descriptor.ts';
 import { SimLeaderChurnInjector } from './leader-churn.ts';
 import { SimMemberChangeInjector } from './member-change-injector.ts';
@@ -39,6 +41,7 @@ export class SimFaultInjector {
       note,
       leaderChurn: new SimLeaderChurnInjector(cluster, random),
       memberChanges: new SimMemberChangeInjector(cluster, note),
+      folders: new FolderOperator(cluster, random.fork('folders'), (delayMs, run) => this.#schedule(delayMs, run), note),
       find: (target) => {
         if (target === 'trigger') return this.#trigger;
         return target === 'leader' ? cluster.leader() : (cluster.nodes.get(target) ?? null);
@@ -46,6 +49,10 @@ export class SimFaultInjector {
       later: (delayMs, run) => this.#schedule(delayMs, run),
       disturbLinks: (faults, forMs) => this.#disturbLinks(faults, forMs),
     };
+  }
+
+  get folders(): FolderOperator {
+    return this.#context.folders;
   }
 
   get counts(): ReadonlyMap<SimFaultKind, number> {
@@ -66,6 +73,7 @@ export class SimFaultInjector {
     this.#applyLinks();
     this.#context.leaderChurn.heal();
     this.#context.memberChanges.heal();
+    this.#context.folders.stopStrangers();
     this.#options.cluster.network.echo = null;
     this.#options.cluster.network.losesHandovers = false;
     for (const node of this.#options.cluster.nodes.values()) {
@@ -77,6 +85,7 @@ export class SimFaultInjector {
       node.clock.heal();
       node.setQuota(null);
       node.resume();
+      if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted)) node.crash('it has lost files');
       node.start();
     }
   }

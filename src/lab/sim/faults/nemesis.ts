@@ -10,6 +10,7 @@ import { SimFaultRandomizer } from './kinds/draw.ts';
 import { randomMemberChanges, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
 import { randomDiskLosses } from './new-disks.ts';
 import { isolateSlowLeader } from './slow-leader.ts';
+import { drawFolderFaults } from './wrong-folders.ts';
 
 const QUIET_MS = 300;
 const FOLLOW_UP_MS = 400;
@@ -50,7 +51,11 @@ export function randomFaultSchedule(options: SimOptions, random: RandomSource): 
       ]
     : [...faults, ...randomMemberChanges(options.memberChanges, random.fork('members'), members.all, between)];
   const all = options.leases === null ? changing : isolateSlowLeader(changing, options.differences, options.seconds);
-  return [...all, ...drawAimedFaults(options, draw, endMs)].toSorted((a, b) => a.atMs - b.atMs);
+  const aimed = drawAimedFaults(options, draw, endMs);
+  const spaceErrors = randomSpaceErrors(options.nodes, endMs, random.fork('space errors'));
+  return [...all, ...aimed, ...spaceErrors, ...drawFolderFaults(options.folders, draw, endMs)].toSorted(
+    (a, b) => a.atMs - b.atMs,
+  );
 }
 
 const FILE_ERROR_SEED_SHARE = 0.3;
@@ -75,4 +80,19 @@ function randomFileErrors(nodes: number, endMs: number, random: RandomSource): r
       atMs: random.integer(0, endMs),
     };
   });
+}
+
+/** The operations that a file system may refuse for lack of space. */
+const SPACE_OPERATIONS = ['write', 'sync', 'truncate', 'close', 'makeDir', 'create', 'rename', 'unlink', 'syncDir'] as const;
+
+function randomSpaceErrors(nodes: number, endMs: number, random: RandomSource): readonly ScheduledSimFault[] {
+  if (random.next() >= FILE_ERROR_SEED_SHARE) return [];
+  return Array.from({ length: random.integer(1, MAX_FILE_ERRORS + 1) }, () => ({
+    kind: 'space-error',
+    node: random.next() < 0.3 ? 'leader' : asNodeId(`n${random.integer(1, nodes + 1)}`),
+    operation: SPACE_OPERATIONS[random.integer(0, SPACE_OPERATIONS.length)] ?? 'write',
+    passed: random.integer(0, 4),
+    downMs: random.next() < 0.3 ? random.integer(20, 1_000) : null,
+    atMs: random.integer(0, endMs),
+  }));
 }

@@ -1,17 +1,18 @@
 /** A simulated cluster: its machines, their network and their virtual time. */
 
-import { assert } from '../../../base/assert.ts';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { cutsLink, type LinkFault } from '../../../store/fault/plan.ts';
 import type { DialHost } from '../../../store/net/connect.ts';
 import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
+import type { RecoveredNodeState } from '../../../store/replica/ports.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { type ConfigDifferences, SimNodeRaftSettingsSource } from '../faults/differences.ts';
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
+import { FolderMonitor } from '../folder-monitor.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
 import { SimClock } from './clock.ts';
 import type { MillisecondRange } from './disk.ts';
@@ -19,8 +20,9 @@ import type { Distances } from './distances.ts';
 import { VirtualTimeQueue } from './event-queue.ts';
 import { SimFlights } from './flights.ts';
 import { SimNetwork } from './network.ts';
-import { SimNode, type SimReplicaSettings } from './node.ts';
-import { createSimNodeIds, type SimNodeRaftSettings } from './node-settings.ts';
+import { SimNode, type SimNodeOptions, type SimReplicaSettings } from './node.ts';
+import { createSimNodeIds, type SimNodeRaftSettings, simUrlOf } from './node-settings.ts';
+import { SimFolder } from './sim-folder.ts';
 import { SimProcess } from './sim-process.ts';
 
 export interface SimClusterOptions {
@@ -49,10 +51,24 @@ export interface SimClusterOptions {
   readonly onDown?: (node: SimNode, byItself: boolean) => void;
 }
 
+const ignore = (): void => {};
+const UNOBSERVED = {
+  onRecovered: ignore,
+  onSent: ignore,
+  onHalt: ignore,
+  onLog: ignore,
+  onTurn: ignore,
+  onEvent: ignore,
+  onSnapshotError: ignore,
+  onHistoryLost: ignore,
+  onDown: ignore,
+} satisfies Partial<SimNodeOptions>;
+
 export class SimCluster {
   readonly queue = new VirtualTimeQueue();
   /** Checks the invariants of the simulated cluster. If one is violated, `step` throws an InvariantViolation. */
   readonly referee: SimInvariantMonitor;
+  readonly folders: FolderMonitor;
   readonly #nodes: Map<NodeId, SimNode>;
   readonly network: SimNetwork;
   readonly #options: SimClusterOptions;
@@ -70,6 +86,7 @@ export class SimCluster {
     this.#highestNumber = options.nodes;
     this.referee = new SimInvariantMonitor(() => this.queue.now, options.valuesRepeat, options.replicaSettings);
     this.network = this.#createNetwork();
+    this.folders = new FolderMonitor(this.network, (machine) => this.#nodes.get(asNodeId(machine)), this.referee);
     const ids = createSimNodeIds(options.nodes);
     const differences = options.differences ?? ({ timeouts: 'none', wrongList: null } as const);
     this.#settings = new SimNodeRaftSettingsSource(ids, differences, options.random.fork('settings'));
@@ -143,6 +160,19 @@ export class SimCluster {
     return halves.every((half) => half.length === 0 || 2 * half.filter((id) => intact.has(id)).length > half.length);
   }
 
+  /** Whether the loss of these disks is what a seed means by it: that of a minority must leave a majority that can vote. */
+  canLoseDisks(ids: readonly NodeId[]): boolean {
+    const nodes = [...this.nodes.values()];
+    const others = nodes.filter(({ id }) => !ids.includes(id));
+    // Simulated nodes that never stored anything count as lost disks, too.
+    const withEntries = others.filter(({ hasEntries }) => hasEntries).length;
+    const isMinority = (few: number): boolean => few <= Math.max(1, (nodes.length - 1) >> 1);
+    const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
+    if (withEntries === 0 || !staysInScope || !this.canSpareDisks(ids)) return false;
+    // A node that still repairs has no vote either, and a cluster must halt if these are a majority.
+    return !isMinority(ids.length) || 2 * others.filter(({ keepsVote }) => keepsVote).length >= nodes.length;
+  }
+
   get elections(): number {
     return this.#elections;
   }
@@ -178,9 +208,63 @@ export class SimCluster {
   /** Replaces a simulated machine by one with an empty disk. Messages still in transit from the old one are lost. */
   replaceDisk(node: SimNode): void {
     this.#options.note(node.id, 'its disk is lost');
-    node.replaceDisk();
+    this.exchangeFolder(node, new SimFolder(node.id), 'its disk is lost');
     this.referee.diskLost(node.id);
+  }
+
+  /** `place` in [0, 1) is the position in the content of all matching files. Returns a description; null if they are empty. */
+  flipBit(node: SimNode, files: RegExp, place: number, bit: number): string | null {
+    const flipped = node.disk.rot(files, place, bit);
+    if (flipped === null) return null;
+    this.folders.hasRotInUse ||= node.isRunning;
+    if (flipped.includes('/snap/')) this.referee.mayLoseHistory();
+    return flipped;
+  }
+
+  /** Stops a node and gives it another folder. Returns the one that it had. */
+  exchangeFolder(node: SimNode, folder: SimFolder, why: string): SimFolder {
+    const before = node.exchangeFolder(folder, why);
+    this.folders.noteFolder(folder);
     for (const id of this.nodes.keys()) if (id !== node.id) this.network.loseMessages(node.id, id);
+    this.network.releaseBacklogs();
+    return before;
+  }
+
+  /** A network of the same kind that is not connected to this cluster's. */
+  createOtherNetwork(name: string): SimNetwork {
+    const { latencyMs, random } = this.#options;
+    const unobserved = { isFirewalled: () => false, onMessage: ignore, deliverLate: ignore };
+    return new SimNetwork({ queue: this.queue, random: random.fork(name), latencyMs, distances: null, ...unobserved });
+  }
+
+  /** A machine that is not one of `nodes`, with the node.json of member `id`. `host` is the host of its own URL in that file. */
+  createStranger(
+    id: NodeId,
+    folder: SimFolder,
+    place: { readonly network: SimNetwork; readonly machine: string; readonly host: string },
+  ): SimNode {
+    const { host, machine, network } = place;
+    const settingsOf = (life: number): SimNodeRaftSettings => {
+      const settings = this.#settings.of(id, life);
+      return {
+        ...settings,
+        members: settings.members.map((member) => (member.id === id ? { id, url: simUrlOf(host) } : member)),
+      };
+    };
+    const options = this.#optionsOf(id);
+    const random = options.random.fork(`${machine} at ${this.queue.now}`);
+    const node = new SimNode({
+      ...options,
+      ...UNOBSERVED,
+      machine,
+      network,
+      random,
+      settingsOf,
+      onDiskStep: (self, step) => this.folders.diskStepped(self, step),
+    });
+    node.exchangeFolder(folder, 'it gets its folder');
+    this.folders.noteFolder(folder);
+    return node;
   }
 
   /** Runs the next event; returns false if there is none up to the virtual time `end`. */
@@ -249,11 +333,24 @@ export class SimCluster {
   }
 
   nodeSummaries(): readonly unknown[] {
-    return [...this.nodes.values()].map(({ id, state, replica }) => {
+    return [...this.nodes.values()].map(({ id, state, folder, replica }) => {
       const status = replica?.coreStatus();
       const { role, term, leader, lastIndex, commitIndex, configuration } = status ?? {};
       const { voters = [], outgoing = [] } = configuration ?? {};
-      return { id, state, role, term, leader, lastIndex, commitIndex, applied: replica?.appliedIndex, voters, outgoing };
+      return {
+        id,
+        state,
+        folder: folder.kind,
+        halted: replica?.halted?.cause,
+        role,
+        term,
+        leader,
+        lastIndex,
+        commitIndex,
+        applied: replica?.appliedIndex,
+        voters,
+        outgoing,
+      };
     });
   }
 
@@ -288,9 +385,9 @@ export class SimCluster {
       latencyMs,
       distances,
       isFirewalled: (from, to) => cutsAreFirewalls && this.#links.length > 0 && this.#areNodes(from, to) && this.isCut(from, to),
-      onMessage: (message) => {
-        note(message.to, message);
-        this.referee.features.delivered(message);
+      onMessage: ({ from, to }, message) => {
+        note(to, message);
+        if (this.#isInHistory(from) && this.#isInHistory(to)) this.referee.features.delivered(message);
       },
       deliverLate: (machine, message) => this.nodes.get(asNodeId(machine))?.replica?.receive(message),
     });
@@ -304,9 +401,17 @@ export class SimCluster {
     return machines.every((machine) => this.#nodes.has(asNodeId(machine)));
   }
 
+  #isInHistory(machine: string): boolean {
+    return this.#nodes.get(asNodeId(machine))?.folder.isStranger === false;
+  }
+
   #createNode(id: NodeId): SimNode {
+    return new SimNode(this.#optionsOf(id));
+  }
+
+  #optionsOf(id: NodeId): SimNodeOptions {
     const { random, syncMs, segmentBytes, snapshotPolicy = {}, replicaSettings, note } = this.#options;
-    return new SimNode({
+    return {
       id,
       queue: this.queue,
       random: random.fork(id),
@@ -317,18 +422,17 @@ export class SimCluster {
       network: this.network,
       replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#options.quotaBytes ?? null,
-      onRecovered: (_, recovered) => {
-        this.referee.restarted(id, recovered);
-        if (recovered.damage === null) return;
-        this.#repairs.begun += 1;
-        note(id, `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`);
-      },
-      onSent: (message) => this.referee.sent(message),
+      mayGetDamagedSnapshot: () => this.folders.hasRotInUse,
+      onRecovered: (node, recovered) => this.#onRecovered(node, recovered),
+      onSent: (message) => this.#isInHistory(id) && this.referee.sent(message),
       onLog: (text) => note(id, text),
-      onHalt: (_, halt) => assert(false, 'a node with its own disk does not halt', () => ({ id, halt })),
+      onHalt: (node, halt) => this.folders.halted(node, halt),
       onTurn: (node) => this.#onTurn(node),
-      onDiskStep: (node, step) => this.#options.onDiskStep?.(node, step),
-      onEvent: (_, event) => this.#onEvent(id, event),
+      onDiskStep: (node, step) => {
+        this.folders.diskStepped(node, step);
+        this.#options.onDiskStep?.(node, step);
+      },
+      onEvent: (_, event) => this.#isInHistory(id) && this.#onEvent(id, event),
       onSnapshotError: (_, error) => {
         // After a failed read of the history, the leader sends the snapshot alone.
         if (this.#nodes.get(id)?.disk.failed === true) this.referee.mayLoseHistory();
@@ -339,7 +443,18 @@ export class SimCluster {
         note(id, `a snapshot lost its history: ${error.message}`);
       },
       onDown: (node, why, byItself) => this.#onDown(node, why, byItself),
-    });
+    };
+  }
+
+  #onRecovered({ id, folder }: SimNode, recovered: RecoveredNodeState): void {
+    // A process may start its node again by itself.
+    this.referee.ended(id);
+    this.network.releaseBacklogs();
+    if (folder.isStranger) return;
+    this.referee.restarted(id, recovered);
+    if (recovered.damage === null) return;
+    this.#repairs.begun += 1;
+    this.#options.note(id, `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`);
   }
 
   #onEvent(id: NodeId, event: RaftEvent): void {
@@ -369,6 +484,7 @@ export class SimCluster {
     const status = node.replica?.coreStatus();
     if (status === undefined) return;
     this.referee.observe(node, status);
+    this.folders.afterTurn(node, status);
     this.#options.onTurn?.(node, status);
   }
 

@@ -11,8 +11,13 @@ import {
   type SimDiskOperationKind,
 } from '../../../store/storage/memory/memory-disk.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
+import type { SimFolder } from './sim-folder.ts';
 
 export type MillisecondRange = readonly [fromMs: number, toMs: number];
+
+/** A full disk still overwrites its files, unless its file system needs new blocks for that. Votes have a reserve for that case. */
+export type DiskFullness = 'in-place' | 'copy-on-write';
+export type DiskErrorCode = 'EIO' | 'ENOSPC';
 
 export const DATA_DIR = '/data';
 /** The folder of node.json. It is on the machine's own disk, which no fault touches. */
@@ -36,32 +41,49 @@ export interface SimDiskOptions {
 export class SimDisk {
   readonly #options: SimDiskOptions;
   readonly #config = new CrashableMemoryDisk();
-  #memory: CrashableMemoryDisk;
+  #folder: SimFolder;
   #stuck: PendingSimDiskOperation[] = [];
   #slowMs: MillisecondRange | null = null;
   #hung = false;
-  #full = false;
-  #failing: { readonly operation: SimDiskOperationKind; passed: number } | null = null;
+  #full: DiskFullness | null = null;
+  #isDetached = false;
+  #failing: { readonly operation: SimDiskOperationKind; passed: number; readonly code: DiskErrorCode } | null = null;
   #crashPoint: { readonly files: RegExp; left: number } | null = null;
   /** Whether an error was injected since the node's last start, so that the process may stop because of it. */
   failed = false;
-  /** Whether a bit was flipped on the simulated disk since the node's last start, so that the log may need a repair. */
-  isCorrupted = false;
 
-  constructor(options: SimDiskOptions) {
+  constructor(options: SimDiskOptions, folder: SimFolder) {
     this.#options = options;
-    this.#memory = this.#mount(new CrashableMemoryDisk());
+    this.#folder = folder;
+    this.#mount(folder.memory);
     this.#config.keepsTrace = false;
     this.#config.onStep = (step) => this.#config.carryOut(step);
   }
 
   /** Reads at once, also from a disk that hangs. */
   readonly files: FileReader = {
-    exists: (path) => this.#memoryOf(path).exists(path),
+    exists: (path) => !this.#isDetached && this.#memoryOf(path).exists(path),
     read: (path) => Buffer.from(this.#peek(path)),
     stat: async (path) => ({ sizeBytes: this.#peek(path).length, inode: String(this.#memoryOf(path).inodeOf(path)) }),
     readAt: async (path, position, count) => Buffer.concat([this.#peek(path).subarray(position, position + count)], count),
   };
+
+  get folder(): SimFolder {
+    return this.#folder;
+  }
+
+  get #memory(): CrashableMemoryDisk {
+    return this.#folder.memory;
+  }
+
+  /** Whether a bit was flipped since the node's last start, so that the log may need a repair. */
+  get isCorrupted(): boolean {
+    return this.#folder.flips > 0;
+  }
+
+  get isDetached(): boolean {
+    return this.#isDetached;
+  }
 
   get configPort(): Disk {
     return this.#config;
@@ -72,7 +94,7 @@ export class SimDisk {
   }
 
   get isHealthy(): boolean {
-    return !this.#full && this.#failing === null && !this.#hung;
+    return this.#full === null && this.#failing === null && !this.#hung;
   }
 
   slow(span: MillisecondRange | null): void {
@@ -87,13 +109,13 @@ export class SimDisk {
     for (const step of stuck) this.#schedule(step);
   }
 
-  fill(full: boolean): void {
-    this.#full = full;
+  fill(isFull: boolean, fullness: DiskFullness = 'in-place'): void {
+    this.#full = isFull ? fullness : null;
   }
 
-  /** Makes an operation of the simulated disk fail with EIO after `passed` more of its kind succeeded; null: none fails. */
-  failNext(operation: SimDiskOperationKind | null, passed = 0): void {
-    this.#failing = operation === null ? null : { operation, passed };
+  /** Makes an operation of the simulated disk fail after `passed` more of its kind succeeded; null: none fails. */
+  failNext(operation: SimDiskOperationKind | null, passed = 0, code: DiskErrorCode = 'EIO'): void {
+    this.#failing = operation === null ? null : { operation, passed, code };
   }
 
   /** Ends the process just before the operation that follows `steps` more operations on `files`. */
@@ -113,8 +135,15 @@ export class SimDisk {
     this.#replace(this.#memory.afterPowerLoss(this.#options.random));
   }
 
-  renew(): void {
-    this.#replace(new CrashableMemoryDisk());
+  /** Call it while no process runs. */
+  insert(folder: SimFolder): void {
+    this.#folder = folder;
+    this.#replace(folder.memory);
+  }
+
+  /** Hides the folder from the running process, as a lazy unmount does. Its writes still succeed. */
+  detach(): void {
+    this.#isDetached = true;
   }
 
   /** `index` in [0, 1) is the position in the content of all matching files. Returns a description; null if empty. */
@@ -129,7 +158,7 @@ export class SimDisk {
     });
     const path = paths[found];
     if (path === undefined || !this.#memory.flip(path, at, bit)) return null;
-    this.isCorrupted = true;
+    this.#folder.flips += 1;
     return `${path} byte ${at} bit ${bit}`;
   }
 
@@ -149,7 +178,8 @@ export class SimDisk {
   #replace(memory: CrashableMemoryDisk): void {
     this.#stuck = [];
     this.#crashPoint = null;
-    this.#memory = this.#mount(memory);
+    this.#isDetached = false;
+    this.#folder.memory = this.#mount(memory);
   }
 
   #mount(memory: CrashableMemoryDisk): CrashableMemoryDisk {
@@ -157,8 +187,8 @@ export class SimDisk {
     memory.shortWrite = bytesInFullSectors;
     memory.onStep = (step) => memory === this.#memory && this.#schedule(step);
     memory.now = this.#options.now;
-    memory.freeBytes = (_path, done) => done(null, this.#full ? 0 : Number.POSITIVE_INFINITY);
-    memory.fault = (operation, _path, grows) => this.#fault(operation, grows);
+    memory.freeBytes = (_path, done) => done(null, this.#full === null ? Number.POSITIVE_INFINITY : 0);
+    memory.fault = (operation, path, grows) => this.#fault(operation, path, grows);
     return memory;
   }
 
@@ -195,14 +225,15 @@ export class SimDisk {
     );
   }
 
-  #fault(operation: SimDiskOperationKind, grows: boolean): Error | null {
-    if (this.#full && grows) return this.#failure('ENOSPC');
+  #fault(operation: SimDiskOperationKind, path: string, grows: boolean): Error | null {
+    const copies = this.#full === 'copy-on-write' && operation === 'write' && path.includes('/wal/');
+    if (this.#full !== null && (grows || copies)) return this.#failure('ENOSPC');
     const failing = this.#failing;
     if (failing?.operation !== operation) return null;
     failing.passed -= 1;
     if (failing.passed >= 0) return null;
     this.#failing = null;
-    return this.#failure('EIO');
+    return this.#failure(failing.code);
   }
 
   #failure(code: string): Error {

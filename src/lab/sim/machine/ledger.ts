@@ -2,8 +2,10 @@
  * Checks the durability of a simulated node's log: records what the disk has acknowledged to all processes of the node, and
  * checks that the log recovered after a crash is a possible one.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { asTerm, type Term } from '../../../base/brand.ts';
+import type { DiskPosition } from '../../../store/net/peers/disk-messages.ts';
 import type { RaftPersistBatch } from '../../../store/raft/messages.ts';
 import type { HardState, LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/ports.ts';
@@ -24,7 +26,7 @@ export class SimDiskDurabilityChecker {
   #hardState: HardState = NOTHING;
   #pending: RaftPersistBatch[] = [];
   /** All written entries that were not lost. Replaced ones stay in the files, and damage can bring them back. */
-  readonly #history: WrittenEntry[] = [];
+  #history: WrittenEntry[] = [];
 
   constructor(node: string) {
     this.#node = node;
@@ -56,7 +58,7 @@ export class SimDiskDurabilityChecker {
 
   /** Throws if an acknowledged batch is missing or was replaced. With `isCorrupted` (flipped bits), damage is acceptable. */
   checkRecovered(recovered: RecoveredNodeState, isCorrupted: boolean): void {
-    const { entries, hardState, offset } = recovered;
+    const { hardState } = recovered;
     // An earlier start of the simulated node may already have removed the damage, and ended before the log was open.
     // Its new term may equal one that never reached the disk: a node acknowledges nothing in such a term.
     const isNewRepair = hardState.repairFrom === hardState.term && this.#hardState.term < hardState.term;
@@ -66,6 +68,32 @@ export class SimDiskDurabilityChecker {
       assert(isCorrupted, 'only rot damages a log', () => ({ node: this.#node, damage: recovered.damage }));
       this.#checkRepairing(recovered);
     }
+    this.#continueFrom(recovered);
+  }
+
+  /** Takes what a start has found without a check. */
+  adopt(recovered: RecoveredNodeState): void {
+    this.#history.push({ ...recovered.offset, isReset: true });
+    for (const { index, term } of recovered.entries) this.#history.push({ index, term, isReset: false });
+    this.#continueFrom(recovered);
+  }
+
+  copy(): SimDiskDurabilityChecker {
+    const copy = new SimDiskDurabilityChecker(this.#node);
+    copy.#terms = [...this.#terms];
+    copy.#hardState = this.#hardState;
+    copy.#pending = [...this.#pending];
+    copy.#history = [...this.#history];
+    return copy;
+  }
+
+  /** The highest term and the highest index that the disk may hold, acknowledged or not. */
+  get reach(): DiskPosition {
+    const ends = this.#pending.map(({ entries, reset }) => entries.at(-1)?.index ?? reset?.last.index ?? 0);
+    return { term: Math.max(...this.#written().map(({ term }) => term)), index: Math.max(this.#terms.length, ...ends) };
+  }
+
+  #continueFrom({ entries, hardState, offset }: RecoveredNodeState): void {
     if (entries.length === 0 && offset.index > 0) this.#history.push({ ...offset, isReset: true });
     this.#terms = [...termsAfterSnapshot(offset), ...Array.from(entries, (entry) => entry.term)];
     this.#hardState = hardState;

@@ -21,7 +21,7 @@ export interface SimNetworkOptions {
   /** Whether a firewall drops all packets on a link. Faults that drop only Raft messages act in the sender instead. */
   readonly isFirewalled: (from: string, to: string) => boolean;
   /** Called in the receiver's process before it gets a Raft message. */
-  readonly onMessage: (message: RaftMessage) => void;
+  readonly onMessage: (link: SimLink, message: RaftMessage) => void;
   /** Gives a message to the replica on a machine, although its connection has ended. */
   readonly deliverLate: (machine: string, message: RaftMessage) => void;
 }
@@ -42,6 +42,9 @@ export class SimNetwork implements SimCarrier {
   readonly #withoutPower = new Set<string>();
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
+  /** Keeps machines from connecting, as a cut does. Call `releaseBacklogs` when its answer changes. */
+  separates: (from: string, to: string) => boolean = () => false;
+  onPeerFrame: SimCarrier['onPeerFrame'] = () => {};
   /** Takes over the arrivals of Raft messages if they are traced. */
   flights: SimFlights | null = null;
   /** The number of Raft messages. */
@@ -157,13 +160,13 @@ export class SimNetwork implements SimCarrier {
       this.flights?.lost(message, 'no-connection');
       return;
     }
-    this.#options.onMessage(message);
+    this.#options.onMessage(receiver.other.link, message);
     if (isOpen) receiver.receiveMessage(message);
     else this.#options.deliverLate(receiver.link.from, message);
   }
 
   #isBlocked({ from, to, cuts }: SimLink): boolean {
-    return cuts > 0 || this.#withoutPower.has(to) || this.#options.isFirewalled(from, to);
+    return cuts > 0 || this.#withoutPower.has(to) || this.#options.isFirewalled(from, to) || this.separates(from, to);
   }
 
   #travelMs(link: SimLink, latencyMs: number, sendMs: number): number {

@@ -20,15 +20,17 @@ import { SimClock } from './clock.ts';
 import { type MillisecondRange, SimDisk } from './disk.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
 import { createSimHost, loadSimConfig } from './host.ts';
-import { SimDiskDurabilityChecker } from './ledger.ts';
 import type { SimNetwork } from './network.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
+import { SimFolder } from './sim-folder.ts';
 import { SimProcess } from './sim-process.ts';
 
 export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> & Partial<SimReplicaResourceLimits>;
 
 export interface SimNodeOptions {
   readonly id: NodeId;
+  /** Default: the id. */
+  readonly machine?: string;
   readonly queue: VirtualTimeQueue;
   readonly random: RandomSource;
   readonly settingsOf: (life: number) => SimNodeRaftSettings;
@@ -38,7 +40,9 @@ export interface SimNodeOptions {
   readonly network: SimNetwork;
   readonly quotaBytes: number | null;
   readonly replicaSettings: SimReplicaSettings;
-  readonly onRecovered: (id: NodeId, recovered: RecoveredNodeState) => void;
+  readonly onRecovered: (node: SimNode, recovered: RecoveredNodeState) => void;
+  /** Whether a bit was flipped on any running node, which may then send a damaged snapshot. */
+  readonly mayGetDamagedSnapshot: () => boolean;
   readonly onSent: (message: RaftMessage) => void;
   readonly onHalt: (node: SimNode, halt: Halt) => void;
   /** Called with the warnings and errors of the node's log. */
@@ -63,45 +67,46 @@ const POWER_LOST = 'power lost';
 
 export const TURN_MS = 0.05;
 
-const DAMAGED_SNAPSHOT = /^\/data\/quarantine\/.*\.snap$/;
-
 /**
  * The machine of a simulated node. Each start is a new process, which `startNode` assembles as it does a real one. The machine
  * watches the node through a probe, and checks at each start that the disk has kept what it acknowledged.
  */
 export class SimNode {
   readonly id: NodeId;
+  readonly machine: string;
   readonly clock: SimClock;
   readonly disk: SimDisk;
   readonly #options: SimNodeOptions;
-  #ledger: SimDiskDurabilityChecker;
   /** Set while an operator starts the node with --new-cluster: until a process has served. */
   #firstStart: { readonly campaignsAtOnce: boolean } | null = null;
   #life = 0;
+  #isDisabled = false;
   #process: SimProcess | null = null;
   #started: Promise<RunningNode> | null = null;
   #parts: ProbedParts | null = null;
   #quotaBytes: number | null;
   #plan: ActiveFaultRules = NO_ACTIVE_FAULT_RULES;
-  #damagedSnapshots = 0;
   #atCrashPoint: () => void = () => {};
 
   constructor(options: SimNodeOptions) {
     const { id, queue, random, syncMs } = options;
     this.id = id;
+    this.machine = options.machine ?? id;
     this.#options = options;
     this.clock = new SimClock(queue, 1_000 + Math.floor(random.next() * 1e6));
-    this.#ledger = new SimDiskDurabilityChecker(id);
     this.#quotaBytes = options.quotaBytes;
-    this.disk = new SimDisk({
-      queue,
-      random: random.fork('disk'),
-      syncMs,
-      now: () => this.clock.now(),
-      enter: (run) => this.#process?.enter(run),
-      onStep: (step) => options.onDiskStep(this, step),
-      onCrashPoint: () => this.#atCrashPoint(),
-    });
+    this.disk = new SimDisk(
+      {
+        queue,
+        random: random.fork('disk'),
+        syncMs,
+        now: () => this.clock.now(),
+        enter: (run) => this.#process?.enter(run),
+        onStep: (step) => options.onDiskStep(this, step),
+        onCrashPoint: () => this.#atCrashPoint(),
+      },
+      new SimFolder(id),
+    );
   }
 
   get life(): number {
@@ -114,14 +119,18 @@ export class SimNode {
     return this.#process.isPaused ? 'paused' : 'up';
   }
 
-  get hasEntries(): boolean {
-    return this.#ledger.hasEntries;
+  get folder(): SimFolder {
+    return this.disk.folder;
   }
 
-  /** Whether the node is certain to have its vote, also after a restart. A node that is down has yet to find any bit rot. */
+  get hasEntries(): boolean {
+    return this.folder.kind === 'own' && this.folder.ledger.hasEntries;
+  }
+
+  /** Whether the node is certain to have its vote, also after a restart. Only a start finds bit rot. */
   get keepsVote(): boolean {
-    const mayRepair = this.replica?.coreStatus().repairing ?? this.disk.isCorrupted;
-    return this.#ledger.isWhole && !mayRepair;
+    const mayRepair = this.disk.isCorrupted || this.replica?.coreStatus().repairing === true;
+    return this.folder.kind === 'own' && this.folder.ledger.isWhole && !mayRepair;
   }
 
   get isRunning(): boolean {
@@ -133,8 +142,9 @@ export class SimNode {
     return this.#parts;
   }
 
+  /** Null also for a node outside the cluster's history. */
   get replica(): KvReplica | null {
-    return this.#parts?.replica ?? null;
+    return this.folder.isStranger ? null : (this.#parts?.replica ?? null);
   }
 
   /** Runs a callback in process number `life`: not at all if that process has ended, later if it is paused. */
@@ -142,20 +152,34 @@ export class SimNode {
     if (life === this.#life) this.#process?.enter(run);
   }
 
-  /** Starts the node with --new-cluster, unless it has been started before. */
+  /** Starts the node with --new-cluster, unless its disk has been used. */
   startAsNew(campaignsAtOnce: boolean): void {
-    if (this.#life === 0) this.#firstStart = { campaignsAtOnce };
+    if (!this.isRunning && this.folder.ledger.reach.term === 0) {
+      this.#firstStart = { campaignsAtOnce };
+      this.folder.isOfFirstStart = true;
+    }
+    this.start();
+  }
+
+  /** Stops the node, and keeps its supervisor from starting it until `enable`. */
+  disable(why: string): void {
+    this.#isDisabled = true;
+    this.crash(why);
+  }
+
+  enable(): void {
+    this.#isDisabled = false;
     this.start();
   }
 
   start(): void {
-    if (this.isRunning) return;
+    if (this.isRunning || this.#isDisabled) return;
     const { id, network, queue, random, replicaSettings, settingsOf, onLog } = this.#options;
-    const self = new SimProcess(id, this.clock, queue);
+    const self = new SimProcess(this.machine, this.clock, queue);
     this.#life += 1;
     this.#process = self;
     this.disk.failed = false;
-    network.setPower(id, true);
+    network.setPower(this.machine, true);
     const settings = settingsOf(this.#life);
     const lifeRandom = random.fork(`life ${this.#life}`);
     const host = createSimHost({
@@ -192,10 +216,17 @@ export class SimNode {
   /** With `random` as a stream of its own, election timeouts do not depend on what the rest of the node draws. */
   #createProbe(self: SimProcess, settings: SimNodeRaftSettings, random: RandomSource): NodeProbe {
     const { network, queue } = this.#options;
+    let flipsAtStart = 0;
     return {
-      adjustStorage: (options) => this.#adjustStorage(options),
+      adjustStorage: (options) => {
+        flipsAtStart = this.folder.flips;
+        return this.#adjustStorage(options);
+      },
       adjustReplica: (options) => {
-        this.#inPromise(self, () => this.#checkRecovered(options.recovered));
+        this.#inPromise(self, () => {
+          this.folder.checkRecovered(options.recovered, flipsAtStart);
+          this.#options.onRecovered(this, options.recovered);
+        });
         return { ...options, random, ...this.#limitsOf(settings), ...this.#observersOf(self, options) };
       },
       onAssembled: (parts) => {
@@ -221,21 +252,6 @@ export class SimNode {
     };
   }
 
-  #checkRecovered(recovered: RecoveredNodeState): void {
-    this.#ledger.checkRecovered(recovered, this.disk.isCorrupted);
-    this.#checkSnapshots();
-    this.#options.onRecovered(this.id, recovered);
-    this.disk.isCorrupted = false;
-  }
-
-  /** Only flipped bits may have damaged a snapshot. A start moves such a snapshot to quarantine. */
-  #checkSnapshots(): void {
-    const damaged = this.disk.paths(DAMAGED_SNAPSHOT);
-    const { length } = damaged;
-    assert(this.disk.isCorrupted || length === this.#damagedSnapshots, 'only rot damages a snapshot', () => [this.id, damaged]);
-    this.#damagedSnapshots = length;
-  }
-
   crash(why = 'killed', byItself = false): void {
     if (!this.isRunning) return;
     this.#end(why, byItself);
@@ -245,7 +261,7 @@ export class SimNode {
   /** Cuts the power of the simulated machine. The disk keeps what was synced, and any part of the other changes. */
   losePower(): void {
     if (this.isRunning) this.#end(POWER_LOST, false);
-    this.#options.network.setPower(this.id, false);
+    this.#options.network.setPower(this.machine, false);
     this.disk.afterPowerLoss();
   }
 
@@ -258,12 +274,13 @@ export class SimNode {
     };
   }
 
-  replaceDisk(): void {
-    if (this.isRunning) this.#end('its disk is lost', false);
-    this.disk.renew();
-    this.#ledger = new SimDiskDurabilityChecker(this.id);
-    this.#damagedSnapshots = 0;
+  /** Ends the process, and gives the machine another data folder. Returns the one that it had. */
+  exchangeFolder(folder: SimFolder, why: string): SimFolder {
+    this.crash(why);
+    const before = this.folder;
+    this.disk.insert(folder);
     this.#firstStart = null;
+    return before;
   }
 
   get isQuotaFull(): boolean {
@@ -309,7 +326,7 @@ export class SimNode {
     const { transport } = own;
     return {
       clock: this.#replicaClockOf(self),
-      logStore: this.#ledger.watch(own.logStore),
+      logStore: this.folder.ledger.watch(own.logStore),
       tracer: network.flights?.createTracer(id),
       transport: {
         send: (message) => {
@@ -317,7 +334,11 @@ export class SimNode {
           transport.send(message);
         },
       },
-      onDivergence: (found) => assert(found === null, 'replicas find no difference between their states', () => ({ id, found })),
+      onDivergence: (found) =>
+        assert(found === null || this.folder.isStranger, 'replicas find no difference between their states', () => ({
+          id,
+          found,
+        })),
       onEvent: (event) => {
         own.onEvent(event);
         onEvent(id, event);
@@ -333,7 +354,7 @@ export class SimNode {
       },
       onHistoryLost: (error) => {
         const isInjected = 'code' in error && (error.code === 'EIO' || error.code === 'ENOSPC');
-        assert(isInjected, 'only a disk error loses the history of a snapshot', () => [id, error.message]);
+        assert(isInjected || this.#mayBeDamaged, 'only a disk error loses the history of a snapshot', () => [id, error.message]);
         onHistoryLost(error);
       },
     };
@@ -363,17 +384,23 @@ export class SimNode {
     this.crash(`stopped: ${error.kind}`, true);
   }
 
+  get #mayBeDamaged(): boolean {
+    return this.disk.isCorrupted || this.#options.mayGetDamagedSnapshot();
+  }
+
   /** True after an injected error or a flipped bit, and for a snapshot that was deleted while it was being sent. */
   #mayFail(error: Error): boolean {
-    return this.disk.failed || this.disk.isCorrupted || error instanceof MissingFileError;
+    return this.disk.failed || this.#mayBeDamaged || error instanceof MissingFileError;
   }
 
   /**
-   * Handles an error at the start of a simulated node. Only a disk error may prevent a start. Damaged data may not: bits are
+   * Handles an error at the start of a simulated node. Only a disk error or a wrong folder may prevent it. Damaged data may not: bits are
    * flipped on a minority only, so other nodes have the lost data.
    */
   #refuse(error: Error): void {
-    if (!(error instanceof StorageError) || !this.disk.failed || (error.kind !== 'io' && error.kind !== 'full')) throw error;
+    if (!(error instanceof StorageError)) throw error;
+    const isInjected = this.disk.failed && (error.kind === 'io' || error.kind === 'full');
+    if (!isInjected && !(error.kind === 'foreign' && this.folder.kind === 'misplaced')) throw error;
     this.crash(`does not start: ${error.kind}`, true);
   }
 

@@ -25,6 +25,8 @@ export interface SimCarrier {
   /** Calls `arrive` when a frame has crossed the link. */
   transmit(link: SimLink, arrive: () => void): void;
   carry(message: RaftMessage, sender: SimSocket): void;
+  /** Called when a node reads a frame of a peer that is not a Raft message. */
+  onPeerFrame(link: SimLink, text: string): void;
 }
 
 const STATE = { connecting: 0, open: 1, closing: 2, closed: 3 } as const;
@@ -84,7 +86,10 @@ export class SimSocket implements FrameSocket {
   }
 
   send(text: string): void {
-    this.transmit((receiver) => receiver.#emit('message', Buffer.from(text), false));
+    this.transmit((receiver) => {
+      if (receiver.#receiveMessage !== null && receiver.readyState === STATE.open) this.#network.onPeerFrame(this.link, text);
+      receiver.#emit('message', Buffer.from(text), false);
+    });
   }
 
   ping(text = ''): void {

@@ -1,8 +1,10 @@
 /** Defines what a kind of simulated fault consists of: how a seed draws its options, and what it does to the cluster. */
+
 import type { NodeId } from '../../../../base/brand.ts';
 import type { LinkFault } from '../../../../store/fault/plan.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import type { SimNode } from '../../machine/node.ts';
+import type { FolderOperator } from '../folder-operator.ts';
 import type { SimLeaderChurnInjector } from '../leader-churn.ts';
 import type { SimMemberChangeInjector } from '../member-change-injector.ts';
 import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
@@ -11,6 +13,7 @@ export interface SimFaultContext {
   readonly cluster: SimCluster;
   readonly leaderChurn: SimLeaderChurnInjector;
   readonly memberChanges: SimMemberChangeInjector;
+  readonly folders: FolderOperator;
   readonly find: (target: SimFaultTarget) => SimNode | null;
   /** Calls `run` after `delayMs` of virtual time, for instance to end a fault, unless all simulated faults were healed before. */
   readonly later: (delayMs: number, run: () => void) => void;

@@ -10,14 +10,16 @@ export interface SimDiskFaultOptions {
   readonly node: SimFaultTarget;
 }
 
-export type SimBitRotFileKind = 'log' | 'vote' | 'mark' | 'snapshot';
+export type SimBitRotFileKind = 'log' | 'vote' | 'mark' | 'snapshot' | 'history' | 'small';
 
 /** Files of a simulated node that bit rot may hit. Never both copies of the vote: a node without either cannot recover. */
-const ROTTING_FILES: Readonly<Record<SimBitRotFileKind, RegExp>> = {
-  log: /\/wal\/\d+\.log$/,
-  vote: /\/meta-b$/,
-  mark: /\/mark$/,
-  snapshot: /\.snap$/,
+export const ROTTING_FILES: Readonly<Record<SimBitRotFileKind, RegExp>> = {
+  log: /^\/data\/wal\/\d+\.log$/,
+  vote: /^\/data\/meta-b$/,
+  mark: /^\/data\/mark$/,
+  snapshot: /^\/data\/snap\/.*\.snap$/,
+  history: /^\/data\/snap\/.*(?<!\.snap)$/,
+  small: /^\/data\/(?!meta-|mark$|reserve$)[^/]+$/,
 };
 
 const defineWriteError = (operation: 'write' | 'sync'): SimFaultDescriptor<SimDiskFaultOptions> =>
@@ -100,35 +102,62 @@ export const SIM_DISK_FAULTS = {
   'sync-error': defineWriteError('sync'),
   'write-error': defineWriteError('write'),
 
-  /** Simulated fault: flips a bit in a file of a stopped node, which finds it when it starts after `downMs`. */
+  /** Simulated fault: flips a bit in a file of a node. With `downMs`, the node is stopped for it, and finds it when it starts. */
   'bit-rot': defineSimNodeFault<{
     readonly node: NodeId;
     readonly file: SimBitRotFileKind;
     /** Offset of the byte in which the bit is flipped, as a share of the file's length. */
     readonly place: number;
     readonly bit: number;
-    readonly downMs: number;
+    readonly downMs: number | null;
   }>({
     draw: (draw) => {
       draw.diskValues();
       const { damageable, random } = draw;
       const node = damageable[random.integer(0, damageable.length)];
       if (node === undefined) return null;
-      const file = (['log', 'log', 'log', 'vote', 'mark', 'snapshot'] as const)[random.integer(0, 6)] ?? 'log';
-      return { node, file, place: random.next(), bit: random.integer(0, 8), downMs: draw.ms(20, 1_000) };
+      const file =
+        (['log', 'log', 'log', 'vote', 'mark', 'snapshot', 'snapshot', 'history', 'small', 'small'] as const)[
+          random.integer(0, 10)
+        ] ?? 'log';
+      const [place, bit, downMs] = [random.next(), random.integer(0, 8), draw.ms(20, 1_000)];
+      return { node, file, place, bit, downMs: downMs % 3 === 0 ? null : downMs };
     },
     inject: (node, { file, place, bit, downMs }, { cluster, later, note }) => {
       // No leader repairs the log of a removed node.
       if (!cluster.canSpareDisks([node.id]) || !cluster.committedMembers.includes(node.id)) return;
+      if (node.folder.kind !== 'own') return;
       // Without a majority of votes the cluster must halt.
       const { voters } = cluster;
       const withoutVote = voters.filter((other) => other !== node && !other.keepsVote).length;
       if (withoutVote > 0 && 2 * (withoutVote + 1) >= voters.length) return;
       // A simulated node whose first start was interrupted has only one copy of the vote, which must not be damaged.
       if (file === 'vote' && node.disk.paths(/\/meta-a$/).length === 0) return;
-      node.crash('stopped for bit rot');
-      note(node.id, `rot ${node.disk.rot(ROTTING_FILES[file], place, bit)}`);
+      if (downMs !== null) node.crash('stopped for bit rot');
+      note(node.id, `rot ${cluster.flipBit(node, ROTTING_FILES[file], place, bit)}`);
+      if (downMs !== null) later(downMs, () => node.start());
+    },
+  }),
+
+  /** One operation finds the disk full, after `passed` more of its kind. With `downMs`, it is among those of the next start. */
+  'space-error': defineSimNodeFault<
+    SimDiskFaultOptions & { readonly operation: SimDiskOperationKind; readonly passed: number; readonly downMs: number | null }
+  >({
+    inject: (node, { operation, passed, downMs }, { later }) => {
+      node.disk.failNext(operation, passed, 'ENOSPC');
+      if (downMs === null) return;
+      node.crash('killed before a space-error');
       later(downMs, () => node.start());
+    },
+  }),
+
+  /** The disks of all other nodes fill up at once, and cannot even overwrite their logs. */
+  'full-peers': defineSimNodeFault<SimDiskFaultOptions & { readonly forMs: number }>({
+    inject: (node, { forMs }, { cluster, later }) => {
+      for (const { disk } of [...cluster.nodes.values()].filter((other) => other !== node)) {
+        disk.fill(true, 'copy-on-write');
+        later(forMs, () => disk.fill(false));
+      }
     },
   }),
 
@@ -145,19 +174,11 @@ export const SIM_DISK_FAULTS = {
     inject: ({ nodes: ids, awayMs, isMajority }, context) => {
       const { cluster, find, later } = context;
       if (isMajority && cluster.membersMayChange) return loseMostDisks(awayMs, context);
-      const nodes = [...cluster.nodes.values()];
-      const others = nodes.filter(({ id }) => !ids.includes(id));
-      // Simulated nodes that never stored anything count as lost disks, too.
-      const withEntries = others.filter(({ hasEntries }) => hasEntries).length;
-      const isMinority = (few: number): boolean => few <= Math.max(1, (nodes.length - 1) >> 1);
-      const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
-      if (withEntries === 0 || !staysInScope || !cluster.canSpareDisks(ids)) return;
-      // A node that still repairs has no vote either, and a cluster must halt if these are a majority.
-      if (isMinority(ids.length) && 2 * others.filter(({ keepsVote }) => keepsVote).length < nodes.length) return;
+      if (!cluster.canLoseDisks(ids)) return;
       if (isMajority) context.memberChanges.heal();
       for (const [i, id] of ids.entries()) {
         const node = find(id);
-        if (node === null) continue;
+        if (node === null || context.folders.lacksVolume(node)) continue;
         cluster.replaceDisk(node);
         later(awayMs[i] ?? 0, () => node.start());
       }

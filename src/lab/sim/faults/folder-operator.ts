@@ -1,0 +1,247 @@
+import { assert } from '../../../base/assert.ts';
+import type { NodeId } from '../../../base/brand.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { DiskPosition } from '../../../store/net/peers/disk-messages.ts';
+import type { SimCluster } from '../machine/cluster.ts';
+import type { SimNode } from '../machine/node.ts';
+import { type FolderKind, SimFolder } from '../machine/sim-folder.ts';
+
+const POLL_MS = 100;
+/** The file watch looks twice a second, by a clock that may run at less than half its rate. */
+const NOTICE_MS = 3_000;
+const REHEARSED_TERM_MS = 150;
+
+type Later = (delayMs: number, run: () => void) => void;
+
+/**
+ * Does to data folders what operators and machines do by mistake: restores old copies, starts clones, swaps two folders, and
+ * boots without the volume. The faults in kinds/folder.ts call it. At the end of a run, `stopWrongNodes` and then
+ * `returnFolders` put things right.
+ */
+export class FolderOperator {
+  readonly #cluster: SimCluster;
+  readonly #random: RandomSource;
+  readonly #later: Later;
+  readonly #note: (who: string, what: string) => void;
+  readonly #copies = new Map<NodeId, SimFolder[]>();
+  /** The folders that belong on a machine and are not mounted there. */
+  readonly #volumes = new Map<SimNode, SimFolder>();
+  readonly #strangers = new Set<SimNode>();
+
+  constructor(cluster: SimCluster, random: RandomSource, later: Later, note: (who: string, what: string) => void) {
+    this.#cluster = cluster;
+    this.#random = random;
+    this.#later = later;
+    this.#note = note;
+  }
+
+  /** Takes a snapshot of the volume, whether the node runs or not. */
+  copy(node: SimNode): void {
+    if (!this.#isPlain(node)) return;
+    this.#cluster.folders.watchReports();
+    this.#copies.set(node.id, [...(this.#copies.get(node.id) ?? []), node.folder.copy()]);
+  }
+
+  /** `age` in [0, 1) chooses one of the node's copies. With `keepsFlag`, a copy of the first start gets --new-cluster again. */
+  restore(node: SimNode, age: number, downMs: number, keepsFlag: boolean): void {
+    const copy = this.#copyOf(node, age);
+    if (copy === null || !this.#isPlain(node) || !this.#cluster.canLoseDisks([node.id])) return;
+    const isUnused = copy.ledger.reach.term === 0;
+    this.#install(node, copy, isUnused && !copy.isOfFirstStart ? 'own' : 'outdated');
+    const isFlagged = keepsFlag && isUnused && copy.isOfFirstStart;
+    this.#later(downMs, () => (isFlagged && node.folder === copy ? node.startAsNew(true) : node.start()));
+  }
+
+  /** Starts a copy on a second machine. Unless its node.json names its new address, the peers cannot reach it. */
+  clone(node: SimNode, age: number, hasOwnAddress: boolean, forMs: number): void {
+    const copy = this.#copyOf(node, age);
+    const machine = `${node.id}-clone`;
+    if (copy === null || [...this.#strangers].some((other) => other.machine === machine)) return;
+    const { folders, network } = this.#cluster;
+    copy.kind = 'clone';
+    const clone = this.#cluster.createStranger(node.id, copy, { network, machine, host: hasOwnAddress ? machine : node.id });
+    if (hasOwnAddress || copy.ledger.reach.term === 0) folders.suspect(clone, copy.ledger.reach, 0);
+    this.#note(machine, 'starts with a copy of the folder');
+    this.#run([clone], forMs);
+  }
+
+  swap(a: SimNode, b: SimNode, forMs: number): void {
+    if (![a, b].every((node) => this.#isPlain(node) && node.hasEntries)) return;
+    for (const node of [a, b])
+      this.#volumes.set(node, this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'its folder is swapped'));
+    for (const [node, other] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      const folder = this.#volumes.get(other) ?? node.folder;
+      folder.kind = 'misplaced';
+      this.#cluster.exchangeFolder(node, folder, 'its folder is swapped');
+      node.start();
+    }
+    this.#later(forMs, () => this.#mountVolumes([a, b]));
+  }
+
+  /** The machine boots with an empty folder, which the leader may fill, and later boots again with its volume. */
+  unmount(node: SimNode, downMs: number, forMs: number): void {
+    if (!this.#isPlain(node) || !this.#cluster.canLoseDisks([node.id])) return;
+    this.#cluster.folders.watchReports();
+    this.#volumes.set(node, this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'it boots without its volume'));
+    this.#cluster.referee.diskLost(node.id);
+    this.#later(downMs, () => node.start());
+    this.#later(downMs + forMs, () => this.#mountVolumes([node]));
+  }
+
+  /** Takes the volume from under a running node. The node must notice, and is then started again with it. */
+  detach(node: SimNode): void {
+    const { life, parts } = node;
+    if (node.state !== 'up' || !this.#isPlain(node)) return;
+    node.disk.detach();
+    this.#later(NOTICE_MS, () => {
+      if (node.life !== life || node.state === 'paused') return;
+      assert(parts?.replica.halted !== null, 'a node notices that its files are gone', () => node.id);
+      node.crash('its volume is mounted again');
+      node.start();
+    });
+  }
+
+  /**
+   * All machines boot without their volumes, and begin a new life. It has `elections` more leaders, which raises its
+   * term. Then the volumes return, one every `gapMs`.
+   */
+  unmountAll(elections: number, gapMs: number): void {
+    const nodes = [...this.#cluster.nodes.values()];
+    if (!nodes.every((node) => this.#isPlain(node) && node.keepsVote)) {
+      this.#later(POLL_MS, () => this.unmountAll(elections, gapMs));
+      return;
+    }
+    for (const node of nodes) {
+      const empty = new SimFolder(node.id);
+      empty.kind = 'other-life';
+      this.#volumes.set(node, this.#cluster.exchangeFolder(node, empty, 'it boots without its volume'));
+    }
+    for (const node of nodes) node.start();
+    this.#liveAnotherLife(nodes, elections, gapMs);
+  }
+
+  /** A copy of the whole cluster runs by itself for `forMs`. Then `node` gets its folder from that copy. */
+  rehearse(node: SimNode, forMs: number): void {
+    const cluster = this.#cluster;
+    const originals = [...cluster.nodes.values()];
+    if (!originals.every((each) => this.#isPlain(each) && each.hasEntries)) return;
+    cluster.folders.watchReports();
+    const copiedAt = node.folder.ledger.reach;
+    const network = cluster.createOtherNetwork(`rehearsal at ${cluster.queue.now}`);
+    const cast = originals.map(({ id, folder }) => {
+      const copy = folder.copy();
+      copy.kind = 'forked';
+      return cluster.createStranger(id, copy, { network, machine: id, host: id });
+    });
+    this.#run(cast, forMs);
+    for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS) this.#later(atMs, () => this.#changeLeader(cast));
+    this.#later(forMs, () => {
+      const folder = cast.find(({ id }) => id === node.id)?.folder;
+      if (folder === undefined || !this.#isPlain(node) || !cluster.canLoseDisks([node.id])) return;
+      this.#install(node, folder, 'forked', copiedAt);
+      node.start();
+    });
+  }
+
+  /** Whether a node has an outdated folder that the cluster should replace by itself, since all other nodes know better. */
+  get expectsRefill(): boolean {
+    const { folders, nodes } = this.#cluster;
+    const all = [...nodes.values()];
+    return all.some(
+      (node) => node.folder.kind === 'outdated' && all.every((peer) => peer === node || folders.isWitness(peer, node)),
+    );
+  }
+
+  lacksVolume(node: SimNode): boolean {
+    return this.#volumes.has(node);
+  }
+
+  stopStrangers(): void {
+    for (const stranger of this.#strangers) stranger.crash();
+    this.#strangers.clear();
+  }
+
+  /** Stops the nodes with a wrong folder, and returns them. Until `returnFolders`, they do not start. */
+  stopWrongNodes(): readonly SimNode[] {
+    const wrong = [...this.#cluster.nodes.values()].filter(({ folder }) => folder.kind !== 'own');
+    for (const node of wrong) node.disable('its folder is wrong');
+    return wrong;
+  }
+
+  /** Gives each of these nodes its volume if that is still current, and otherwise an empty disk. */
+  returnFolders(nodes: readonly SimNode[]): void {
+    this.#mountVolumes(nodes);
+    for (const node of nodes) {
+      if (node.folder.kind !== 'own') this.#cluster.replaceDisk(node);
+      node.enable();
+    }
+  }
+
+  #liveAnotherLife(nodes: readonly SimNode[], elections: number, gapMs: number): void {
+    const isServing = ({ parts }: SimNode): boolean => parts?.replica.coreStatus().role === 'leader';
+    if (!nodes.some(isServing) || !nodes.every(({ folder }) => folder.ledger.isWhole)) {
+      this.#later(POLL_MS, () => this.#liveAnotherLife(nodes, elections, gapMs));
+    } else if (elections > 0) {
+      this.#changeLeader(nodes);
+      this.#later(POLL_MS, () => this.#liveAnotherLife(nodes, elections - 1, gapMs));
+    } else for (const [place, node] of nodes.entries()) this.#later(place * gapMs, () => this.#mountVolumes([node]));
+  }
+
+  #changeLeader(nodes: readonly SimNode[]): void {
+    const successor = nodes[this.#random.integer(0, nodes.length)];
+    const leader = nodes.find(({ parts }) => parts?.replica.coreStatus().role === 'leader');
+    if (successor === undefined) return;
+    if (leader === undefined) successor.parts?.replica.campaign();
+    else leader.parts?.replica.transferLeadership(successor.id);
+  }
+
+  #mountVolumes(nodes: readonly SimNode[]): void {
+    const mounts = nodes.flatMap((node) => {
+      const volume = this.#volumes.get(node);
+      return volume === undefined ? [] : [{ node, volume }];
+    });
+    const isSuperseded = ({ folder }: SimNode): boolean =>
+      !folder.isStranger && folder.kind !== 'misplaced' && folder.ledger.reach.term > 0;
+    for (const { node } of mounts) node.crash('its volume is mounted again');
+    const superseded = nodes.filter(isSuperseded);
+    for (const { node, volume } of mounts) {
+      this.#volumes.delete(node);
+      if (superseded.includes(node)) this.#install(node, volume, 'outdated');
+      else {
+        volume.kind = 'own';
+        this.#cluster.exchangeFolder(node, volume, 'its volume is mounted again');
+      }
+    }
+    for (const { node } of mounts) node.start();
+  }
+
+  /** Gives a node a folder that lacks some of its promises. */
+  #install(node: SimNode, folder: SimFolder, kind: FolderKind, copiedAt: DiskPosition = folder.ledger.reach): void {
+    folder.kind = kind;
+    const replaced = this.#cluster.exchangeFolder(node, folder, 'its folder is replaced');
+    this.#cluster.referee.diskLost(node.id);
+    this.#cluster.folders.suspect(node, copiedAt, replaced.ledger.reach.term);
+    this.#note(node.id, `gets a folder (${kind}) from term ${copiedAt.term}, index ${copiedAt.index}`);
+  }
+
+  #run(strangers: readonly SimNode[], forMs: number): void {
+    for (const stranger of strangers) {
+      this.#strangers.add(stranger);
+      stranger.start();
+      this.#later(forMs, () => this.#strangers.delete(stranger) && stranger.crash());
+    }
+  }
+
+  #copyOf({ id }: SimNode, age: number): SimFolder | null {
+    const copies = this.#copies.get(id) ?? [];
+    return copies[Math.floor(age * copies.length)]?.copy() ?? null;
+  }
+
+  /** One mistake at a time befalls a machine. */
+  #isPlain(node: SimNode): boolean {
+    return node.folder.kind === 'own' && !node.disk.isCorrupted && !node.disk.isDetached && !this.#volumes.has(node);
+  }
+}
