@@ -35,6 +35,7 @@ import type {
 } from './kv-client.ts';
 import { KvClient, type NodeCallOptions } from './kv-client.ts';
 import { LeaderFinder } from './leader-finder.ts';
+import { withOneLife } from './life.ts';
 import { type LockOptions, Locks, type OwnedName } from './lock/locks.ts';
 import { NameElection } from './lock/name-election.ts';
 import { Mirror, type MirrorOptions } from './recipes/mirror.ts';
@@ -109,7 +110,7 @@ export class ClusterClient extends KvClient {
       hasTransactions: true,
     });
     if (options.endpoints.length === 0) throw new TypeError('a client needs the URL of at least one node');
-    const dial = options.dial ?? dialNode;
+    const dial = withOneLife(options.dial ?? dialNode);
     this.#pool = new NodeConnectionPool({
       dial: options.clientName === undefined ? dial : withName(dial, options.clientName),
       runtime: this.runtime,

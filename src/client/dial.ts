@@ -9,7 +9,7 @@ import { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
 import { parseRpcResult } from '../store/wire/check.ts';
 import type { NodeConnection, NodeDialer, NodeDialOptions } from './connection.ts';
 
-const NOTIFICATIONS = ['node.event', 'kv.event', 'trace.records'] as const;
+const NOTIFICATIONS = ['node.event', 'node.life', 'kv.event', 'trace.records'] as const;
 
 /** Opens a WebSocket connection to a node. Rejects with an RpcError if that fails; nothing was sent then. */
 export const dialNode: NodeDialer = createNodeDialer(REAL_DIAL_HOST);

@@ -137,6 +137,8 @@ export interface ClusterStatus {
   readonly dir: string | null;
   /** The folder of `init` through which the cluster was opened, as the user named it. */
   readonly operatorDir?: string | undefined;
+  /** The life of the cluster that this folder has used. */
+  readonly expectedLife?: string;
   readonly nodes: readonly ObservedNode[];
   /** The node that leads in the highest known term, if it is up; null if no such node is known. */
   readonly leader: NodeId | null;

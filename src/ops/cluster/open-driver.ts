@@ -3,12 +3,14 @@
 import { readFile } from 'node:fs/promises';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
+import { defined } from '../../base/defined.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { asOperator, dialNode, withAdminFallback } from '../../client/dial.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
+import { withOneLife } from '../../client/life.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
 import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
@@ -21,6 +23,7 @@ import {
 } from './faults/guard-process.ts';
 import { localFaults } from './faults/local-faults.ts';
 import { findCluster } from './files/find-cluster.ts';
+import { rememberLife } from './files/life-file.ts';
 import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
 import { readPrivateFile } from './files/private-files.ts';
 import { loadClientOptions } from './local-client.ts';
@@ -123,10 +126,22 @@ export async function connectByUrls(
     );
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
-  const client = new ClusterClient({ endpoints: nodes, clusterId, token, dial, ...tls });
-  const admin = new ClusterClient({ endpoints: nodes, clusterId, token: adminToken, dial, ...tls });
+  const { operatorDir } = options;
+  const lives = found.map(({ life }) => life);
+  const expectedLife =
+    operatorDir === undefined || clusterId === undefined
+      ? undefined
+      : await rememberLife(operatorDir, clusterId, lives, nodes.length);
+  const shared = {
+    endpoints: nodes,
+    clusterId,
+    dial: expectedLife === undefined ? dial : withOneLife(dial, expectedLife),
+    ...tls,
+  };
+  const client = new ClusterClient({ ...shared, token });
+  const admin = new ClusterClient({ ...shared, token: adminToken });
   return new NativeDriver({
-    start: { ...start, dir: null, operatorDir: options.operatorDir },
+    start: { ...start, dir: null, operatorDir, ...defined({ expectedLife }) },
     client,
     local: null,
     remote: { admin, operatorDir: options.operatorDir ?? null },
@@ -166,6 +181,7 @@ interface NodeIdentity {
   readonly url: string;
   readonly cluster: string;
   readonly clusterId: string | undefined;
+  readonly life: string | undefined;
   /** The cluster's members as this node reports them. A node of release 0.1.0 reports only itself. */
   readonly members: readonly MemberAddress[];
 }
@@ -197,7 +213,7 @@ async function identify(
         .request('cluster.members', {}, to.timeoutMs)
         .then((answer) => parseRpcResult('cluster.members', answer).members)
         .catch(() => []);
-      return { id: status.id, url: to.url, cluster: status.cluster, clusterId: connection.clusterId, members };
+      return { id: status.id, url: to.url, cluster: status.cluster, clusterId: connection.clusterId, life: status.life, members };
     } finally {
       connection.close();
     }

@@ -4,6 +4,7 @@ import { majority } from '../../base/majority.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { isServing } from './connectivity.ts';
+import { findOtherLives } from './diagnosis/lives.ts';
 import { countTolerated, formatTolerated, hasBlockedDisk, hasQuorum, observeMargin, withoutNodes } from './diagnosis/margin.ts';
 import { isReporting } from './diagnosis/reports.ts';
 
@@ -27,6 +28,9 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
   const reasons = others.filter(({ id }) => !remaining.includes(id)).map((node) => `${node.id} ${describeUnfit(node, leader)}.`);
   const quorum = majority(now.voters.length);
   const verdict = { remaining, quorum, reasons };
+  const [otherLife] = findOtherLives(cluster);
+  if (otherLife !== undefined)
+    return { ...verdict, canStop: false, text: `Do not stop ${list(ids)} before you have run doctor. ${otherLife.text}` };
   if (leader === null) return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: there is no leader.` };
   const needed =
     now.quorums.length > 1

@@ -4,6 +4,7 @@ import type { ActiveFault } from '../cluster/driver.ts';
 /** All kinds. Among findings of one severity, an earlier kind ranks higher. */
 const FINDING_KINDS = [
   'replaced',
+  'other-life',
   'no-contact',
   'quorum',
   'no-leader',

@@ -11,6 +11,7 @@ import { findClientLimits } from './diagnosis/client-limits.ts';
 import { findCredentialProblems } from './diagnosis/credentials.ts';
 import { findDrift } from './diagnosis/drift.ts';
 import { findHalts } from './diagnosis/halts.ts';
+import { findOtherLives } from './diagnosis/lives.ts';
 import { findReportedByPeers } from './diagnosis/peer-reports.ts';
 import { findUnreachableNodes } from './diagnosis/reachability.ts';
 import { findStorageProblems } from './diagnosis/storage.ts';
@@ -31,6 +32,9 @@ const CAUSED_BY: Partial<Record<FindingKind, readonly ActiveFault['kind'][]>> = 
 
 export function listFindings(context: DiagnosisContext): readonly Finding[] {
   const { audit, status } = context;
+  // With two stores, all other findings would be symptoms, and some of their remedies would discard the right one.
+  const lives = findOtherLives(status);
+  if (lives.length > 0) return lives;
   const credentials = findCredentialProblems(status, audit);
   const refused = credentials.flatMap(({ nodes }) => nodes);
   const known = [...findHalts(status), ...findReportedByPeers(status)];

@@ -7,7 +7,7 @@ import type { TLSSocket } from 'node:tls';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import { judgePeer } from '../raft/members/admission.ts';
-import { CLIENT_NAME_HEADER, nameClient } from './clients/client-name.ts';
+import { CLIENT_NAME_HEADER, LIFE_HEADER, nameClient } from './clients/client-name.ts';
 import { DISK_HEADERS, type DiskClaim, decodeDiskClaim } from './peers/disk-messages.ts';
 import { decodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { CLUSTER_HEADER } from './rpc/connection-features.ts';
@@ -19,9 +19,14 @@ export interface AccessToken {
   readonly name: string;
 }
 
-export type AuthenticatedCaller =
-  | { readonly role: 'client' | 'admin'; readonly name: string }
-  | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
+export interface ClientIdentity {
+  readonly role: 'client' | 'admin';
+  readonly name: string;
+  /** The value of LIFE_HEADER. */
+  readonly life?: string;
+}
+
+export type AuthenticatedCaller = ClientIdentity | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
 
 /** The addresses and the disk in a peer's handshake. */
 export interface PeerRoute {
@@ -33,8 +38,8 @@ export interface PeerRoute {
   readonly ip: string;
   /** Null before release 0.4.0. */
   readonly claim: DiskClaim | null;
-  /** Whether the peer allows this node to give up an outdated disk. */
-  readonly mayRefill: boolean;
+  /** The process at this address that the peer allows to give up its outdated disk. */
+  readonly mayRefill: string | undefined;
 }
 
 export const PEER_HANDSHAKE_HEADERS = {
@@ -127,7 +132,9 @@ export class HandshakeAuthenticator {
     if (token === null) return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
     const { role } = token;
     if (role === 'peer') return this.#checkPeer(request);
-    return { ok: true, identity: { role, name: nameClient(token, request.headers[CLIENT_NAME_HEADER]) } };
+    const name = nameClient(token, request.headers[CLIENT_NAME_HEADER]);
+    const life = request.headers[LIFE_HEADER];
+    return { ok: true, identity: { role, name, ...(typeof life === 'string' && { life }) } };
   }
 
   /** Decides whether to answer a plain HTTP request. `role` is null without a valid token. */
@@ -198,7 +205,7 @@ export class HandshakeAuthenticator {
       dialled: `${scheme}${headers.host}/`,
       ip: (socket.remoteAddress ?? '').replace(/^::ffff:/, ''),
       claim: decodeDiskClaim(headers[DISK_HEADERS.claim]),
-      mayRefill: headers[DISK_HEADERS.mayRefill] === '1',
+      mayRefill: headers[DISK_HEADERS.mayRefill]?.toString(),
     };
     return { ok: true, identity: { role: 'peer', node: peer, route }, reported };
   }

@@ -1,6 +1,7 @@
 /**
- * Ties a node to its disk (docs/decisions/0017-one-disk.md): describes the disk to the peers, checks theirs, watches its files,
- * and halts the replica when the disk is not what the node believes.
+ * Ties a node to its disk (docs/decisions/0017-one-disk.md). Each handshake of peers passes through it twice: `headers` describes
+ * the dialling node's disk, and `judge` on the other node admits or refuses it. A refusal comes back to `refusedBy`, which may
+ * suspend the node. The guard also watches the node's files, and stores what it knows in disk.json and peer-disks.json.
  */
 
 import type { IncomingHttpHeaders } from 'node:http';
@@ -16,68 +17,84 @@ import {
   type DiskReport,
   decodeDiskRefusal,
   encodeDiskHeader,
+  storesVerdicts,
 } from '../net/peers/disk-messages.ts';
-import { PeerDisks } from '../net/peers/peer-disks.ts';
+import { type DiskVerdict, PeerDisks } from '../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../net/peers/peer-transport.ts';
-import { containsVoterMajority, listMemberIds } from '../raft/quorum.ts';
-import { describeHalt, type Halt } from '../replica/halt.ts';
+import type { RaftStatus } from '../raft/messages.ts';
+import { describeHalt, type Halt, isVerdict } from '../replica/halt.ts';
 import type { KvReplica } from '../replica/replica.ts';
+import { ClusterLife } from './cluster-life.ts';
 import { createId, type DataPlace, encodeOwnDisk, encodePeerDisks, readPeerDisks } from './data/disk-files.ts';
 import { FileWatch } from './data/file-watch.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';
 import type { NodeHost } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import type { NodeLogger } from './node-log.ts';
+import { maySetAside } from './refill-rule.ts';
+import { Suspension } from './suspension.ts';
 
 const CHECK_FILES_MS = 500;
 /** Only a node that crashes together with a peer forgets what that peer has acknowledged in this time. */
-const SAVE_PEERS_MS = 10_000;
+const SAVE_MS = 10_000;
 
 export interface DiskGuardOptions {
   readonly host: NodeHost;
   readonly loaded: LoadedNodeConfig;
   readonly opened: NodeStorageHandles;
   readonly log: NodeLogger;
+  readonly isFirstStart: boolean;
   readonly replica: () => KvReplica;
   readonly transport: () => PeerTransport;
+  /** Called when the node's status has changed. */
+  readonly onChange: () => void;
   /** Called once, when this node's disk is outdated and the node should start again with an empty one. */
   readonly onRefill: () => void;
 }
 
-const isOutdated = (halt: Halt | null): boolean => halt?.cause === 'older-disk' || halt?.cause === 'second-copy';
 const hasLostFiles = (halt: Halt | null): boolean => halt?.cause === 'files-removed' || halt?.cause === 'files-replaced';
 
 export class DiskGuard implements DiskGate {
   readonly peers: PeerDisks;
+  readonly life: ClusterLife;
   readonly #options: DiskGuardOptions;
   readonly #place: DataPlace;
   readonly #url: string;
   readonly #process: string;
   readonly #files: FileWatch;
+  readonly #suspension: Suspension;
+  /** The claims of the suspended nodes that have answered this node's calls. */
+  readonly #outdated = new Map<NodeId, DiskClaim>();
   #timers: readonly CancelTimer[] = [];
-  #savedPeers: string;
   #refills = false;
 
   constructor(options: DiskGuardOptions) {
-    const { config, configuredMembers = config.members, dataDir } = options.loaded;
+    const { host, loaded, log, opened } = options;
+    const { config, configuredMembers = config.members, dataDir } = loaded;
     this.#options = options;
-    const { host } = options;
     this.#place = { host, dataDir, clusterId: config.clusterId };
     this.#process = createId(this.#place);
     this.#url = configuredMembers.find(({ id }) => id === config.id)?.url ?? '';
-    this.#files = new FileWatch(host.files, options.opened.neededFiles);
+    this.#files = new FileWatch(host.files, opened.neededFiles);
+    this.#suspension = new Suspension(host.clock, (reason) => this.#suspend(reason));
     this.peers = new PeerDisks({
-      known: readPeerDisks(this.#place),
+      known: readPeerDisks(this.#place, log),
       now: () => host.clock.now(),
-      view: (peer) => {
-        const { leader, term, commitIndex } = this.#replica.coreStatus();
-        const isCurrent = leader !== null && this.#replica.terms(commitIndex, commitIndex)[0] === term;
-        return { memberUrl: this.#memberUrl(peer), isCurrent };
-      },
+      memberUrl: (peer) => this.#memberUrl(peer),
       onMilestone: () => this.#savePeers(),
-      onRoom: (peer, room) => this.#replica.fullDisk.setPeer(peer, room),
+      onReport: (peer, report) => this.#onReport(peer, report),
     });
-    this.#savedPeers = encodePeerDisks(this.#place, this.peers.known);
+    this.life = new ClusterLife({
+      stored: opened.ownDisk.life,
+      beganEmpty: opened.ownDisk.history.beganEmpty,
+      servingStatus: () => this.#servingStatus(),
+      reportOf: (peer) => {
+        const { applicant, report = null } = this.peers.holderOf(peer) ?? {};
+        return applicant?.claim && !storesVerdicts(applicant.claim) ? report : null;
+      },
+      createId: () => createId(this.#place),
+      save: () => void this.#saveOwnDisk(),
+    });
   }
 
   get #replica(): KvReplica {
@@ -88,45 +105,55 @@ export class DiskGuard implements DiskGate {
     return this.#replica.halted !== null;
   }
 
+  get hasHaltedForGood(): boolean {
+    return this.isHalted && !isVerdict(this.#replica.halted?.cause);
+  }
+
   async start(): Promise<void> {
     const { halted } = this.#replica;
     if (halted !== null) this.#logHalt(halted);
     await this.checkFiles();
     const { clock } = this.#options.host;
-    this.#timers = [
-      clock.every(CHECK_FILES_MS, () => void this.checkFiles()),
-      clock.every(SAVE_PEERS_MS, () => this.#savePeers()),
-    ];
+    const save = (): void => {
+      this.#savePeers();
+      // The last attempt may have found the disk full.
+      if (this.life.id !== this.life.savedId) void this.#saveOwnDisk();
+    };
+    this.#timers = [clock.every(CHECK_FILES_MS, () => void this.checkFiles()), clock.every(SAVE_MS, save)];
   }
 
   stop(): void {
     this.#savePeers();
+    this.#suspension.stop();
     for (const cancel of this.#timers) cancel();
     this.#timers = [];
   }
 
   /** Halts the node if its files were removed or replaced. */
   async checkFiles(): Promise<void> {
-    const halt = this.isHalted ? null : await this.#files.check();
+    const halt = this.hasHaltedForGood ? null : await this.#files.check();
     if (halt !== null) this.#replica.halt(halt);
   }
 
+  /** Called when the replica has halted for good, because of something that this node has found itself. */
   halted(halt: Halt): void {
-    const { opened, transport } = this.#options;
-    this.#logHalt(halt);
-    transport().disconnect();
-    // This node must not change the files that have replaced its own.
-    if (!hasLostFiles(halt)) opened.ownDiskFile.set(encodeOwnDisk(this.#place, { history: opened.ownDisk.history, halt }));
+    this.#withdraw(halt);
+    void this.#saveOwnDisk();
   }
 
   report(): DiskReport {
+    this.life.update();
     const { durable, state } = this.#replica.disk;
-    return { ...durable, state, room: this.#replica.fullDisk.room };
+    return { ...durable, state, room: this.#replica.fullDisk.room, life: this.life.savedId };
   }
 
   headers(peer: NodeId, url: string): Readonly<Record<string, string>> {
-    const mayRefill = sameUrl(url, this.#memberUrl(peer)) && this.#canSpare(peer);
-    return { [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()), ...(mayRefill && { [DISK_HEADERS.mayRefill]: '1' }) };
+    const claim = { [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()) };
+    const outdated = sameUrl(url, this.#memberUrl(peer)) ? this.#outdated.get(peer) : undefined;
+    if (outdated === undefined) return claim;
+    this.#outdated.delete(peer);
+    if (!maySetAside(this.#replica, this.peers, peer, outdated)) return claim;
+    return { ...claim, [DISK_HEADERS.mayRefill]: storesVerdicts(outdated) ? '1' : outdated.process };
   }
 
   applicant(peer: NodeId, { claim, ip, urls }: PeerRoute): Applicant {
@@ -135,26 +162,30 @@ export class DiskGuard implements DiskGate {
 
   /** Judges a peer's handshake. Returns null if the peer may connect. */
   judge(peer: NodeId, route: PeerRoute): PeerRefusal | null {
-    const { halted } = this.#replica;
     const applicant = this.applicant(peer, route);
-    const verdict = halted === null ? this.peers.judge(peer, applicant) : { hint: describeHalt(this.#id, halted) };
+    const verdict = this.#verdictOn(peer, applicant);
     if (verdict === null) return null;
-    if (route.mayRefill && isOutdated(halted)) this.#refill();
+    if (route.mayRefill === this.#process && isVerdict(this.#replica.halted?.cause)) this.#refill();
     // A copy of an older release does not hang up, and would keep getting the messages of its member.
     if (route.claim === null && verdict.cause !== undefined) this.#options.transport().hangUp(peer, applicant.url);
     const { hint, ...refusal } = verdict;
-    return { hint, headers: { [DISK_HEADERS.refusal]: encodeDiskHeader({ ...refusal, by: this.#claim() }) } };
+    // A node that cannot take a verdict back gets one only from a serving majority.
+    const isWithheld = route.claim !== null && storesVerdicts(route.claim) && this.#servingStatus() === null;
+    return { hint, headers: { [DISK_HEADERS.refusal]: encodeDiskHeader({ ...(!isWithheld && refusal), by: this.#claim() }) } };
   }
 
-  refusedBy(peer: NodeId, headers: IncomingHttpHeaders): 'halted' | 'serving' {
+  refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving' {
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
-    if (refusal?.by.halt !== undefined) return 'halted';
+    if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) return 'serving';
+    const { by, cause, url = this.#url } = refusal;
+    if (isVerdict(by.halt)) this.#outdated.set(peer, by);
+    // Release 0.4.0 refuses every halted node as older, without looking at its disk.
+    if (wasHalted && storesVerdicts(by) && by.halt === undefined) return 'serving';
     // A disk from another history of the cluster takes all the others for outdated, and must not stop them.
-    if (refusal?.cause === undefined || this.peers.isOlder(peer, { claim: refusal.by, url: refusal.by.url, ip: '' }))
-      return 'serving';
-    const { cause, url = this.#url } = refusal;
-    this.#replica.halt({ cause, peer, ...(!sameUrl(url, this.#url) && { address: url }) });
-    return 'serving';
+    const isOverruled = this.#servingStatus() !== null || this.peers.isOlder(peer, { claim: by, url: by.url, ip: '' });
+    const address = sameUrl(url, this.#url) ? {} : { address: url };
+    this.#suspension.set(peer, cause === undefined || isOverruled ? null : { cause, peer, ...address });
+    return by.halt === undefined ? 'serving' : 'halted';
   }
 
   get #id(): string {
@@ -165,9 +196,24 @@ export class DiskGuard implements DiskGate {
     return this.#replica.members.addresses.get(peer) ?? '';
   }
 
+  /** A node serves if it has a leader and has committed an entry of that leader's term. */
+  #servingStatus(): RaftStatus | null {
+    const status = this.#replica.coreStatus();
+    const { commitIndex, leader, term } = status;
+    return !this.isHalted && leader !== null && this.#replica.terms(commitIndex, commitIndex)[0] === term ? status : null;
+  }
+
+  #verdictOn(peer: NodeId, applicant: Applicant): DiskVerdict | null {
+    const { halted } = this.#replica;
+    if (this.life.isOther(applicant.claim?.life))
+      return { hint: `the disks of ${peer} and ${this.#id} hold different stores, since one of them began from empty disks` };
+    return halted === null ? this.peers.judge(peer, applicant) : { hint: describeHalt(this.#id, halted) };
+  }
+
   #claim(): DiskClaim {
     const replica = this.#replica;
-    const { commitIndex, lastIndex, term } = replica.coreStatus();
+    const { commitIndex, compactedIndex, lastIndex, term } = replica.coreStatus();
+    const [lastEntry] = lastIndex > compactedIndex ? replica.entries(lastIndex, 1) : [];
     return {
       ...this.#options.opened.ownDisk.history,
       process: this.#process,
@@ -176,16 +222,38 @@ export class DiskGuard implements DiskGate {
       last: { term, index: lastIndex },
       committed: { term: replica.terms(commitIndex, commitIndex)[0] ?? 0, index: commitIndex },
       halt: replica.halted?.cause,
+      life: this.life.savedId,
+      isServing: this.#servingStatus() !== null,
+      isFirstStart: this.#options.isFirstStart && replica.disk.state === 'empty',
+      lastEntry: lastEntry && { term: lastEntry.term, index: lastEntry.index, time: lastEntry.time },
     };
   }
 
-  /** Whether no process of `peer` is connected, and each majority includes a connected voter whose disk is intact. */
-  #canSpare(peer: NodeId): boolean {
-    const { disk, states } = this.#replica;
-    if (this.isHalted || states.isStopped || disk.state !== 'whole' || this.peers.stateOf(peer) !== null) return false;
-    const { configuration } = this.#replica.coreStatus();
-    const doubtful = listMemberIds(configuration).filter((id) => id !== this.#id && this.peers.stateOf(id) !== 'whole');
-    return !containsVoterMajority(configuration, new Set(doubtful));
+  #onReport(peer: NodeId, report: DiskReport | null): void {
+    this.#replica.fullDisk.setPeer(peer, report?.room ?? 'free');
+    if (report === null) return;
+    // The connection was opened while one of the two disks had no life yet.
+    if (this.life.isOther(report.life)) this.#options.transport().disconnect(peer);
+    else this.life.update();
+  }
+
+  #suspend(reason: Halt | null): void {
+    const { log, onChange, transport } = this.#options;
+    this.#replica.suspension = reason;
+    if (this.hasHaltedForGood) return;
+    if (reason !== null) {
+      this.#withdraw(reason);
+      return;
+    }
+    log('info', 'no peer refuses this disk any longer: joining the cluster again');
+    transport().dialAll();
+    onChange();
+  }
+
+  #withdraw(halt: Halt): void {
+    this.#logHalt(halt);
+    this.#options.transport().disconnect();
+    this.#options.onChange();
   }
 
   #refill(): void {
@@ -195,11 +263,29 @@ export class DiskGuard implements DiskGate {
     this.#options.onRefill();
   }
 
+  /** A node must not change the files that have replaced its own. */
+  get #maySave(): boolean {
+    return this.#timers.length > 0 && !hasLostFiles(this.#replica.halted);
+  }
+
   #savePeers(): void {
-    if (this.#timers.length === 0 || hasLostFiles(this.#replica.halted)) return;
-    const text = encodePeerDisks(this.#place, this.peers.known);
-    if (text !== this.#savedPeers) this.#options.opened.peerDisksFile.set(text);
-    this.#savedPeers = text;
+    if (this.#maySave) this.#options.opened.peerDisksFile.set(encodePeerDisks(this.#place, this.peers.known));
+  }
+
+  async #saveOwnDisk(): Promise<void> {
+    if (!this.#maySave) return;
+    const { onChange, opened, transport } = this.#options;
+    const life = this.life.id;
+    const halt = this.hasHaltedForGood ? (this.#replica.halted ?? undefined) : undefined;
+    const text = encodeOwnDisk(this.#place, { history: opened.ownDisk.history, life, halt });
+    opened.ownDiskFile.set(text);
+    await opened.ownDiskFile.written;
+    if (opened.ownDiskFile.stored !== text || !this.#maySave) return;
+    this.life.markSaved(life);
+    for (const peer of this.peers.known.keys())
+      if (this.life.isOther(this.peers.holderOf(peer)?.report?.life)) transport().disconnect(peer);
+    transport().report();
+    onChange();
   }
 
   #logHalt(halt: Halt): void {

@@ -12,9 +12,10 @@ import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { LeaderForwarder } from '../net/api/forwarder.ts';
 import { ReadPacer } from '../net/api/read-pacer.ts';
 import { KeyWatchRegistry } from '../net/api/watches.ts';
+import { NO_LIFE } from '../net/clients/client-name.ts';
 import { ClientTable } from '../net/clients/client-table.ts';
 import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
-import type { AuthenticatedCaller } from '../net/handshake.ts';
+import type { ClientIdentity } from '../net/handshake.ts';
 import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
 import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
@@ -91,6 +92,8 @@ export class NodeParts {
   readonly #log: NodeLogger;
   readonly #hooks: PartsOptions;
   readonly #guard: DiskGuard;
+  /** Whether the disk is empty, and an operator has confirmed that the cluster is new. */
+  readonly #isFirstStart: boolean;
   readonly #peers: PeerTransport;
   readonly #transport: HeartbeatRepeater;
   readonly #replica: KvReplica;
@@ -141,8 +144,9 @@ export class NodeParts {
     this.#limits = createClientLimits(config, this.#process.resources, this.#wireLog, clock);
     this.#trace = new TracePublisher(this.id, host.traceClock);
     this.#reporter = new ReplicaReporter({ id: this.id, dataDir: loaded.dataDir, opened, log, metrics: this.#metrics });
-    const guarded = { replica: () => this.#replica, transport: () => this.#peers };
-    this.#guard = new DiskGuard({ host, loaded, opened, log, onRefill: hooks.onRefill, ...guarded });
+    const isConfirmed = hooks.isNewCluster === true || hasFirstStartMark(host.files, loaded.dataDir);
+    this.#isFirstStart = isConfirmed && isNodeStateEmpty(recovered);
+    this.#guard = this.#createGuard();
     this.#peers = this.#createPeers(random);
     const transport = new FaultyRaftTransport(this.#peers, opened.faults.links, clock);
     transport.onDrop = (message) => this.#onDrop(message, 'link-fault');
@@ -222,12 +226,8 @@ export class NodeParts {
     this.#reportServing();
   }
 
-  #serveClient(
-    socket: FrameSocket,
-    { name, role }: Exclude<AuthenticatedCaller, { role: 'peer' }>,
-    isInternal: boolean,
-    admission: CallAdmissionController,
-  ): void {
+  #serveClient(socket: FrameSocket, identity: ClientIdentity, isInternal: boolean, admission: CallAdmissionController): void {
+    const { life, name, role } = identity;
     const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
     // Faults are healed with the admin token, so they never affect it here.
     const link = isInternal ? undefined : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
@@ -236,13 +236,14 @@ export class NodeParts {
       role,
       link,
       callerName: name,
-      handlers: this.#handlers,
+      handlers: this.#guard.life.guard(this.#handlers, life),
       admission,
       pollMs: this.#limits.connections.pollMs,
       log: this.#wireLog,
       onBug: this.#onBug,
     });
     this.#served.add(served, isInternal);
+    if (life === NO_LIFE) this.#guard.life.greet(served);
   }
 
   async #openEtcdPort(
@@ -377,10 +378,25 @@ export class NodeParts {
     const settings = clusterSettingsOf(this.#loaded.config);
     return () => ({
       ...collectMemberStatus(parts),
+      ...defined({ life: this.#guard.life.savedId }),
       settings,
       connections: this.#limits.connections.limit.status(),
       watches: this.#limits.watches.status(),
       ...(this.#etcd && { etcdApi: this.#etcd.status() }),
+    });
+  }
+
+  #createGuard(): DiskGuard {
+    return new DiskGuard({
+      host: this.#host,
+      loaded: this.#loaded,
+      opened: this.#opened,
+      log: this.#log,
+      isFirstStart: this.#isFirstStart,
+      replica: () => this.#replica,
+      transport: () => this.#peers,
+      onChange: () => this.#publisher.changed(),
+      onRefill: this.#hooks.onRefill,
     });
   }
 
@@ -502,8 +518,7 @@ export class NodeParts {
       transport: this.#transport,
       tracer: this.#trace.tracer,
       incarnation: Number.parseInt(randomHex(INCARNATION_BYTES), 16),
-      isNewCluster:
-        this.#hooks.isNewCluster === true || (isNodeStateEmpty(recovered) && hasFirstStartMark(files, this.#loaded.dataDir)),
+      isNewCluster: this.#isFirstStart,
       heartbeatMs: config.heartbeatMs ?? LIMITS.heartbeatMs,
       electionMs,
       ...(config.leaseReads === true ? { leaseMs: electionMs * LIMITS.leaseShare } : {}),
@@ -521,10 +536,7 @@ export class NodeParts {
       onSnapshotError: (error) => this.#reporter.onSnapshotFailed(error),
       onHistoryLost: (error) => this.#reporter.onHistoryLost(error),
       halted: this.#opened.ownDisk.halt,
-      onHalt: (halt) => {
-        this.#guard.halted(halt);
-        this.#publisher.changed();
-      },
+      onHalt: (halt) => this.#guard.halted(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),
     };
     return new KvReplica(probe?.adjustReplica(options) ?? options);
@@ -535,7 +547,7 @@ export class NodeParts {
     if (error instanceof StorageError) {
       // The first check may have begun before the files were removed.
       await Promise.race([this.#guard.checkFiles().then(() => this.#guard.checkFiles()), sleep(this.#host.clock, LAST_CHECK_MS)]);
-      if (this.#guard.isHalted) return;
+      if (this.#guard.hasHaltedForGood) return;
     }
     this.#hooks.onFatal(error);
   }

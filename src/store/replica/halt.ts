@@ -15,6 +15,9 @@ export interface Halt {
   readonly index?: LogIndex | undefined;
 }
 
+/** Whether a peer is the source of this halt. It then lasts only while that peer repeats its verdict. */
+export const isVerdict = (cause: Halt['cause'] | undefined): boolean => cause === 'older-disk' || cause === 'second-copy';
+
 export interface HaltStatus extends Halt {
   /** The cause and the remedy, in whole sentences. */
   readonly detail: string;
@@ -33,12 +36,13 @@ export function describeHalt(id: string, { cause, file, peer, address, index }: 
     case 'older-disk':
       return (
         `${id} does not serve: ${peer} has seen a newer state of its disk${elsewhere}, so this one was restored or is an old copy. ` +
-        `If it is a leftover, stop it and delete its folder. At the address of ${id}, it refills itself once the other members run.`
+        `If it is a leftover, stop it and delete its folder. At the address of ${id}, it refills itself once the other members ` +
+        'serve and hold all its data.'
       );
     case 'second-copy':
       return (
         `${id} does not serve: ${peer} refused this copy because another ${id} was running${elsewhere}. Stop this copy and delete ` +
-        `its folder. If this is the one to keep, stop the other instead: at the address of ${id}, this copy then refills itself.`
+        `its folder. If this is the one to keep, stop the other instead: this copy then continues, or refills itself.`
       );
     case 'log-conflict':
       return (

@@ -66,6 +66,8 @@ export class KvReplica {
   #cancelExpiry: CancelFunction | null = null;
   #stopped = false;
   #halted: Halt | null = null;
+  /** Why peers refuse this member for the moment. Its node keeps it away from all peers, and it refuses calls. */
+  suspension: Halt | null = null;
 
   /** `recovered` is not kept in the options: the log will be compacted, and the state may be replaced. */
   constructor({ recovered, ...given }: ReplicaOptions) {
@@ -359,8 +361,9 @@ export class KvReplica {
     this.#endWork('SHUTTING_DOWN');
   }
 
+  /** Why this member does not serve, for good or for the moment. */
   get halted(): Halt | null {
-    return this.#halted;
+    return this.#halted ?? this.suspension;
   }
 
   get disk(): RaftCore['disk'] {
@@ -400,7 +403,7 @@ export class KvReplica {
   }
 
   #refused(isFull: boolean): ErrorKind | null {
-    if (this.#halted !== null) return 'NOT_LEADER';
+    if (this.halted !== null) return 'NOT_LEADER';
     if (this.#stopped) return 'SHUTTING_DOWN';
     if (this.states.isStopped) return 'NOT_LEADER';
     return isFull ? 'OVERLOADED' : null;

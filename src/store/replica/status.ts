@@ -84,7 +84,9 @@ export interface MemberStatus extends RaftStatus {
   readonly checkpoints: readonly StateHashCheckpoint[];
   /** A difference between this node's state and that of others; absent if none is known, and from older nodes and recordings. */
   readonly divergence?: StateDivergence | undefined;
-  /** Set once the node has stopped serving, acknowledging and voting because of its disk. It keeps its data. */
+  /** The random id of the life of the cluster that the node's disk belongs to. Absent until it is known, and from older nodes. */
+  readonly life?: string | undefined;
+  /** Set while the node has stopped serving, acknowledging and voting because of its disk. It keeps its data. */
   readonly halted?: HaltStatus | undefined;
   /** Set if this process found its disk outdated, moved the data to `keptIn`, and started again with an empty one. */
   readonly outdatedDisk?: { readonly keptIn: string } | undefined;
@@ -150,7 +152,7 @@ export function problemSignature(status: MemberStatus): string {
       link.refusedCopy,
       link.isFull,
     ]),
-    [status.halted?.cause, status.outdatedDisk],
+    [status.halted?.cause, status.outdatedDisk, status.life],
     [status.connections?.hasRefusedLately, status.watches?.hasRefusedLately],
   ]);
 }

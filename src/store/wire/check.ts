@@ -47,7 +47,7 @@ export function parseRpcResult<M extends RpcMethodName>(method: M, result: unkno
 }
 
 /** Validates, in the client, the parameters of a notification that a node sends to its subscribers. */
-export function parseNotificationParams<M extends 'node.event' | 'kv.event' | 'trace.records'>(
+export function parseNotificationParams<M extends 'node.event' | 'node.life' | 'kv.event' | 'trace.records'>(
   method: M,
   params: unknown,
 ): RpcMethodParams<M> {

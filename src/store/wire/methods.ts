@@ -39,7 +39,7 @@ import {
 import { method } from './lazy-method.ts';
 import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
-import { memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';
+import { lifeSchema, memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';
 import { TRACE_METHOD_SPECS } from './trace-methods.ts';
 import { TRANSACTION_METHOD_SPECS } from './transaction-methods.ts';
 import { VIEW_METHOD_SPECS } from './view-methods.ts';
@@ -390,6 +390,14 @@ export const RPC_METHODS = {
     result: null,
     role: 'server',
     summary: 'An event on the node, sent to subscribers.',
+    errors: [],
+  }),
+  'node.life': method({
+    params: () => z.object({ life: lifeSchema }),
+    result: null,
+    role: 'server',
+    summary:
+      'The life of the cluster, sent once to a client whose handshake has the header `x-raftkv-life: none`. With a life in that header, a node of another life refuses calls on keys and leases.',
     errors: [],
   }),
   'kv.event': method({

@@ -39,6 +39,8 @@ const peerProgress = lazyValue(() =>
 
 const processAddress = () => z.object({ url: shortTextSchema, ip: shortTextSchema });
 
+export const lifeSchema = z.string().regex(/^[0-9a-f]{16}$/);
+
 export const haltSchema = lazyValue(() =>
   z.object({
     cause: z.enum(HALT_CAUSES),
@@ -94,10 +96,11 @@ const roomFields = () => ({
 const problemFields = () => ({
   awaitedPeers: nodeIds.optional().describe('The members whose answers a node with an empty disk waits for.'),
   isOutOfFiles: z.boolean().optional().describe('Only while the process has no file descriptor left.'),
+  life: lifeSchema.optional().describe('Changes when the whole cluster starts again from empty disks. Absent until it is known.'),
   halted: haltSchema()
     .extend({ detail: shortTextSchema })
     .optional()
-    .describe('Only once the node has stopped serving, acknowledging and voting because of its disk. `detail` has the remedy.'),
+    .describe('Only while the node has stopped serving, acknowledging and voting because of its disk. `detail` has the remedy.'),
   outdatedDisk: z
     .object({ keptIn: shortTextSchema })
     .optional()

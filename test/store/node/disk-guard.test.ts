@@ -1,7 +1,19 @@
 /** Real nodes in this process, through the cases of docs/decisions/0017-one-disk.md. */
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ClusterClient } from '../../../src/client/client.ts';
 import { nodeFsDisk } from '../../../src/store/storage/node-disk.ts';
 import {
   call,
@@ -20,6 +32,7 @@ import {
   status,
   stop,
   THREE,
+  tokenOf,
   urlOf,
 } from './real-nodes.ts';
 
@@ -79,7 +92,7 @@ describe('a copy of a member', () => {
     await reaches('n1', { links: [{ peer: 'n2' }, { peer: 'n3', failure: expect.stringContaining('n3 does not serve') }] });
     await stop('n2');
     await expect(call('n1', 'kv.put', { key: 'lost', value: '', deadlineMs: 700 })).rejects.toThrow();
-    expect(await status('old')).toMatchObject({ halted: { cause: 'second-copy' } });
+    expect(await status('old')).toMatchObject({ halted: { cause: 'older-disk', address: urlOf('n3') } });
     await start('n2', 'n3');
     await has('n3', 'afterwards');
     expect((await status('n3')).outdatedDisk).toBeUndefined();
@@ -142,6 +155,19 @@ describe('a disk that went back in time', () => {
     await reaches('n3', { halted: { cause: 'older-disk', peer: 'n1' } });
   }, 60_000);
 
+  // The image has the mark of a new cluster, so the node voted without asking the members.
+  it('gives no vote as an image of its first start', async () => {
+    await create(THREE);
+    await knows('n2', 'n3');
+    mkdirSync(join(root, 'n3-saved'));
+    writeFileSync(join(root, 'n3-saved', 'first-start'), 'new cluster\n');
+    await loseWriteOfN3();
+    await start('n2', 'n3');
+    await reaches('n3', { halted: { cause: 'older-disk', peer: 'n2' } });
+    await start('n1');
+    await has('n3', 'precious');
+  }, 60_000);
+
   it('heals in a cluster of two', async () => {
     await create(['n1', 'n2']);
     await lead('n1');
@@ -177,6 +203,75 @@ describe('a disk that went back in time', () => {
       await stop('n1');
     }
     await put('n2', 'continues');
+  }, 60_000);
+});
+
+describe('a folder of a rehearsal', () => {
+  it('does not stop the intact majority, and keeps the writes that only it has', async () => {
+    await create(THREE);
+    await stop(...THREE);
+    for (const id of THREE) save(id);
+    await start(...THREE);
+    await put('n3', 'rehearsed');
+    await stop(...THREE);
+    copy(data('n3'), join(root, 'rehearsal'));
+    for (const id of THREE) revert(id);
+    await start(...THREE);
+    await put('n3', 'precious');
+    for (const id of ['n1', 'n2']) await knows(id, 'n3');
+    await stop(...THREE);
+    renameSync(join(root, 'rehearsal'), join(root, 'n3-saved'));
+    revert('n3');
+    await start('n3', 'n1', 'n2');
+    await has('n1', 'precious');
+    await eventually(async () => expect(await copyOf('n1', 'n3')).toMatchObject({ kind: 'older' }));
+    await put('n1', 'afterwards');
+    expect(readdirSync(data('n3')).filter((name) => name.startsWith('old-'))).toEqual([]);
+  }, 60_000);
+});
+
+describe('a cluster that starts again from empty disks', () => {
+  it('is refused by a running client and by the real disks, which come back whole', async () => {
+    const lifeOf = (id: string) => eventually(async () => (await status(id)).life ?? expect.fail(`${id} has no life`));
+    await create(THREE);
+    const [life] = await Promise.all(THREE.map(lifeOf));
+    const client = new ClusterClient({ endpoints: THREE.map(urlOf), token: tokenOf('client') });
+    onTestFinished(() => client.close());
+    await client.put('precious', '1');
+    await stop(...THREE);
+    for (const id of THREE) renameSync(data(id), join(root, `${id}-saved`));
+    await create(THREE);
+    expect(await Promise.all(THREE.map(lifeOf))).not.toContain(life);
+    await expect(client.get('precious', { deadlineMs: 1_000 })).rejects.toThrow('started again from empty disks');
+
+    await stop('n1');
+    revert('n1');
+    await start('n1');
+    const refusal = expect.stringContaining('hold different stores');
+    await reaches('n1', { life, links: [{ refusal }, { refusal }] });
+    expect((await status('n1')).halted).toBeUndefined();
+    await stop('n2');
+    revert('n2');
+    await start('n2');
+    expect((await client.get('precious', { deadlineMs: 20_000 })).kv?.value).toBe('1');
+  }, 60_000);
+});
+
+describe('the files of the guard', () => {
+  const edit = (id: string, name: string, change: (text: string) => string): void =>
+    writeFileSync(join(data(id), name), change(readFileSync(join(data(id), name), 'utf8')));
+
+  it('are ignored if a digit has changed, and a verdict that release 0.4.0 has stored is judged again', async () => {
+    await create(THREE);
+    await knows('n1', 'n2');
+    await stop(...THREE);
+    edit('n1', 'peer-disks.json', (text) => text.replaceAll('"term":', '"term":9'));
+    edit('n3', 'disk.json', (text) => {
+      const { clusterId, history } = JSON.parse(text);
+      return JSON.stringify({ clusterId, history, halt: { cause: 'older-disk', peer: 'n1' } });
+    });
+    await start(...THREE);
+    await expectUntouched();
   }, 60_000);
 });
 

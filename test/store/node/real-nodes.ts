@@ -16,7 +16,7 @@ export const ports = new Map<string, number>();
 let spare: number[] = [];
 export let root = '';
 
-const tokenOf = (role: string): string => role.padEnd(40, '-');
+export const tokenOf = (role: string): string => role.padEnd(40, '-');
 export const eventually = <T>(check: () => T | Promise<T>): Promise<T> => vi.waitFor(check, { timeout: 20_000 });
 
 /** Gives each test of the file a folder and ports, and stops its nodes afterwards. */

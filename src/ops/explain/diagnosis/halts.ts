@@ -93,11 +93,15 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
   const text = `${id} does not serve: its disk is ${isOlder ? 'out of date' : `a second copy of ${id}`}.`;
   const evidence = [
     `${halted?.peer} ${isOlder ? 'has seen a newer state of that disk' : `was connected to another copy of ${id}`}${at}.`,
-    `${id} refills itself once a majority of the other voters runs.`,
+    `${id} refills itself once the other voters serve, if they hold all its data.`,
   ];
   const down = cluster.nodes.filter(({ state }) => state === 'down').map((node) => node.id);
   const start = down.length === 0 ? [] : [startNodes(cluster, down)];
-  return { ...HALTED, nodes: [id], text, evidence, remedy: hasWholeMajority(cluster) ? start : recoverFromLostDisks(cluster) };
+  const when = 'if it stays halted, since it may have writes that the others lack';
+  const byOperator =
+    cluster.leader === null ? [] : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
+  const remedy = hasWholeMajority(cluster) ? [...start, ...byOperator] : recoverFromLostDisks(cluster);
+  return { ...HALTED, nodes: [id], text, evidence, remedy };
 }
 
 /** Clones have the same URL, so the address from which each one connected distinguishes them. */

@@ -4,6 +4,9 @@
 export const CLIENT_NAME_HEADER = 'x-raftkv-client';
 /** The program's own connections send the admin token in this header. They are not listed, and no fault affects them. */
 export const OPERATOR_HEADER = 'x-raftkv-operator';
+/** The life of the cluster that a client expects. With NO_LIFE, the client asks for the notification `node.life`. */
+export const LIFE_HEADER = 'x-raftkv-life';
+export const NO_LIFE = 'none';
 
 /** The names of tokens, and those that clients give themselves. */
 export const CLIENT_NAME = /^[\p{L}\p{N}][\p{L}\p{N} ._@-]{0,63}$/u;

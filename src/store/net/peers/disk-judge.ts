@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
 import { sameUrl } from '../../../base/same-url.ts';
-import { type DiskClaim, type DiskPosition, isAtLeast } from './disk-messages.ts';
+import { type DiskClaim, type DiskPosition, isAtLeast, MAX_RUNS } from './disk-messages.ts';
 
 const MAX_FORMER_DISKS = 8;
 
@@ -11,6 +11,8 @@ export const knownDiskSchema = lazyValue(() =>
     /** Null for a release that sends no claim. */
     disk: z.string().nullable(),
     run: z.object({ number: z.number(), id: z.string() }).nullable(),
+    /** The ids of that run and of earlier ones, also on former disks. Release 0.4.0 keeps none. */
+    runIds: z.array(z.string()).optional(),
     /** The most that the member has acknowledged or reported in that run. */
     term: z.number(),
     index: z.number(),
@@ -32,24 +34,27 @@ export interface Applicant {
   readonly ip: string;
 }
 
-export interface JudgeView {
-  /** The member's address in the log, or else in node.json. */
-  readonly memberUrl: string;
-  /** Whether this node has a leader, and has committed an entry of its term. */
-  readonly isCurrent: boolean;
-}
-
-/** Whether the applicant may lack something that its member has promised. */
-export function judgeDisk(known: KnownDisk | undefined, { claim, url }: Applicant, view: JudgeView): 'current' | 'older' {
+/** Whether the applicant may lack something that its member has promised. `memberUrl` is the member's present address. */
+export function judgeDisk(known: KnownDisk | undefined, { claim, url }: Applicant, memberUrl: string): 'current' | 'older' {
   if (known === undefined) return 'current';
   if (claim === null) {
-    const hasLeft = known.formerUrl !== null && sameUrl(url, known.formerUrl) && !sameUrl(url, view.memberUrl);
+    const hasLeft = known.formerUrl !== null && sameUrl(url, known.formerUrl) && !sameUrl(url, memberUrl);
     return hasLeft ? 'older' : 'current';
   }
-  // An empty disk asks all members before it promises anything.
-  if (claim.state === 'empty' || continues(known, claim)) return 'current';
-  // A later leader has filled the disk while this node was away. If entries were lost by then, this node finds the conflict.
-  return !view.isCurrent && claim.committed.term > known.term ? 'current' : 'older';
+  // An empty disk asks all members before it promises anything, unless it takes its cluster for new.
+  if (claim.state === 'empty') return claim.isFirstStart === true && !isAtLeast(claim.last, known) ? 'older' : 'current';
+  // A majority serves with this disk, and has brought it further than this node knows. Any lost entries show as a conflict.
+  const hasOvertaken = claim.isServing === true && isAtLeast(claim.committed, known);
+  return hasOvertaken || continues(known, claim) ? 'current' : 'older';
+}
+
+/** Whether a disk is an earlier state of the known one, and has stored no entry since it was restored or copied. */
+export function isEarlierImage(known: KnownDisk | undefined, { committed, last, runs }: DiskClaim): boolean {
+  const knownIds = known?.runIds ?? [known?.run?.id];
+  const lastShared = runs.findLastIndex(({ id }) => knownIds.includes(id));
+  const firstOwn = runs[lastShared + 1];
+  if (lastShared === -1) return false;
+  return firstOwn === undefined || (last.index <= firstOwn.index && committed.term <= firstOwn.term);
 }
 
 function continues(known: KnownDisk, claim: DiskClaim): boolean {
@@ -78,6 +83,7 @@ export function adoptDisk(
   return {
     disk,
     run: last === undefined ? null : { number: last.number, id: last.id },
+    runIds: [...new Set([...(before?.runIds ?? []), ...(claim?.runs ?? []).map(({ id }) => id)])].slice(-2 * MAX_RUNS),
     term,
     index,
     url,

@@ -13,7 +13,10 @@ export const DISK_HEADERS = {
   refusal: 'x-raftkv-disk-refusal',
   /** Replaces the header with the node's name, so that older releases refuse a halted node too. */
   haltedNode: 'x-raftkv-halted-node',
-  /** Tells an outdated node that it was dialled at its member's address, and that the cluster does not need its data. */
+  /**
+   * Tells an outdated node that it was dialled at its member's address, and that the cluster holds all its data. The value is the
+   * id of its process, or 1 for release 0.4.0.
+   */
   mayRefill: 'x-raftkv-may-refill',
 } as const;
 
@@ -55,9 +58,20 @@ const claimSchema = lazyValue(() =>
     /** The last committed entry. */
     committed: z.object(position),
     halt: z.enum(HALT_CAUSES).optional(),
+    // Release 0.4.0 sends none of the following fields.
+    life: idSchema().optional(),
+    /** Whether the node has a leader, and has committed an entry of its term. */
+    isServing: z.boolean().optional(),
+    /** Whether the disk is empty and its cluster was confirmed as new, so that it votes without asking the members. */
+    isFirstStart: z.boolean().optional(),
+    /** The time tells it from an entry with the same term and index in another history. Absent if it is compacted. */
+    lastEntry: z.object({ ...position, time: z.number() }).optional(),
   }),
 );
 export type DiskClaim = z.infer<ReturnType<typeof claimSchema>>;
+
+/** Whether the sender runs release 0.4.0, which knows no lives, and stores a halt for good when a peer refuses it with a cause. */
+export const storesVerdicts = (claim: DiskClaim): boolean => claim.isServing === undefined;
 
 const refusalSchema = lazyValue(() =>
   z.object({
@@ -71,7 +85,9 @@ const refusalSchema = lazyValue(() =>
 );
 export type DiskRefusal = z.infer<ReturnType<typeof refusalSchema>>;
 
-const reportSchema = lazyValue(() => z.object({ ...position, state: diskState(), room: z.enum(DISK_ROOMS) }));
+const reportSchema = lazyValue(() =>
+  z.object({ ...position, state: diskState(), room: z.enum(DISK_ROOMS), life: idSchema().optional() }),
+);
 /** The durable term, and the last index that is both committed and durable. */
 export type DiskReport = z.infer<ReturnType<typeof reportSchema>>;
 

@@ -5,10 +5,10 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { sameUrl } from '../../../base/same-url.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
-import type { DiskRoom } from '../../replica/full-disk.ts';
+import { isVerdict } from '../../replica/halt.ts';
 import type { ProcessAddress, RefusedCopy } from '../../replica/ports.ts';
 import { MAX_SILENT_MS } from '../../replica/status.ts';
-import { type Applicant, adoptDisk, type JudgeView, judgeDisk, type KnownDisk } from './disk-judge.ts';
+import { type Applicant, adoptDisk, judgeDisk, type KnownDisk } from './disk-judge.ts';
 import { type DiskPosition, type DiskRefusal, type DiskReport, isAtLeast } from './disk-messages.ts';
 
 /** Two processes are copies once both were heard for this long. A process that has ended may leave unread messages. */
@@ -21,10 +21,12 @@ export type DiskVerdict = Omit<DiskRefusal, 'by'> & { readonly hint: string };
 export interface PeerDisksOptions {
   readonly known: ReadonlyMap<NodeId, KnownDisk>;
   readonly now: () => number;
-  readonly view: (peer: NodeId) => JudgeView;
+  /** The member's address in the log, or else in node.json. */
+  readonly memberUrl: (peer: NodeId) => string;
   /** Called when `known` should be saved immediately: a peer has begun a new run, or its connection has ended. */
   readonly onMilestone: () => void;
-  readonly onRoom: (peer: NodeId, room: DiskRoom) => void;
+  /** Called with each report of a peer, and with null when its connection has ended. */
+  readonly onReport: (peer: NodeId, report: DiskReport | null) => void;
 }
 
 /** The process from which this node accepts a member's messages. */
@@ -61,13 +63,15 @@ export class PeerDisks {
   /** Returns why a process may not connect as `peer`; null if it may. */
   judge(peer: NodeId, applicant: Applicant): DiskVerdict | null {
     const halt = applicant.claim?.halt;
-    if (halt !== undefined && halt !== 'older-disk' && halt !== 'second-copy') return { hint: `${peer} has stopped serving` };
-    const holder = this.#holder(peer);
-    const isOlder = halt !== undefined || this.isOlder(peer, applicant);
+    const halted = halt === undefined ? null : { hint: `${peer} has stopped serving` };
+    // A node that was refused is judged by its disk again, so that a verdict ends when its reason does.
+    if (halted !== null && !isVerdict(halt)) return halted;
+    const holder = this.holderOf(peer);
+    const isOlder = this.isOlder(peer, applicant);
     const isSameProcess = holder !== null && processOf(holder.applicant) === processOf(applicant);
     // A handshake that was given up may arrive after the one that replaced it.
-    if (isSameProcess && halt === undefined) return isOlder ? { hint: `this handshake of ${peer} is out of date` } : null;
-    if (holder === null && !isOlder) return null;
+    if (isSameProcess) return isOlder ? { hint: `this handshake of ${peer} is out of date` } : halted;
+    if (holder === null && !isOlder) return halted;
 
     const member = holder?.applicant ?? this.#known.get(peer) ?? applicant;
     const earlier = this.#recent(peer).find(({ process }) => process === processOf(applicant));
@@ -87,7 +91,7 @@ export class PeerDisks {
   }
 
   isOlder(peer: NodeId, applicant: Applicant): boolean {
-    return judgeDisk(this.#known.get(peer), applicant, this.#options.view(peer)) === 'older';
+    return judgeDisk(this.#known.get(peer), applicant, this.#options.memberUrl(peer)) === 'older';
   }
 
   /** Called for an accepted connection. It replaces the member's earlier one. */
@@ -113,15 +117,15 @@ export class PeerDisks {
   }
 
   reported(peer: NodeId, admitted: AdmittedProcess, report: DiskReport): void {
-    if (report.room !== roomOf(admitted)) this.#options.onRoom(peer, report.room);
     admitted.report = report;
     if (report.state !== 'empty') this.#onReached(peer, admitted, report);
+    this.#options.onReport(peer, report);
   }
 
   closed(peer: NodeId, admitted: AdmittedProcess): void {
     if (this.#admitted.get(peer) !== admitted) return;
     this.#admitted.delete(peer);
-    if (roomOf(admitted) !== 'free') this.#options.onRoom(peer, 'free');
+    this.#options.onReport(peer, null);
     this.#options.onMilestone();
   }
 
@@ -130,22 +134,20 @@ export class PeerDisks {
     this.#refused.delete(peer);
   }
 
-  /** The state of the disk of a peer that is connected and was heard lately; null for any other. */
-  stateOf(peer: NodeId): DiskReport['state'] | null {
-    const holder = this.#holder(peer);
-    return holder === null ? null : (holder.report?.state ?? 'whole');
+  /**
+   * The process of a peer that is connected and was heard lately. A process reports only while this node is connected to it, so a
+   * clone that cannot be reached never holds the name.
+   */
+  holderOf(peer: NodeId): AdmittedProcess | null {
+    const admitted = this.#admitted.get(peer);
+    if (admitted === undefined || (admitted.report === null && admitted.disk === null)) return null;
+    return this.#options.now() - admitted.heardAt > MAX_SILENT_MS ? null : admitted;
   }
 
   status(peer: NodeId): { readonly refusedCopy?: RefusedCopy; readonly isFull?: boolean } {
     const refusedCopy = this.#recent(peer).find(({ copy }) => copy !== null)?.copy;
-    return { ...(refusedCopy && { refusedCopy }), ...(roomOf(this.#admitted.get(peer)) !== 'free' && { isFull: true }) };
-  }
-
-  /** A process reports only while this node is connected to it, so a clone that cannot be reached never holds the name. */
-  #holder(peer: NodeId): AdmittedProcess | null {
-    const admitted = this.#admitted.get(peer);
-    if (admitted === undefined || (admitted.report === null && admitted.disk === null)) return null;
-    return this.#options.now() - admitted.heardAt > MAX_SILENT_MS ? null : admitted;
+    const { room = 'free' } = this.#admitted.get(peer)?.report ?? {};
+    return { ...(refusedCopy && { refusedCopy }), ...(room !== 'free' && { isFull: true }) };
   }
 
   #onReached(peer: NodeId, admitted: AdmittedProcess, position: DiskPosition): void {
@@ -178,6 +180,5 @@ export class PeerDisks {
 
 /** A virtual machine that was cloned with its memory has the same process id, and older releases send none. */
 const processOf = ({ claim, ip, url }: Applicant): string => `${claim?.process ?? url} ${ip}`;
-const roomOf = (admitted: AdmittedProcess | undefined): DiskRoom => admitted?.report?.room ?? 'free';
 const addressOf = ({ url, ip }: ProcessAddress): ProcessAddress => ({ url, ip });
 const isSameAddress = (one: ProcessAddress, other: ProcessAddress): boolean => sameUrl(one.url, other.url) && one.ip === other.ip;

@@ -22,8 +22,8 @@ export interface PeerAddress {
 export interface DiskHandshake {
   readonly isHalted: boolean;
   headers(peer: NodeId, url: string): Readonly<Record<string, string>>;
-  /** Called with the response of a peer that refuses this node. Returns whether that peer has halted. */
-  refusedBy(peer: NodeId, headers: IncomingHttpHeaders): 'halted' | 'serving';
+  /** Called with a peer's refusal, and with whether this node was halted when it dialled. Returns whether that peer has halted. */
+  refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving';
 }
 
 export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut' | 'onRoundTrip'> {
@@ -168,7 +168,7 @@ export class OutboundPeerLink {
     };
     let haltReason: string | null = null;
     const onRefused = (reason: string, answered: IncomingHttpHeaders): void => {
-      if (disks?.refusedBy(peer.id, answered) === 'halted') haltReason = reason;
+      if (disks?.refusedBy(peer.id, answered, wasHalted) === 'halted') haltReason = reason;
       else if (!wasHalted) this.#onRefused(reason, answered);
     };
     try {

@@ -21,6 +21,7 @@ import { type DiskReport, encodeDiskReport } from './disk-messages.ts';
 import type { PeerDisks } from './peer-disks.ts';
 import { type DiskHandshake, OutboundPeerLink, type PeerAddress } from './peer-link.ts';
 import { type PeerHost, PeerSocket } from './peer-socket.ts';
+import { MAX_VOTE_HOLD_MS, VoteHold } from './vote-hold.ts';
 
 /** Connects the transport to what this node knows about its own disk and those of its peers. */
 export interface DiskGate extends DiskHandshake {
@@ -97,14 +98,19 @@ export class PeerTransport implements RaftTransport {
   readonly #peers = new Map<NodeId, Peer>();
   /** Members without a known address for which a warning was logged, so that it is not repeated. */
   readonly #unreachable = new Set<NodeId>();
+  readonly #votes: VoteHold;
   #started = false;
-  #cancelReports: CancelTimer | undefined;
+  #timers: readonly CancelTimer[] = [];
   #closed = false;
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
     this.#host = options.host ?? { ...REAL_DIAL_HOST, onClientWork };
     this.#clock = this.#host.clock;
+    const { disks, onMessage, peers } = options;
+    this.#votes = new VoteHold(disks === undefined ? [] : peers.map(({ id }) => id), (message) => {
+      if (disks?.isHalted !== true) onMessage(message);
+    });
     for (const peer of options.peers) {
       assert(peer.id !== options.self, 'a node is not its own peer');
       this.#addPeer(peer);
@@ -114,7 +120,15 @@ export class PeerTransport implements RaftTransport {
   /** Connects this node to all peers. Call it once this node accepts connections, because the peers connect back immediately. */
   start(): void {
     this.#started = true;
-    if (this.#options.disks !== undefined) this.#cancelReports = this.#clock.every(REPORT_MS, () => this.#report());
+    if (this.#options.disks !== undefined)
+      this.#timers = [
+        this.#clock.every(REPORT_MS, () => this.report()),
+        this.#clock.inBackground(MAX_VOTE_HOLD_MS, () => this.#votes.release()),
+      ];
+    this.dialAll();
+  }
+
+  dialAll(): void {
     for (const { link } of this.#peers.values()) link.dialNow();
   }
 
@@ -167,7 +181,7 @@ export class PeerTransport implements RaftTransport {
       return;
     }
     const replaced = peer.incoming;
-    const { self, disks, log, onMessage, pingMs = PING_MS } = this.#options;
+    const { self, disks, log, pingMs = PING_MS } = this.#options;
     const admitted = route && disks?.peers.admit(id, disks.applicant(id, route));
     const incoming = new PeerSocket(socket, {
       host: this.#host,
@@ -177,7 +191,7 @@ export class PeerTransport implements RaftTransport {
       log,
       onMessage: (message) => {
         if (admitted) disks?.peers.received(admitted, message);
-        onMessage(message);
+        this.#votes.receive(message);
       },
       onReport: (report) => {
         if (admitted) disks?.peers.reported(id, admitted, report);
@@ -220,9 +234,10 @@ export class PeerTransport implements RaftTransport {
     }));
   }
 
-  /** Ends all connections of a node that has halted. Its links keep dialling, so that the peers can report it. */
-  disconnect(): void {
-    for (const { incoming, link } of this.#peers.values()) {
+  /** Ends the connections with one peer, or with all. The links keep dialling, so that the peers judge this node again. */
+  disconnect(only?: NodeId): void {
+    for (const [id, { incoming, link }] of this.#peers) {
+      if (only !== undefined && id !== only) continue;
       incoming?.terminate();
       link.hangUp();
     }
@@ -234,9 +249,17 @@ export class PeerTransport implements RaftTransport {
     if (sameUrl(link?.openUrl ?? '', url)) link?.hangUp();
   }
 
+  /** Reports this node's disk to the peers that it is connected with in both directions, and that have sent a claim. */
+  report(): void {
+    const report = this.#options.disks?.report();
+    if (report === undefined) return;
+    const frame = encodeDiskReport(report);
+    for (const peer of this.#peers.values()) if (isReached(peer) && peer.route?.claim) peer.link.report(frame);
+  }
+
   close(): void {
     this.#closed = true;
-    this.#cancelReports?.();
+    for (const cancel of this.#timers) cancel();
     for (const peer of this.#peers.values()) closePeer(peer);
   }
 
@@ -297,8 +320,12 @@ export class PeerTransport implements RaftTransport {
       ...defined({ memberList, onPeerMembers: onPeerMembers }),
       isCut: () => options.isCut?.(peer.id) === true,
       onRoundTrip: (ms) => options.onRoundTrip?.(peer.id, ms),
-      onDialFailed: () => options.onDialFailed?.(peer.id),
+      onDialFailed: () => {
+        this.#votes.dialEnded(peer.id);
+        options.onDialFailed?.(peer.id);
+      },
       onOpen: () => {
+        this.#votes.dialEnded(peer.id);
         const entry = this.#peers.get(peer.id);
         if (entry !== undefined) entry.lossReported = false;
         this.#options.onPeerOpen?.(peer.id);
@@ -311,17 +338,9 @@ export class PeerTransport implements RaftTransport {
     });
   }
 
-  /** Reports this node's disk to the peers that it is connected with in both directions, and that have sent a claim. */
-  #report(): void {
-    const report = this.#options.disks?.report();
-    if (report === undefined) return;
-    const frame = encodeDiskReport(report);
-    for (const peer of this.#peers.values()) if (isReached(peer) && peer.route?.claim) peer.link.report(frame);
-  }
-
   #reportReached(id: NodeId, peer: Peer): void {
     if (!isReached(peer)) return;
-    this.#report();
+    this.report();
     const { onLocated, ownUrls, self } = this.#options;
     const [[own = ''], [theirs = '']] = [ownUrls?.() ?? [], peer.route?.urls ?? []];
     if (sameUrl(own, peer.route?.dialled ?? '')) onLocated?.(self, own);

@@ -2,16 +2,17 @@
 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { crc32 } from 'node:zlib';
 import { z } from 'zod';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { type KnownDisk, knownDiskSchema } from '../../net/peers/disk-judge.ts';
 import { type DiskHistory, diskHistorySchema, MAX_RUNS } from '../../net/peers/disk-messages.ts';
-import type { Halt } from '../../replica/halt.ts';
+import { type Halt, isVerdict } from '../../replica/halt.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
-import { haltSchema } from '../../wire/status-schema.ts';
+import { haltSchema, lifeSchema } from '../../wire/status-schema.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../node-log.ts';
 import { isNodeStateEmpty } from './recovered-state.ts';
@@ -21,7 +22,8 @@ export const PEER_DISKS_FILE = 'peer-disks.json';
 
 export interface OwnDisk {
   readonly history: DiskHistory;
-  /** Why the node must not serve from this disk. */
+  readonly life?: string | undefined;
+  /** What the node has found itself, and why it must not serve from this disk. */
   readonly halt?: Halt | undefined;
 }
 
@@ -37,10 +39,11 @@ export const createId = ({ host }: DataPlace): string => host.randomHex(8);
 /** Adds this start to the history of the disk. Peers learn of it only once it is durable. */
 export async function beginRun(disk: Disk, place: DataPlace, recovered: RecoveredNodeState, log: NodeLogger): Promise<OwnDisk> {
   const isEmpty = isNodeStateEmpty(recovered);
-  const stored = isEmpty
-    ? null
-    : read(place, DISK_FILE, z.object({ history: diskHistorySchema(), halt: haltSchema().optional() }));
-  if (stored?.halt !== undefined) return stored;
+  const schema = z.object({ history: diskHistorySchema(), life: lifeSchema.optional(), halt: haltSchema().optional() });
+  const stored = isEmpty ? null : read(place, DISK_FILE, schema, log);
+  // Release 0.4.0 also stores the verdicts of peers. They are judged again.
+  if (stored?.halt !== undefined && !isVerdict(stored.halt.cause)) return stored;
+  const life = stored?.life;
   const history = stored?.history ?? { disk: createId(place), beganEmpty: isEmpty, runs: [] };
   const run = {
     number: (history.runs.at(-1)?.number ?? 0) + 1,
@@ -48,33 +51,39 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
     term: recovered.hardState.term,
     index: recovered.offset.index + recovered.entries.length,
   };
-  const own = { history: { ...history, runs: [...history.runs, run].slice(-MAX_RUNS) } };
+  const own = { history: { ...history, runs: [...history.runs, run].slice(-MAX_RUNS) }, life };
   try {
     await promisify(writeFileAtomically)(disk, place.dataDir, DISK_FILE, Buffer.from(encodeOwnDisk(place, own)));
     return own;
   } catch (error) {
     // A node must start on a full disk. It then continues its last run.
     log('warn', `cannot write ${DISK_FILE}`, { error: errorMessageOf(error) });
-    return { history };
+    return { history, life };
   }
 }
 
-export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => `${JSON.stringify({ clusterId, ...own })}\n`;
+export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encode({ clusterId, ...own });
 
-export function readPeerDisks(place: DataPlace): ReadonlyMap<NodeId, KnownDisk> {
-  const stored = read(place, PEER_DISKS_FILE, z.object({ peers: z.record(z.string(), knownDiskSchema()) }));
+export function readPeerDisks(place: DataPlace, log: NodeLogger): ReadonlyMap<NodeId, KnownDisk> {
+  const stored = read(place, PEER_DISKS_FILE, z.object({ peers: z.record(z.string(), knownDiskSchema()) }), log);
   return new Map(Object.entries(stored?.peers ?? {}).map(([id, known]) => [asNodeId(id), known]));
 }
 
 export const encodePeerDisks = ({ clusterId }: DataPlace, known: ReadonlyMap<NodeId, KnownDisk>): string =>
-  `${JSON.stringify({ clusterId, peers: Object.fromEntries(known) })}\n`;
+  encode({ clusterId, peers: Object.fromEntries(known) });
 
-/** Returns null for a file that is missing, damaged or of another cluster. */
-function read<T>({ host, dataDir, clusterId }: DataPlace, name: string, schema: z.ZodType<T>): T | null {
+const checksumOf = (contents: object): number => crc32(JSON.stringify(contents));
+
+const encode = (contents: object): string => `${JSON.stringify({ ...contents, checksum: checksumOf(contents) })}\n`;
+
+/** Returns null for a file that is missing, damaged or of another cluster. The files of release 0.4.0 have no checksum. */
+function read<T>({ host, dataDir, clusterId }: DataPlace, name: string, schema: z.ZodType<T>, log: NodeLogger): T | null {
   try {
-    const stored = JSON.parse(host.files.read(join(dataDir, name)).toString());
+    const { checksum, ...stored } = JSON.parse(host.files.read(join(dataDir, name)).toString());
+    if (checksum !== undefined && checksum !== checksumOf(stored)) throw new Error('its checksum is wrong');
     return stored.clusterId === clusterId ? schema.parse(stored) : null;
-  } catch {
+  } catch (error) {
+    if (systemErrorCodeOf(error) !== 'ENOENT') log('warn', `${name} is damaged and is ignored`, { error: errorMessageOf(error) });
     return null;
   }
 }

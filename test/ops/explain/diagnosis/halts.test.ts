@@ -28,7 +28,10 @@ describe('a halted node', () => {
   it.each<readonly [Halt, RegExp]>([
     [removed, /^on 127.0.0.1: stop n3, move its data folder aside/],
     [{ cause: 'log-conflict', peer: asNodeId('n1') }, /backup n3.backup --from n3 .*; refill n3$/],
-    [{ cause: 'older-disk', peer: asNodeId('n1') }, /^$/],
+    [
+      { cause: 'older-disk', peer: asNodeId('n1') },
+      /^if it stays halted.*backup n3.backup --from n3 .*move its data folder aside/,
+    ],
   ])('is one finding, without its links: %j', (halted, fix) => {
     expect(examine(halt(cut, 'n3', halted))).toMatchObject([{ kind: 'halted', nodes: ['n3'], fix: expect.stringMatching(fix) }]);
   });

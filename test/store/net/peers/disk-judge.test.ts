@@ -1,10 +1,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { adoptDisk, judgeDisk, type KnownDisk } from '../../../../src/store/net/peers/disk-judge.ts';
+import { adoptDisk, isEarlierImage, judgeDisk, type KnownDisk } from '../../../../src/store/net/peers/disk-judge.ts';
 import { type DiskClaim, MAX_RUNS } from '../../../../src/store/net/peers/disk-messages.ts';
 import { applicantOf, claimOf, HERE, run, THERE } from './claims.ts';
 
-const VIEW = { memberUrl: HERE, isCurrent: true };
 /** Disk A in its second run, which has acknowledged entry 20 in term 3. It has replaced disk Z. */
 const KNOWN: KnownDisk = { ...adoptDisk(undefined, applicantOf(claimOf()), { term: 3, index: 20 }), formerDisks: ['Z'] };
 const [FIRST, SECOND] = [run(1, 0, 0), run(2, 3, 10)];
@@ -17,6 +16,14 @@ it.each<[string, Partial<DiskClaim>, string]>([
   ['an empty disk', { disk: 'B', state: 'empty', last: { term: 0, index: 0 } }, 'current'],
   ['a new disk that is being filled', { disk: 'B', last: { term: 3, index: 2 } }, 'current'],
   ['data that have lost their history', { disk: 'B', beganEmpty: false }, 'current'],
+  [
+    'a disk that a serving majority has continued',
+    { runs: [FIRST], committed: { term: 4, index: 30 }, isServing: true },
+    'current',
+  ],
+  ['a folder of a rehearsal with later terms', { runs: [FIRST], committed: { term: 4, index: 30 }, isServing: false }, 'older'],
+  ['an image of the first start', { state: 'empty', isFirstStart: true, last: { term: 0, index: 0 } }, 'older'],
+  ['a machine that still believes to serve', { last: { term: 3, index: 19 }, isServing: true }, 'older'],
   ['a machine restored with its memory', { last: { term: 3, index: 19 } }, 'older'],
   ['a disk restored to the middle of the run', { runs: [FIRST, SECOND, run(3, 3, 19)] }, 'older'],
   ['such a disk in a later term', { runs: [FIRST, SECOND, run(3, 3, 19)], last: { term: 9, index: 19 } }, 'older'],
@@ -27,17 +34,30 @@ it.each<[string, Partial<DiskClaim>, string]>([
   ['an unknown disk of an earlier term', { disk: 'Y', last: { term: 2, index: 50 } }, 'older'],
   ['a disk restored to before the upgrade', { disk: 'B', beganEmpty: false, last: { term: 3, index: 19 } }, 'older'],
 ])('judges %s', (_, claim, verdict) => {
-  expect(judgeDisk(KNOWN, applicantOf(claimOf(claim)), VIEW)).toBe(verdict);
+  expect(judgeDisk(KNOWN, applicantOf(claimOf(claim)), HERE)).toBe(verdict);
 });
 
-it('accepts what the others have continued with only while it has no working leader', () => {
-  const filled = applicantOf(claimOf({ runs: [FIRST], committed: { term: 4, index: 30 } }));
-  expect([true, false].map((isCurrent) => judgeDisk(KNOWN, filled, { ...VIEW, isCurrent }))).toEqual(['older', 'current']);
+it.each<[string, Partial<DiskClaim>, boolean]>([
+  ['an image of the known run', {}, true],
+  [
+    'an image that was started twice',
+    { runs: [FIRST, { ...SECOND, id: 'x' }, run(3, 3, 10)], last: { term: 3, index: 10 } },
+    true,
+  ],
+  ['a copy that has stored entries of its own', { runs: [FIRST, { ...SECOND, id: 'x' }] }, false],
+  [
+    'a copy that has committed in a later term',
+    { runs: [FIRST, SECOND, run(3, 3, 20)], committed: { term: 4, index: 19 } },
+    false,
+  ],
+  ['a disk without a known run', { runs: [run(7, 3, 20)] }, false],
+])('tells whether %s is an earlier state of the known disk', (_, claim, expected) => {
+  expect(isEarlierImage(KNOWN, claimOf(claim))).toBe(expected);
 });
 
 it('refuses an older release only at an address that its member has left', () => {
   const moved = adoptDisk(KNOWN, applicantOf(claimOf({ url: THERE })), KNOWN);
-  const judge = (url: string, memberUrl: string) => judgeDisk(moved, { claim: null, url, ip: '' }, { ...VIEW, memberUrl });
+  const judge = (url: string, memberUrl: string) => judgeDisk(moved, { claim: null, url, ip: '' }, memberUrl);
   expect([judge(HERE, THERE), judge(THERE, THERE), judge(HERE, HERE)]).toEqual(['older', 'current', 'current']);
 });
 
@@ -57,7 +77,7 @@ it('never refuses a disk that only went forward, whichever of its steps the judg
           const next = run((claim.runs.at(-1)?.number ?? 0) + 1, term, index);
           claim = { ...claim, runs: [...claim.runs, next].slice(-MAX_RUNS) };
         }
-        expect(judgeDisk(known, applicantOf(claim), VIEW)).toBe('current');
+        expect(judgeDisk(known, applicantOf(claim), HERE)).toBe('current');
         if (isSeen) known = adoptDisk(known, applicantOf(claim), claim.last);
       }
     }),

@@ -14,9 +14,9 @@ function connected(report: DiskReport | null = REPORT) {
   const disks = new PeerDisks({
     known: new Map(),
     now: () => world.now,
-    view: () => ({ memberUrl: HERE, isCurrent: true }),
+    memberUrl: () => HERE,
     onMilestone: () => {},
-    onRoom: (_, room) => world.full.push(room),
+    onReport: (_, reported) => world.full.push(reported?.room ?? 'free'),
   });
   const admitted = disks.admit(N3, applicantOf(claimOf()));
   if (report !== null) disks.reported(N3, admitted, report);
@@ -85,6 +85,13 @@ it('remembers each acknowledgement, also when a new connection reports less', ()
   disks.reported(N3, again, REPORT);
   disks.closed(N3, again);
   expect(disks.judge(N3, NEXT)).toMatchObject({ cause: 'older-disk' });
+});
+
+it('judges a halted node by its disk, so that a verdict ends when its reason does', () => {
+  const { disks, admitted } = connected();
+  disks.closed(N3, admitted);
+  const causeFor = (index: number) => disks.judge(N3, applicantOf(claimOf({ halt: 'older-disk', last: { term: 3, index } })));
+  expect([causeFor(19)?.cause, causeFor(20)]).toEqual(['older-disk', { hint: 'n3 has stopped serving' }]);
 });
 
 it('counts a disk as full until its peer says otherwise or leaves', () => {

@@ -1,0 +1,40 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import { rememberLife } from '../../../../src/ops/cluster/files/life-file.ts';
+import { judgeStop } from '../../../../src/ops/explain/can-stop.ts';
+import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
+import { examine } from '../../../support/findings.ts';
+
+const [OLD, NEW] = ['a'.repeat(16), 'b'.repeat(16)];
+
+function clusterWith(lives: readonly (string | undefined)[], expectedLife?: string): ClusterStatus {
+  const remote = { ...fakeClusterStatus(3), dir: null, operatorDir: './prod', ...(expectedLife && { expectedLife }) };
+  return lives.reduce<ClusterStatus>((cluster, life, at) => withNode(cluster, `n${at + 1}`, {}, { life }), remote);
+}
+
+it.each([
+  ['all nodes, by the folder', [NEW, NEW, NEW], OLD, ['n1', 'n2', 'n3'], /mount its data volume.*delete \.\/prod\/life\.json/],
+  ['some nodes, by the folder', [OLD, NEW, NEW], OLD, ['n2', 'n3'], /mount its data volume.*move its data folder aside/],
+  ['nodes that differ, without a folder', [OLD, NEW, NEW], undefined, ['n1', 'n2', 'n3'], /with the wrong store/],
+])('finds another life of %s, and lets no node stop', (_, lives, expected, nodes, fix) => {
+  const cluster = clusterWith(lives, expected);
+  expect(examine(cluster)).toMatchObject([{ kind: 'other-life', severity: 'error', nodes, fix: expect.stringMatching(fix) }]);
+  expect(judgeStop(cluster, [asNodeId('n2')]).canStop).toBe(false);
+});
+
+it('finds nothing on a node that has no life yet', () => {
+  expect(examine(clusterWith([OLD, undefined, OLD], OLD))).toEqual([]);
+});
+
+it('remembers the first life that a majority reports, until the cluster gets another id', async () => {
+  const dir = await mkdtemp(join(tmpdir(), 'raftkv-life-'));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  expect(await rememberLife(dir, 'first', [NEW, undefined], 3)).toBeUndefined();
+  expect(await rememberLife(dir, 'first', [NEW, OLD, OLD], 3)).toBe(OLD);
+  expect(await rememberLife(dir, 'first', [NEW, NEW, NEW], 3)).toBe(OLD);
+  expect(await rememberLife(dir, 'recovered', [NEW], 1)).toBe(NEW);
+});
