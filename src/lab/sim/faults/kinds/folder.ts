@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../../base/brand.ts';
 import { defineSimFault, defineSimNodeFault } from './descriptor.ts';
 
-interface OnNode {
+export interface OnNode {
   readonly node: NodeId;
 }
 
