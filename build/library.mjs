@@ -61,9 +61,18 @@ const withoutBrands = {
   },
 };
 
+/** Programs compile against the declarations without zod. */
+const withoutZod = {
+  name: 'without-zod',
+  resolveId(id, importer) {
+    if (id === 'zod') throw new Error(`The client's declarations reach ${importer}, which imports zod. Mark the member that leads there @internal.`);
+    return null;
+  },
+};
+
 const { output } = await build({
   input: { client: `${DIST}cli/client-library.d.ts` },
-  plugins: [withoutBrands, dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
+  plugins: [withoutZod, withoutBrands, dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
   output: { format: 'es', codeSplitting: false },
   write: false,
 });

@@ -95,7 +95,7 @@ export class LeaseRenewer {
     return this.#isClosed;
   }
 
-  /** `deadlineMs` is that of `options`, or else the client's default. */
+  /** @internal `deadlineMs` is that of `options`, or else the client's default. */
   async grant(
     ttlMs: number,
     options: RouteOptions,
@@ -146,6 +146,7 @@ export class LeaseRenewer {
   /**
    * Resolves once the store does not have the lease. It may have one that was lost here, since a new leader restarts its timer.
    * Does nothing after `close`.
+   * @internal
    */
   async revoke(lease: KeptLease, reason: string, options: RouteOptions = {}): Promise<void> {
     if (this.#isClosed || this.#gone.has(lease)) return;

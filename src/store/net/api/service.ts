@@ -115,7 +115,10 @@ export interface CredentialFingerprint {
 }
 
 export interface NodeAdminService {
-  /** Replaces this node's plan of injected faults. Throws FORBIDDEN if fault injection is off. */
+  /**
+   * Replaces this node's plan of injected faults. Throws FORBIDDEN if fault injection is off.
+   * @internal The client's published declarations import this file, and the plan's type would lead them to zod.
+   */
   setFaults(plan: ActiveFaultRules): void;
   clearFaults(): void;
   /** Injects a fault: blocks this node's event loop once for `ms` milliseconds. Throws FORBIDDEN if fault injection is off. */
