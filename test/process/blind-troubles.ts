@@ -230,7 +230,7 @@ export const DRIFT: readonly Trouble[] = [
 
 export const DISKS: readonly Trouble[] = [
   trouble('a deleted data folder', 'halted', /Data files of n\d were removed/, 1, (site, { one }) => {
-    rmSync(site.path(one, 'data'), { recursive: true });
+    rmSync(site.path(one, 'data'), { recursive: true, maxRetries: 3 });
     return [one];
   }),
   trouble('the old machine of a moved node', 'copy', /n\d has two copies/, 1, async (site, { one }) => {

@@ -13,12 +13,17 @@ import { runCommand } from './run-command.ts';
 const cli = ({ home }: TestCluster, ...args: string[]) =>
   runCommand(args, { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
 
+/** A new cluster writes its life to each disk.json, which must not happen while a test deletes or copies a folder. */
+const untilLifeIsStored = (client: RaftKvClient) =>
+  Promise.all(ids(3).map((id) => until(async () => (await client.status(id)).life)));
+
 it('saves every acknowledged write, with its lease, after all data folders were deleted', async () => {
   const cluster = await testCluster({ nodes: 3 });
   const client = await cluster.client();
   const { lease } = JSON.parse((await cli(cluster, 'lease', 'grant', '10m', '--json')).out);
   await client.put('leased', 'v', { lease });
-  for (const id of ids(3)) rmSync(clusterFilePaths.data(cluster.dir, id), { recursive: true });
+  await untilLifeIsStored(client);
+  for (const id of ids(3)) rmSync(clusterFilePaths.data(cluster.dir, id), { recursive: true, maxRetries: 3 });
   let acknowledged = 0;
   while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null)) acknowledged += 1;
   // The nodes halt one after the other, and the last two may elect another leader meanwhile.
@@ -51,6 +56,7 @@ it.runIf(RUNS_FULL_SEARCHES)('survives a simulated power loss after it has refil
   const client = await cluster.client();
   const [data, saved] = [clusterFilePaths.data(cluster.dir, 'n3'), join(cluster.home, 'saved')];
   const isFilled = async () => ((await client.status(asNodeId('n3')).catch(() => null))?.keys === 1 ? true : null);
+  await untilLifeIsStored(client);
   cpSync(data, saved, { recursive: true, filter: (path) => !path.includes('.node.lock') });
   await cli(cluster, 'transfer', 'n1');
   await client.put('k', 'v');

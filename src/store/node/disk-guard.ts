@@ -152,7 +152,8 @@ export class DiskGuard implements DiskGate {
     const outdated = sameUrl(url, this.#memberUrl(peer)) ? this.#outdated.get(peer) : undefined;
     if (outdated === undefined) return claim;
     this.#outdated.delete(peer);
-    if (!maySetAside(this.#replica, this.peers, peer, outdated)) return claim;
+    const isSameLife = outdated.life === undefined || outdated.life === this.life.savedId;
+    if (!isSameLife || !maySetAside(this.#replica, this.peers, peer, outdated)) return claim;
     return { ...claim, [DISK_HEADERS.mayRefill]: storesVerdicts(outdated) ? '1' : outdated.process };
   }
 

@@ -80,6 +80,8 @@ export async function create(ids: readonly string[]): Promise<void> {
   for (const id of ids) configure(id, ids);
   await start(...ids);
   await settled();
+  // Until then the nodes replace files, and a test could not safely copy or delete their folders.
+  for (const id of ids) await reaches(id, { life: expect.any(String) });
 }
 
 export async function add(id: string, members: readonly string[]): Promise<void> {
