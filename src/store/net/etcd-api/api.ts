@@ -69,7 +69,7 @@ export class EtcdApi {
   readonly #cluster: EtcdCluster;
   readonly #router: LeaderCallRouter;
   readonly #locks: LockService;
-  readonly #retries = new RetryQueue();
+  readonly #retries = { read: new RetryQueue(), write: new RetryQueue() };
   readonly #streams = new Set<WatchStream>();
   /** Ends each stream that needs a leader. */
   readonly #needLeader = new Set<(error: EtcdError) => void>();
@@ -257,7 +257,7 @@ export class EtcdApi {
   async #reading(isSerializable: boolean, call: Call): Promise<Reading> {
     if (this.#service.servingError() !== null) throw etcdError('corrupt');
     await this.#begin();
-    if (!isSerializable) await this.#queued(call, (deadlineMs) => this.#catchUp(deadlineMs));
+    if (!isSerializable) await this.#queued(call, 'read', (deadlineMs) => this.#catchUp(deadlineMs));
     return new Reading(
       () => this.#service.store(),
       (step) => this.#options.pace(call.connection, step),
@@ -300,20 +300,22 @@ export class EtcdApi {
   ): Promise<Response> {
     const work = prepareLeaderCall(method, request);
     await this.#begin();
-    return this.#queued(call, (deadlineMs) => this.#route(method, request, effect, deadlineMs, work));
+    return this.#queued(call, effect, (deadlineMs) => this.#route(method, request, effect, deadlineMs, work));
   }
 
-  /** Repeats an attempt that the leader refuses for lack of room, which means that nothing was proposed. */
-  async #queued<Result>(call: Call, attempt: (deadlineMs: number) => Promise<Result>): Promise<Result> {
-    for (const until = performance.now() + LIMITS.requestDeadlineMs; ; await this.#retries.wait()) {
+  /** Repeats an attempt that the leader refuses for lack of room, and so has not proposed. Gives up after 5 s without progress. */
+  async #queued<Result>(call: Call, effect: 'read' | 'write', attempt: (deadlineMs: number) => Promise<Result>): Promise<Result> {
+    const retries = this.#retries[effect];
+    for (const startedAt = performance.now(); ; await retries.wait()) {
       checkWanted(call);
       try {
         const result = await attempt(timeLeftMs(call));
-        this.#retries.wakeOne();
+        retries.noteSuccess();
         return result;
       } catch (error) {
         const isOverloaded = error instanceof RpcError && error.kind === 'OVERLOADED';
-        if (!isOverloaded || performance.now() > until) throw error;
+        const stalledMs = performance.now() - Math.max(startedAt, retries.succeededAt);
+        if (!isOverloaded || stalledMs > LIMITS.requestDeadlineMs) throw error;
       }
     }
   }

@@ -44,8 +44,10 @@ export class EtcdConnection {
   readonly #table: ConnectionTable;
   readonly #admission: CallAdmissionController;
   readonly #queue: ConnectionQueue;
-  /** The calls that wait for admission, in the order of the queue's frames. */
+  /** The calls that wait for admission, oldest first. The queue holds an empty frame for each. */
   readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
+  /** When a waiting call was last admitted. */
+  #servedAt = Number.NEGATIVE_INFINITY;
   /** The tokens that were accepted on this connection. */
   readonly #tokens = new Map<string, Caller>();
   readonly #links = new Map<Caller | string, ClientLink>();
@@ -76,12 +78,22 @@ export class EtcdConnection {
     // Each call is a stream or request of its own, so there is nothing to pause: the transports limit their number.
     this.#queue = admission.join({
       hasRoom: () => this.#queue.calls < LIMITS.inflightPerConnection && this.#bytes < LIMITS.inflightPerConnectionBytes,
-      serve: () => this.#waiting.shift()?.(true),
-      refuse: () => this.#waiting.shift()?.(false),
+      serve: () => {
+        this.#servedAt = admission.now();
+        this.#waiting.shift()?.(true);
+      },
+      refuse: () => this.#refuseIfStalled(),
       pause: () => {},
       resume: () => this.#queue.resumed(),
     });
     socket.once('close', () => this.#endIfIdle());
+  }
+
+  /** A call waits for as long as the calls before it advance. */
+  #refuseIfStalled(): void {
+    const waitsSince = this.#servedAt + EXTRA_WAIT_MS;
+    if (this.#admission.now() - this.#servedAt >= LIMITS.requestDeadlineMs) this.#waiting.shift()?.(false);
+    else queueMicrotask(() => this.#queue.hold(NO_FRAME, waitsSince));
   }
 
   #endIfIdle(): void {
@@ -238,7 +250,7 @@ export class EtcdConnection {
     }
   }
 
-  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after about 5 s. */
+  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after 5 s without progress. */
   admit<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {
     return this.#admit(bytes, run, () => Promise.reject(etcdError('tooManyRequests')));
   }

@@ -54,8 +54,8 @@ export class LockService {
   }
 
   async lock({ name, lease }: etcd.LockRequest, call: Call, ended: AbortSignal): Promise<Init<etcd.LockResponse>> {
-    const { contender } = await this.#join(name, lease, NO_BYTES, call);
-    const header = await this.#waitForTurn(contender, call, ended);
+    const { contender, oldValue } = await this.#join(name, lease, NO_BYTES, call);
+    const header = await this.#waitForTurn(contender, oldValue === null, call, ended);
     if (header === null) throw failure('mutex: session is expired');
     return { header, key: contender.key };
   }
@@ -71,7 +71,7 @@ export class LockService {
   ): Promise<Init<etcd.CampaignResponse>> {
     const { contender: leader, header, oldValue } = await this.#join(name, lease, value, call);
     if (oldValue !== null && !value.equals(oldValue)) await this.proclaim({ leader, value }, call);
-    if ((await this.#waitForTurn(leader, call, ended)) === null) throw failure('election: not leader');
+    if ((await this.#waitForTurn(leader, oldValue === null, call, ended)) === null) throw failure('election: not leader');
     return { header, leader };
   }
 
@@ -146,7 +146,9 @@ export class LockService {
   }
 
   /** Resolves when no older key is left, or with null if the contender's own key is gone. */
-  async #waitForTurn(contender: Contender, call: Call, ended: AbortSignal): Promise<Header | null> {
+  async #waitForTurn(contender: Contender, isNew: boolean, call: Call, ended: AbortSignal): Promise<Header | null> {
+    // An earlier call with this lease may own the name. A repeated call that is cancelled must not take it away.
+    let mayOwn = !isNew;
     // These steps do not fail for the caller's deadline. `ended` reports it.
     const steps = { ...call, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false };
     // The range includes the contender's key, since a bound of 0 would mean no bound.
@@ -164,12 +166,13 @@ export class LockService {
         const rows = (responses?.[0]?.response_range?.kvs ?? []) as readonly etcd.KeyValue[];
         const before = rows.find(({ create_revision }) => create_revision < contender.rev);
         if (before === undefined) return header;
+        mayOwn = false;
         const isDeleted = ({ type }: KeyChange): boolean => type === 'delete';
         await this.#follow(boundsOf(before.key, NO_BYTES), Number(header?.revision) + 1, ended, NO_RECEIVER, isDeleted);
       }
     } catch (error) {
       // If this node stops serving, the key stays, and the client continues to wait at another node.
-      if (toEtcdError(error)?.code !== CODES.unavailable) await this.#leave(contender, steps);
+      if (!mayOwn && toEtcdError(error)?.code !== CODES.unavailable) await this.#leave(contender, steps);
       throw error;
     }
   }

@@ -9,6 +9,8 @@ const MAX_WAIT_MS = 1_000;
 export class RetryQueue {
   readonly #waiting: { readonly since: number; readonly wake: () => void }[] = [];
   #timer: NodeJS.Timeout | undefined;
+  /** When a call last succeeded, as a value of `performance.now()`. */
+  succeededAt = Number.NEGATIVE_INFINITY;
 
   wait(): Promise<void> {
     return new Promise((wake) => {
@@ -17,14 +19,19 @@ export class RetryQueue {
     });
   }
 
-  wakeOne(): void {
+  noteSuccess(): void {
+    this.succeededAt = performance.now();
+    this.#wakeOne();
+  }
+
+  #wakeOne(): void {
     this.#waiting.shift()?.wake();
   }
 
   #tick(): void {
-    this.wakeOne();
+    this.#wakeOne();
     const overdue = performance.now() - MAX_WAIT_MS;
-    while ((this.#waiting[0]?.since ?? overdue) < overdue) this.wakeOne();
+    while ((this.#waiting[0]?.since ?? overdue) < overdue) this.#wakeOne();
     if (this.#waiting.length > 0) return;
     clearInterval(this.#timer);
     this.#timer = undefined;

@@ -2,6 +2,7 @@ import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
+import { pause } from '../../../../src/base/wait.ts';
 import { ClientFaultApplier } from '../../../../src/store/fault/client-filter.ts';
 import { ClientTable } from '../../../../src/store/net/clients/client-table.ts';
 import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
@@ -10,7 +11,8 @@ import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../../../../s
 
 const clients = new ClientTable(new ClientFaultApplier(createSeededRandom(1)), () => false);
 
-it('lets calls wait for a busy node: a single one for a while, a message of a stream until it has room', async () => {
+/** A connection to a node that runs one call at a time, on fake timers. */
+function connectToBusyNode() {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const after = (ms: number, run: () => void) => {
@@ -21,6 +23,19 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
   const admission = new CallAdmissionController({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
   const rules = { clients, tokens: { roleOf: () => null, nameOf: () => null }, needsLogin: false, needsTls: false };
   const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
+  return { admission, connection };
+}
+
+it('lets calls wait in their order for as long as the queue advances', async () => {
+  const { connection } = connectToBusyNode();
+  const order: number[] = [];
+  const calls = Array.from({ length: 30 }, (_, at) => connection.admit(0, () => pause(700).then(() => order.push(at))));
+  await Promise.all([...calls, vi.advanceTimersByTimeAsync(25_000)]);
+  expect(order).toEqual([...calls.keys()]);
+});
+
+it('lets calls wait for a busy node: a single one for a while, a message of a stream until it has room', async () => {
+  const { admission, connection } = connectToBusyNode();
   const slow = Promise.withResolvers<void>();
   const outcomes: string[] = [];
   const note = (call: Promise<string>) => call.catch(({ message }) => message).then((text) => outcomes.push(text));

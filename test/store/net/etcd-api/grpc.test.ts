@@ -143,6 +143,25 @@ describe('one gRPC connection', () => {
     await expect.poll(() => nodes.own(0, 'kv.get', { key: 'k' })).toMatchObject({ kv: { key: 'k' } });
   });
 
+  it('leaves a lock with its owner when a repeated call for it ends early', async () => {
+    await using nodes = await new EtcdNodes().start(1, {}, FAULTS);
+    const etcd = nodes.client();
+    const lock = { name: bytes('k'), lease: (await etcd.call('LeaseGrant', { TTL: 600 })).ID };
+    const held = await etcd.call('Lock', lock);
+    const hang = { node: 'n0', until: null, slowMs: [0, 0], hang: true, full: false, fail: null };
+    await nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, disks: [hang] } });
+    const cancel = new AbortController();
+    const repeated = etcd.call('Lock', lock, undefined, cancel.signal);
+    await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ etcdApi: { calls: { Lock: 2 } } });
+    cancel.abort();
+    await expect(repeated).rejects.toMatchObject({ code: 1 });
+    await etcd.call('Status', {});
+    await nodes.own(0, 'fault.set', { plan: NO_ACTIVE_FAULT_RULES });
+    // The first write follows the repeated call in the log, and the second whatever that call did afterwards.
+    for (const _ of [1, 2]) await etcd.call('Put', KEY);
+    expect((await etcd.call('Range', held)).count).toBe(1);
+  });
+
   it('answers the renewals of a stream in their order', async () => {
     await using nodes = await new EtcdNodes().start(1);
     const etcd = nodes.client();
