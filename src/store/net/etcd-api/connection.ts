@@ -38,6 +38,11 @@ const NO_FRAME = Buffer.alloc(0);
 /** The store's own client repeats a call that admission control refuses. etcd's clients do not, so their calls wait longer. */
 const EXTRA_WAIT_MS = LIMITS.requestDeadlineMs - LIMITS.maxCallWaitMs;
 
+interface OpenCall {
+  readonly fail: (error: EtcdError) => void;
+  index: number;
+}
+
 export class EtcdConnection {
   readonly socket: Socket;
   readonly #rules: LoginRules;
@@ -57,8 +62,8 @@ export class EtcdConnection {
   /** Requests that a fault has delayed and that have not run yet. They outlive the socket. */
   #lateRequests = 0;
   #hasEnded = false;
-  /** The calls that have not been answered, each with a function that fails it. */
-  readonly #openCalls = new Set<(error: EtcdError) => void>();
+  /** The calls that have not been answered. A Set that changes with every call costs much more garbage collection. */
+  readonly #openCalls: OpenCall[] = [];
   /** When a call last ended. */
   #activeAt = Number.NEGATIVE_INFINITY;
   /** Whether it has a place among the node's connections. */
@@ -114,22 +119,27 @@ export class EtcdConnection {
     return !this.socket.destroyed;
   }
 
-  /** Notes a call that a stopping node waits for. Call the returned function when its answer has been sent. */
+  /** Notes a call that a stopping node waits for. Call the returned function once, when its answer has been sent. */
   track(fail: (error: EtcdError) => void): () => void {
-    this.#openCalls.add(fail);
+    const call = { fail, index: this.#openCalls.length };
+    this.#openCalls.push(call);
     return () => {
-      this.#openCalls.delete(fail);
+      const last = this.#openCalls.pop();
+      if (last !== undefined && last !== call) {
+        last.index = call.index;
+        this.#openCalls[call.index] = last;
+      }
       this.#activeAt = performance.now();
     };
   }
 
   /** Whether a call is open, or ended so recently that its answer or the next call may be on the way. */
   get isActive(): boolean {
-    return this.#openCalls.size > 0 || performance.now() - this.#activeAt < LIMITS.stopLingerMs;
+    return this.#openCalls.length > 0 || performance.now() - this.#activeAt < LIMITS.stopLingerMs;
   }
 
   failOpenCalls(error: EtcdError): void {
-    for (const fail of this.#openCalls) fail(error);
+    for (const { fail } of [...this.#openCalls]) fail(error);
   }
 
   secured(socket: TLSSocket): void {

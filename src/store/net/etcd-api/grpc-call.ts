@@ -8,7 +8,9 @@ import { CODES, cancelledError, EtcdError, ownError } from './errors.ts';
 /** A flag for compression, and the length of the message. */
 const PREFIX_BYTES = 5;
 const EMPTY_PREFIX = Buffer.alloc(PREFIX_BYTES);
-const HEADERS = { ':status': 200, 'content-type': 'application/grpc', 'grpc-accept-encoding': 'identity,deflate,gzip' };
+const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
+/** For a client that names an encoding. */
+const HEADERS_WITH_ENCODINGS = { ...HEADERS, 'grpc-accept-encoding': 'identity,deflate,gzip' };
 const OK = { 'grpc-status': '0' };
 const DECOMPRESS = new Map([
   ['gzip', gunzipSync],
@@ -113,9 +115,13 @@ export class GrpcCall {
     this.#stopReading();
   }
 
+  get #responseHeaders(): OutgoingHttpHeaders {
+    return this.headers['grpc-encoding'] === undefined ? HEADERS : HEADERS_WITH_ENCODINGS;
+  }
+
   #sendHeaders(): void {
     if (this.stream.headersSent || !this.isOpen) return;
-    this.stream.respond(HEADERS, { waitForTrailers: true });
+    this.stream.respond(this.#responseHeaders, { waitForTrailers: true });
     this.stream.once('wantTrailers', () => {
       this.stream.sendTrailers(this.#status ?? OK);
       this.#stopReading();
@@ -134,7 +140,7 @@ export class GrpcCall {
     this.#status =
       error === undefined ? OK : { 'grpc-status': error.code, 'grpc-message': encodeURI(error.message.toWellFormed()) };
     if (this.stream.headersSent) return void this.stream.end();
-    this.stream.respond({ ...HEADERS, ...this.#status }, { endStream: true });
+    this.stream.respond({ ...this.#responseHeaders, ...this.#status }, { endStream: true });
     this.#stopReading();
   }
 

@@ -48,6 +48,7 @@ export class RequestBudget {
   readonly #accounts = new WeakMap<Sender, Account>();
   /** In the order in which they are served. */
   readonly #waiting = new Set<Account>();
+  /** The accounts that were granted a request lately. `closeStalled` removes those whose requests are complete. */
   readonly #reading = new Set<Account>();
   #bytes = 0;
 
@@ -72,6 +73,10 @@ export class RequestBudget {
   /** Closes the connections that have stopped in the middle of a request while others wait. Call it regularly. */
   closeStalled(now: number = performance.now()): void {
     for (const account of this.#reading) {
+      if (account.reading === 0) {
+        this.#reading.delete(account);
+        continue;
+      }
       const { socket } = account.sender;
       if (account.progress?.bytesRead !== socket.bytesRead) account.progress = { bytesRead: socket.bytesRead, at: now };
       const othersWait = this.#waiting.size > (this.#waiting.has(account) ? 1 : 0);
@@ -117,7 +122,6 @@ export class RequestBudget {
     if (claim.state === 'waiting') this.#dequeue(account, claim);
     else {
       if (claim.state === 'reading') account.reading -= 1;
-      if (account.reading === 0) this.#reading.delete(account);
       account.bytes += bytes - claim.bytes;
       this.#bytes += bytes - claim.bytes;
     }
