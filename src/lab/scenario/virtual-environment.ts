@@ -157,11 +157,11 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   async timeOut(id: NodeId): Promise<void> {
     const node = this.#cluster.nodes.get(id);
     if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} is not running, so it has no timer.`);
-    // A node that has just started is still opening its connections, and would drop its requests.
+    // A node that has just started is still opening its connections, and its requests or the replies would be dropped.
     const { network, nodes, queue } = this.#cluster;
-    const isConnected = (): boolean =>
-      node.parts?.status().links.every(({ connected, peer }) => connected || nodes.get(peer)?.state !== 'up') ?? true;
-    await queue.advance(this.now + QUIET_MS, () => network.framesInTransit === 0 || isConnected());
+    const isConnected = ({ parts }: SimNode): boolean =>
+      parts?.status().links.every(({ connected, peer }) => connected || nodes.get(peer)?.state !== 'up') ?? true;
+    await queue.advance(this.now + QUIET_MS, () => network.framesInTransit === 0 || [...nodes.values()].every(isConnected));
     const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica?.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
     await this.#advanceTime(TURN_MS, true);

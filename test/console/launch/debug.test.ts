@@ -122,12 +122,16 @@ describe('the debugger', () => {
     await until('n2 has 1 entry');
     // (b) n5 is elected, and its own entry reaches no other node.
     await move(':cut n1 n2\r');
+    // n2 has the longest log, and would win as soon as its own timer fires.
+    for (const to of ['n3', 'n4']) await move(`:cut n2 ${to}\r`);
     await on(1, 'fk');
     await until('n3,n4,n5 are leaderless');
     await on(5, 't');
     await until('n5 is leader');
     for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} append`, 'x');
     for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} heartbeat`, 'x');
+    await on(2, 't');
+    for (const fault of [2, 3]) await move(`:heal ${fault}\r`);
     await on(5, 'fk');
     // (c) n1 returns, learns the term, is elected, and brings its old entry to a majority.
     await move(':heal 1\r');

@@ -16,7 +16,7 @@ const FIRST_START_MS = 150;
 export function chooseWrongFolders(seed: number, isWanted: boolean | undefined): WrongFolders {
   const { all, minority } = SHARE_OF_SEEDS;
   const share = createSeededRandom(seed).fork('wrong folders').next() * (isWanted === true ? all + minority : 1);
-  if (isWanted !== true || share >= all + minority) return 'none';
+  if (isWanted === false || share >= all + minority) return 'none';
   return share < all ? 'all' : 'minority';
 }
 
