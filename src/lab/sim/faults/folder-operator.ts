@@ -13,6 +13,9 @@ const REHEARSED_TERM_MS = 150;
 
 type Later = (delayMs: number, run: () => void) => void;
 
+/** Nodes can tell two lives apart only once their disks hold the ids. */
+const hasLife = ({ parts }: SimNode): boolean => parts?.status().life !== undefined;
+
 /**
  * Does to data folders what operators and machines do by mistake: restores old copies, starts clones, swaps two folders, and
  * boots without the volume. The faults in kinds/folder.ts call it. At the end of a run, `stopWrongNodes` and then
@@ -110,7 +113,7 @@ export class FolderOperator {
    */
   unmountAll(elections: number, gapMs: number): void {
     const nodes = [...this.#cluster.nodes.values()];
-    if (!nodes.every((node) => this.#isPlain(node) && node.keepsVote)) {
+    if (!nodes.every((node) => this.#isPlain(node) && node.keepsVote && hasLife(node))) {
       this.#later(POLL_MS, () => this.unmountAll(elections, gapMs));
       return;
     }
@@ -181,8 +184,7 @@ export class FolderOperator {
   }
 
   #liveAnotherLife(nodes: readonly SimNode[], elections: number, gapMs: number): void {
-    const isServing = ({ parts }: SimNode): boolean => parts?.replica.coreStatus().role === 'leader';
-    if (!nodes.some(isServing) || !nodes.every(({ folder }) => folder.ledger.isWhole)) {
+    if (!nodes.every(hasLife)) {
       this.#later(POLL_MS, () => this.#liveAnotherLife(nodes, elections, gapMs));
     } else if (elections > 0) {
       this.#changeLeader(nodes);

@@ -380,8 +380,9 @@ export class SimNode {
 
   /** Ends a simulated node whose disk failed. Any other error is a bug and ends the simulation. */
   #fatal(error: Error): void {
-    if (!(error instanceof StorageError) || !this.disk.failed) throw error;
-    this.crash(`stopped: ${error.kind}`, true);
+    const isOfDisk = error instanceof StorageError || (this.folder.isBeingSetAside && 'code' in error);
+    if (!isOfDisk || !this.disk.failed) throw error;
+    this.crash(`stopped: ${error.message}`, true);
   }
 
   get #mayBeDamaged(): boolean {
