@@ -162,6 +162,8 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     const isConnected = ({ parts }: SimNode): boolean =>
       parts?.status().links.every(({ connected, peer }) => connected || nodes.get(peer)?.state !== 'up') ?? true;
     await queue.advance(this.now + QUIET_MS, () => network.framesInTransit === 0 || [...nodes.values()].every(isConnected));
+    // The timer starts again when a new term has reached the disk.
+    await queue.advance(this.now + QUIET_MS, () => node.replica?.disk.durable.term === node.replica?.term);
     const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica?.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
     await this.#advanceTime(TURN_MS, true);
