@@ -20,6 +20,11 @@ export type Catcher =
       readonly transactions?: boolean;
       /** The nodes are in distant regions. */
       readonly distant?: boolean;
+      readonly changeMembers?: boolean;
+      /** Data folders are mixed up. */
+      readonly folders?: boolean;
+      /** The lasting condition of the disks that the healed cluster goes through. */
+      readonly hardship?: 'slow-disks' | 'full-disks' | 'rot-in-use';
       /** The scenario that tells its story: it is what catches the bug when the remembered seed does not, or none is known. */
       readonly scenario?: string;
     }

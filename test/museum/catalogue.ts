@@ -1,5 +1,6 @@
 import type { Bug } from './bug.ts';
 import { CLUSTER_BUGS } from './bugs/clusters.ts';
+import { DISK_BUGS } from './bugs/disks.ts';
 import { EDGE_BUGS } from './bugs/edges.ts';
 import { ELECTION_BUGS } from './bugs/elections.ts';
 import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
@@ -25,6 +26,7 @@ export const BUGS: readonly Bug[] = [
   ...REPAIR_BUGS,
   ...MEMBERSHIP_BUGS,
   ...LOST_DISK_BUGS,
+  ...DISK_BUGS,
   ...EDGE_BUGS,
   ...SNAPSHOT_BUGS,
   ...WIRE_BUGS,

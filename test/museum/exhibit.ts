@@ -101,7 +101,8 @@ async function control(): Promise<Verdict> {
     if (scenario !== undefined) failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
     if (caught.by === 'walks' && caught.seed !== null) failed.push(...[walk(caught.seed)].flatMap((how) => how ?? []));
     if (caught.by !== 'simulation' || caught.seed === null) continue;
-    const run = `${caught.seed} with ${caught.nodes ?? 'any'} nodes${caught.transactions ? ', transactions' : ''}${caught.distant ? ', distances' : ''}`;
+    const { seed, nodes, transactions, distant, changeMembers, folders, hardship } = caught;
+    const run = JSON.stringify([seed, nodes, transactions, distant, changeMembers, folders, hardship]);
     if (ran.has(run)) continue;
     ran.add(run);
     const failure = await simulateSeed(caught.seed, caught);

@@ -5,18 +5,19 @@ import { type SimInvariantViolation, simulateCluster } from '../../src/lab/sim/r
 
 export { RECOVERY_P99_LIMIT_MS };
 
+/** What an exhibit does not ask for is left out, which makes its seeds quicker. */
+const PLAIN = { transactions: false, distant: false, folders: false, hardship: null } as const;
+
 /** One that breaks a promise is another matter. */
 export async function isSeedSlow(seed: number): Promise<boolean> {
   const { failure, figures } = await simulateCluster({
-    options: generateSimOptions(seed, { transactions: false, distant: false }),
+    options: generateSimOptions(seed, PLAIN),
   });
   return failure === null && (figures.progressMs ?? 0) > RECOVERY_P99_LIMIT_MS;
 }
 
-export async function simulateSeed(
-  seed: number,
-  { distant = false, nodes, transactions = false }: SimOptionOverrides,
-): Promise<SimInvariantViolation | null> {
-  const options = generateSimOptions(seed, { distant, transactions, ...(nodes === undefined ? {} : { nodes }) });
+export async function simulateSeed(seed: number, overrides: SimOptionOverrides): Promise<SimInvariantViolation | null> {
+  const options = generateSimOptions(seed, { ...PLAIN, ...overrides });
+  if (overrides.folders === true && options.folders === 'none') return null;
   return (await simulateCluster({ options })).failure;
 }

@@ -31,8 +31,6 @@ interface Suspect {
  * halts or sets its data aside only with a reason.
  */
 export class FolderMonitor {
-  /** Whether a bit was flipped in a file of a running node. */
-  hasRotInUse = false;
   readonly #network: SimNetwork;
   readonly #find: (machine: string) => SimNode | undefined;
   readonly #referee: SimInvariantMonitor;
@@ -55,7 +53,7 @@ export class FolderMonitor {
   noteFolder({ kind }: SimFolder): void {
     if (kind === 'own') return;
     this.#hasHadWrongFolder = true;
-    this.#network.separates = (from, to) => this.#keepsAway(from, to) || this.#keepsAway(to, from);
+    this.#network.ports.isClosedTo = (from, to) => this.#keepsAway(from, to);
   }
 
   /** Keeps a node with its present folder away from all that have not seen its member beyond `copiedAt`. */
@@ -75,9 +73,7 @@ export class FolderMonitor {
   afterTurn({ folder, machine }: SimNode, { commitIndex, durableIndex, repairing, term }: RaftStatus): void {
     const replacedAt = folder.kind === 'outdated' ? this.#suspectAt(machine)?.replacedAt : undefined;
     if (replacedAt === undefined || repairing || term < replacedAt.term) return;
-    if (Math.min(commitIndex, durableIndex) <= replacedAt.index) return;
-    folder.kind = 'own';
-    this.#network.releaseBacklogs();
+    if (Math.min(commitIndex, durableIndex) > replacedAt.index) folder.kind = 'own';
   }
 
   halted({ disk, folder, id }: SimNode, halt: Halt): void {
@@ -111,11 +107,13 @@ export class FolderMonitor {
     return suspect !== undefined && suspect.node.folder === suspect.folder && suspect.folder.kind !== 'own' ? suspect : undefined;
   }
 
-  #keepsAway(machine: string, other: string): boolean {
-    const peer = this.#find(other);
+  /** A node sends Raft messages only on the connections that it has opened. */
+  #keepsAway(from: string, to: string): boolean {
+    const peer = this.#find(to);
+    const suspect = this.#suspectAt(from);
+    if (peer === undefined) return false;
+    if (suspect !== undefined) return !this.isWitness(peer, suspect.node);
     // The model knows one history, so no client may reach a node outside it.
-    if (peer === undefined) return this.#find(machine)?.folder.isStranger === true;
-    const suspect = this.#suspectAt(machine);
-    return suspect !== undefined && !this.isWitness(peer, suspect.node);
+    return peer.folder.isStranger && this.#find(from) === undefined;
   }
 }

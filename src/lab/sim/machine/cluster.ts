@@ -75,6 +75,7 @@ export class SimCluster {
   readonly #settings: SimNodeRaftSettingsSource;
   #links: readonly LinkFault[] = [];
   #membersMayChange = false;
+  #hasDamagedSnapshot = false;
   #highestNumber: number;
   #elections = 0;
   #ends = 0;
@@ -215,9 +216,10 @@ export class SimCluster {
   /** `place` in [0, 1) is the position in the content of all matching files. Returns a description; null if they are empty. */
   flipBit(node: SimNode, files: RegExp, place: number, bit: number): string | null {
     const flipped = node.disk.rot(files, place, bit);
-    if (flipped === null) return null;
-    this.folders.hasRotInUse ||= node.isRunning;
-    if (flipped.includes('/snap/')) this.referee.mayLoseHistory();
+    if (flipped?.includes('/snap/') === true) {
+      this.#hasDamagedSnapshot = true;
+      this.referee.mayLoseHistory();
+    }
     return flipped;
   }
 
@@ -226,7 +228,6 @@ export class SimCluster {
     const before = node.exchangeFolder(folder, why);
     this.folders.noteFolder(folder);
     for (const id of this.nodes.keys()) if (id !== node.id) this.network.loseMessages(node.id, id);
-    this.network.releaseBacklogs();
     return before;
   }
 
@@ -422,7 +423,7 @@ export class SimCluster {
       network: this.network,
       replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#options.quotaBytes ?? null,
-      mayGetDamagedSnapshot: () => this.folders.hasRotInUse,
+      mayGetDamagedSnapshot: () => this.#hasDamagedSnapshot,
       onRecovered: (node, recovered) => this.#onRecovered(node, recovered),
       onSent: (message) => this.#isInHistory(id) && this.referee.sent(message),
       onLog: (text) => note(id, text),
@@ -449,7 +450,6 @@ export class SimCluster {
   #onRecovered({ id, folder }: SimNode, recovered: RecoveredNodeState): void {
     // A process may start its node again by itself.
     this.referee.ended(id);
-    this.network.releaseBacklogs();
     if (folder.isStranger) return;
     this.referee.restarted(id, recovered);
     if (recovered.damage === null) return;

@@ -42,8 +42,6 @@ export class SimNetwork implements SimCarrier {
   readonly #withoutPower = new Set<string>();
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
-  /** Keeps machines from connecting, as a cut does. Call `releaseBacklogs` when its answer changes. */
-  separates: (from: string, to: string) => boolean = () => false;
   onPeerFrame: SimCarrier['onPeerFrame'] = () => {};
   /** Takes over the arrivals of Raft messages if they are traced. */
   flights: SimFlights | null = null;
@@ -166,7 +164,7 @@ export class SimNetwork implements SimCarrier {
   }
 
   #isBlocked({ from, to, cuts }: SimLink): boolean {
-    return cuts > 0 || this.#withoutPower.has(to) || this.#options.isFirewalled(from, to) || this.separates(from, to);
+    return cuts > 0 || this.#withoutPower.has(to) || this.#options.isFirewalled(from, to);
   }
 
   #travelMs(link: SimLink, latencyMs: number, sendMs: number): number {

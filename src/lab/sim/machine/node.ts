@@ -41,7 +41,7 @@ export interface SimNodeOptions {
   readonly quotaBytes: number | null;
   readonly replicaSettings: SimReplicaSettings;
   readonly onRecovered: (node: SimNode, recovered: RecoveredNodeState) => void;
-  /** Whether a bit was flipped on any running node, which may then send a damaged snapshot. */
+  /** Whether a bit was flipped in a snapshot of any node. That node may find it much later, or send the snapshot on. */
   readonly mayGetDamagedSnapshot: () => boolean;
   readonly onSent: (message: RaftMessage) => void;
   readonly onHalt: (node: SimNode, halt: Halt) => void;

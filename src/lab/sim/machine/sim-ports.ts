@@ -33,6 +33,8 @@ type Answer = (GateVerdict & { readonly ok: false }) | { readonly ok: true; read
  * there with the headers of a real one, and the node's own ConnectionGate judges it.
  */
 export class SimPorts {
+  /** Whether a machine finds the port of another one closed, although a node listens there. */
+  isClosedTo: (from: string, to: string) => boolean = () => false;
   readonly #network: SimCarrier;
   readonly #ports = new Map<string, Port>();
   readonly #sockets = new Set<SimSocket>();
@@ -146,7 +148,7 @@ export class SimPorts {
   #accept(socket: SimSocket, request: HandshakeRequest, onAnswer: (answer: Answer) => void): void {
     const answer = (sent: Answer): void => socket.transmit(() => onAnswer(sent));
     const port = this.#ports.get(socket.link.from);
-    if (port === undefined) {
+    if (port === undefined || this.isClosedTo(socket.link.to, socket.link.from)) {
       answer(null);
       return;
     }
