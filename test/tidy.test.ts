@@ -63,6 +63,14 @@ const WITH_IO = [
   'store/storage/folder-lock.ts',
   'store/storage/holder-socket.ts',
 ];
+/** The real host and what only it uses: sockets, the process, its configuration, and the faults of real machines. */
+const OUTSIDE_THE_SIMULATOR = new RegExp(
+  [
+    'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn)\\.ts)',
+    'node/(?:real-|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
+    'node/(?:health|lazy-metrics|load-config|memory-limits|node-log|open-files|quiet-log|ready-descriptor|secret-file)\\.ts',
+  ].join('|'),
+);
 /** A file is split by idea, not by length. This bound only catches one that has several. */
 const MAX_LINES = 600;
 
@@ -157,6 +165,14 @@ describe('the source', () => {
         : [],
     );
     expect(found).toEqual([]);
+  });
+
+  it('takes time, chance and files from the host in the code of a node that the simulator runs', () => {
+    const banned =
+      /\bDate\.now\b|\bnew Date\(\)|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\brandom(?:Int|Bytes)\b|'node:fs|\bsystemClock\b/g;
+    const isSimulated = ({ folder, path }: SourceFile): boolean =>
+      (folder === 'store/net' || folder === 'store/node') && !OUTSIDE_THE_SIMULATOR.test(path);
+    expect(offences((file) => (isSimulated(file) ? (file.code.match(banned) ?? []) : []))).toEqual([]);
   });
 
   it('imports Node only where the world is touched', () => {

@@ -15,7 +15,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /sets aside only data|intact disk does not halt/, folders: true, seed: null },
+    caught: { by: 'simulation', breaks: /sets aside only data|intact disk does not halt/, folders: true, seed: 56 },
   },
   {
     name: 'first-start-image-votes',
@@ -28,7 +28,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "'current'",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: null },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 12 },
   },
   {
     name: 'older-disk-admitted',
