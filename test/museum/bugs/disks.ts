@@ -1,6 +1,7 @@
 import type { Bug } from '../bug.ts';
 
-const LOSES_A_WRITE = /holds everything committed|holds what is committed|all commit the same entry|what was acknowledged/;
+/** A follower that has the lost write halts when the leader contradicts it. */
+const LOSES_A_WRITE = /holds everything committed|holds what is committed|all commit the same entry|intact disk does not halt/;
 
 /** Wrong folders, and disks that are full, slow or damaged. */
 export const DISK_BUGS: readonly Bug[] = [
@@ -58,7 +59,7 @@ export const DISK_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /once the wrong nodes are gone|healed nodes become equal|healed cluster makes progress/,
       folders: true,
-      seed: null,
+      seed: 115,
     },
   },
   {
@@ -66,7 +67,7 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'A node continues to acknowledge writes after its folder is gone',
     source: 'release 0.3.0',
     edits: [{ file: 'store/node/disk-guard.ts', find: 'if (halt !== null) this.#replica.halt(halt);', replace: '' }],
-    caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true, seed: null },
+    caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true, seed: 19 },
   },
   {
     name: 'full-leader-tries-once',
@@ -84,14 +85,14 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /a majority with room accepts writes/, hardship: 'full-disks', seed: null },
+    caught: { by: 'simulation', breaks: /a majority with room accepts writes/, hardship: 'full-disks', seed: 3 },
   },
   {
     name: 'damaged-snapshot-sent-forever',
     title: 'A leader whose snapshot is damaged sends it again and again, although it has the data in memory',
     source: 'release 0.4.0',
     edits: [{ file: 'store/replica/snapshot-sender.ts', find: 'this.#damaged = snapshot.last;', replace: '' }],
-    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: null },
+    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 3 },
   },
   {
     name: 'elections-faster-than-disks',
@@ -109,7 +110,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'const isWriting = false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /slow disks elect a leader/, hardship: 'slow-disks', seed: null },
+    caught: { by: 'simulation', breaks: /slow disks elect a leader/, hardship: 'slow-disks', seed: 2 },
   },
   {
     name: 'full-learner-campaigns',
@@ -122,6 +123,6 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'if (false) {\n      state.timer.restart(state.now);',
       },
     ],
-    caught: { by: 'simulation', breaks: /only nodes that may vote campaign/, changeMembers: true, seed: null },
+    caught: { by: 'simulation', breaks: /only nodes that may vote campaign/, changeMembers: true, seed: 32 },
   },
 ];

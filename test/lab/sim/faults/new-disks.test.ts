@@ -6,7 +6,7 @@ it('a simulated cluster that loses most disks at once halts, and what its client
   for (const seed of [3, 4, 5]) {
     const notes: string[] = [];
     const options = {
-      ...generateSimOptions(seed, { nodes: 3, seconds: 4 }),
+      ...generateSimOptions(seed, { nodes: 3, seconds: 4, folders: false }),
       lostDisks: 'majority' as const,
       memberChanges: 0,
       aimsFaults: false,
