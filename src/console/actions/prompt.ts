@@ -1,5 +1,6 @@
 /** Typing a command, with completion and a preview: in the shell and on the command line. */
-import { type CompletionCandidate, suggestFromHistory } from '../../ops/shell/completion.ts';
+
+import { type CompletionCandidate, completedWord, suggestFromHistory } from '../../ops/shell/completion.ts';
 import {
   applyLineEditorInput,
   EMPTY_LINE_EDITOR_STATE,
@@ -8,11 +9,14 @@ import {
   type LineEditorState,
   replaceEditorText,
 } from '../../ops/shell/line-editor.ts';
+import { describeSkipped, splitCommands, stopsCommandList } from '../../ops/shell/pasted-text.ts';
 import { keyName } from '../input/key-input.ts';
 import { emit, type Message, type Origin } from '../state/messages.ts';
 import type { Hint } from '../state/pane.ts';
-import type { Severity, State } from '../state/state.ts';
+import { slot } from '../state/slot.ts';
+import { notify, type Severity, type State } from '../state/state.ts';
 import { askToQuit, runLine } from './commands.ts';
+import { perform } from './keys.ts';
 
 export interface Prompt {
   readonly line: LineEditorState;
@@ -43,7 +47,7 @@ export const suggestionFor = ({ line, isPrefilled }: Prompt, { history }: State)
   isPrefilled === true ? '' : suggestFromHistory(line.text, history);
 
 export const requestPreview = (state: State, line: string): State =>
-  emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
+  splitCommands(line).length > 1 ? state : emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
 
 export function typeKey(state: State, { prompt, set, submit, leave }: PromptField, key: LineEditorInputEvent): State {
   const { text, cursor } = prompt.line;
@@ -71,9 +75,35 @@ function applyKey(state: State, prompt: Prompt, key: LineEditorInputEvent): Line
 /** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
 const QUIT_WORDS: readonly string[] = ['q', 'quit', 'exit'];
 
+/** The commands of a pasted list that wait for the transcript entry `running`. */
+const commandList = slot<{ readonly waiting: readonly string[]; readonly running: number; readonly where: Origin }>({
+  waiting: [],
+  running: 0,
+  where: 'shell',
+});
+
+/** A list of commands runs in the Shell view, which shows all their results. */
 export function submitLine(state: State, text: string, where: Origin): State {
-  if (QUIT_WORDS.includes(text.trim())) return askToQuit(state);
-  return text.trim() === '' ? state : runLine(state, text, where);
+  const commands = splitCommands(text);
+  return commands.length > 1 ? runFirst(perform(state, 'view-shell'), commands, 'shell') : runFirst(state, commands, where);
+}
+
+function runFirst(state: State, [first, ...waiting]: readonly string[], where: Origin): State {
+  if (first === undefined) return state;
+  if (QUIT_WORDS.includes(first.trim())) return askToQuit(commandList.reset(state));
+  return runLine(waiting.length === 0 ? state : commandList.set(state, { waiting, running: state.nextId, where }), first, where);
+}
+
+/** Starts the next command of a list once the one before it has ended. */
+export function continueCommandList(state: State, message: Message): State {
+  const { waiting, running, where } = commandList.get(state);
+  if (waiting.length === 0) return state;
+  const result = state.transcript.find(({ id }) => id === running)?.result;
+  const isInterrupted = message.type === 'key' && keyName(message.key) === 'ctrl-c';
+  if (result === null && !isInterrupted) return state;
+  if (result == null || stopsCommandList(result.exit))
+    return notify(commandList.reset(state), describeSkipped(waiting.length), 'warn');
+  return runFirst(commandList.reset(state), waiting, where);
 }
 
 /** Applies a preview or a completion, unless the line has changed since. Several candidates insert their common prefix. */
@@ -86,16 +116,8 @@ export function updatePrompt(state: State, { prompt, set }: PromptField, message
   } = message;
   const [only, second] = candidates;
   if (only === undefined) return state;
-  const put = second === undefined ? `${only.text} ` : commonPrefix(candidates, line.slice(from, to));
+  const put = completedWord(message.completion, line) ?? line.slice(from, to);
   const text = line.slice(0, from) + put + line.slice(to);
   const completed = replaceEditorText(prompt.line, text, from + put.length);
   return requestPreview(set({ line: completed, candidates: second === undefined ? [] : candidates, preview: null }), text);
-}
-
-function commonPrefix(candidates: readonly CompletionCandidate[], typedPart: string): string {
-  let shared = candidates[0]?.text ?? '';
-  for (const { text } of candidates) {
-    while (!text.startsWith(shared)) shared = shared.slice(0, -1);
-  }
-  return shared.length > typedPart.length ? shared : typedPart;
 }

@@ -9,6 +9,7 @@ import {
   truncateTextToWidth,
 } from '../../base/text/cell-width.ts';
 import type { LineEditorState } from '../../ops/shell/line-editor.ts';
+import { listCommands } from '../../ops/shell/pasted-text.ts';
 import type { Prompt } from '../actions/prompt.ts';
 import { dim, type Row, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -22,9 +23,8 @@ export function renderPromptLine(
 ): { readonly row: Row; readonly x: number } {
   const lead = truncateTextToWidth(line.search === null ? prompt : searchPrompt(line), Math.floor(width / 2), glyphs.ellipsis);
   const room = Math.max(2, width - measureTextWidth(lead) - 1);
-  const beforeCursor = escapeForTerminal(line.text.slice(Math.max(0, line.cursor - room * 16), line.cursor));
   const afterCursor = sanitizeUntrustedText(line.text.slice(line.cursor), room);
-  const left = tailOf(beforeCursor, room - 1, line.cursor > room * 16, glyphs);
+  const left = textBeforeCursor(line.text.slice(0, line.cursor), room - 1, glyphs);
   const used = measureTextWidth(left);
   const right = textPrefixOfWidth(afterCursor, room - used);
   const grey =
@@ -39,16 +39,24 @@ function searchPrompt(line: LineEditorState): string {
   return `(search) ${escapeForTerminal(line.search?.query ?? '')}: `;
 }
 
-function tailOf(text: string, width: number, already: boolean, glyphs: Glyphs): string {
-  if (!already && measureTextWidth(text) <= width) return text;
+/** The escaped end of `before` that fits into `width` cells. */
+export function textBeforeCursor(before: string, width: number, glyphs: Glyphs): string {
+  const maxUnits = (width + 1) * 16;
+  const text = escapeForTerminal(before.slice(-maxUnits));
+  if (before.length <= maxUnits && measureTextWidth(text) <= width) return text;
   let from = Math.max(0, text.length - width);
   while (from < text.length && measureTextWidth(text.slice(from)) > width - 1) from += 1;
   if (/^[\udc00-\udfff]/.test(text.slice(from))) from += 1;
   return glyphs.ellipsis + text.slice(from);
 }
 
-export function renderCandidates({ candidates }: Prompt, width: number, maxRows: number, glyphs: Glyphs): readonly Row[] {
-  if (candidates.length === 0 || maxRows === 0) return [];
+/** Without candidates, draws the commands of a pasted list. */
+export function renderCandidates({ candidates, line }: Prompt, width: number, maxRows: number, glyphs: Glyphs): readonly Row[] {
+  if (maxRows === 0) return [];
+  if (candidates.length === 0)
+    return listCommands(line.text, maxRows).map((text, i) => [
+      span(` ${sanitizeUntrustedText(text, width)}`, i === 0 ? 'warn' : 'plain'),
+    ]);
   const described = candidates.some(({ summary }) => summary !== '');
   if (described) {
     const longest = Math.min(24, Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 24)))));
@@ -80,5 +88,6 @@ export function renderCandidates({ candidates }: Prompt, width: number, maxRows:
       );
     rows.push([span('  '), ...line]);
   }
-  return rows;
+  const isPart = candidates.length > rows.length * perRow || candidates.some(({ isOneOfMore }) => isOneOfMore);
+  return isPart ? [...rows.slice(0, maxRows - 1), [dim('  and more')]] : rows;
 }

@@ -1,7 +1,6 @@
 /** Completes a typed command line at the cursor: commands, flags, nodes, choices and keys of the cluster. */
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
-import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
@@ -10,13 +9,11 @@ import { listFlags, type ValueKind } from '../commands/flag.ts';
 import { NODE_SELECTOR_KEYWORDS, PARTITION_LAYOUT_KEYWORDS } from '../commands/node-set.ts';
 import { flagValuePlaceholder } from '../commands/parse-arguments.ts';
 import { listAvailableCommands } from '../commands/registry.ts';
+import { type CompletionCandidate, completeKey } from './key-completion.ts';
 import { parseRepeatCount } from './repeat.ts';
 import { findCommandOrEquivalent, REDIS_ETCD_COMMAND_NAMES } from './spellings.ts';
 
-export interface CompletionCandidate {
-  readonly text: string;
-  readonly summary: string;
-}
+export type { CompletionCandidate };
 
 /** Completion candidates for a typed command line. The chosen one replaces `line.slice(from, to)`. */
 export interface CommandLineCompletion {
@@ -24,9 +21,6 @@ export interface CommandLineCompletion {
   readonly to: number;
   readonly candidates: readonly CompletionCandidate[];
 }
-
-const MAX_KEYS = 50;
-const KEYS_DEADLINE_MS = 400;
 
 interface Position {
   readonly spec: CommandSpec | null;
@@ -62,9 +56,17 @@ export function commonCompletionPrefix(completion: CommandLineCompletion, line: 
   for (const other of others) {
     while (!other.startsWith(first.slice(0, length))) length -= 1;
   }
-  const common = first.slice(0, length);
+  // The prefix must not end inside a surrogate pair or an escape sequence.
+  const common = first.slice(0, length).replace(first.startsWith('"') ? /\p{Cs}$|\\+(x.?|u[^}]*)?$/u : /\p{Cs}$/u, '');
   const typed = line.slice(completion.from, completion.to);
   return common.length > typed.length ? common : null;
+}
+
+/** What Tab writes in place of the typed word; null if the candidates share nothing more. */
+export function completedWord(completion: CommandLineCompletion, line: string): string | null {
+  const [only, second] = completion.candidates;
+  if (only === undefined || second !== undefined) return commonCompletionPrefix(completion, line);
+  return only.isFolder ? only.text : `${only.text} `;
 }
 
 /** The rest of the newest history line that begins with `line`; empty if there is none. */
@@ -231,7 +233,7 @@ async function valuesOf(
       choices.map((text) => ({ text, summary: '' })),
       typed,
     );
-  if (kind === 'key') return keysFor(typed, driver);
+  if (kind === 'key') return completeKey(driver.kv, typed);
   if (kind === 'groups') return [...nodesFor(typed, driver), ...withPrefix(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
   if (kind === 'node' || kind === 'node-set') return nodesFor(typed, driver);
   return [];
@@ -247,15 +249,4 @@ function nodesFor(typed: string, driver: ClusterDriver): readonly CompletionCand
   const nodes = status.nodes.map((node) => ({ text: node.id, summary: node.id === status.leader ? 'leads' : node.state }));
   const names = [...nodes, ...wordsOf(NODE_SELECTOR_KEYWORDS)];
   return withPrefix(names, typed.slice(head.length)).map(({ text, summary }) => ({ text: head + text, summary }));
-}
-
-async function keysFor(typed: string, driver: ClusterDriver): Promise<readonly CompletionCandidate[]> {
-  try {
-    const query = { prefix: typed, limit: MAX_KEYS, keysOnly: true };
-    const { kvs } = await driver.kv.range(query, { consistency: 'stale', deadlineMs: KEYS_DEADLINE_MS });
-    return kvs.slice(0, MAX_KEYS).map((kv) => ({ text: quoteWordIfNeeded(kv.key), summary: '' }));
-  } catch {
-    // If the cluster does not respond, completion offers no keys.
-    return [];
-  }
 }

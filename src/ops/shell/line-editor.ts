@@ -1,7 +1,8 @@
 /**
- * The editor for a typed command line, with readline's keys. It is a pure reducer: (state, key, history) -> state and, sometimes,
- * an effect.
+ * The editor for commands and values, with readline's keys. It is a pure reducer: (state, key, history) -> state and, sometimes,
+ * an effect. The text may have several lines and any control character; whatever draws it must escape them.
  */
+import { measureTextWidth, textPrefixOfWidth } from '../../base/text/cell-width.ts';
 import {
   nextGraphemeBoundary,
   nextWordEnd,
@@ -9,6 +10,7 @@ import {
   previousWhitespaceWordStart,
   previousWordStart,
 } from '../../base/text/graphemes.ts';
+import { fitPasteToCommand, restoreLineEnds } from './pasted-text.ts';
 
 /** Input of the command line editor. `text` may have several characters, since fast typing arrives in one chunk. */
 export type LineEditorInputEvent =
@@ -67,13 +69,58 @@ export function applyLineEditorInput(
 ): LineEditorResult {
   if (state.search !== null) return editSearch(state, state.search, key, history);
   if (key.type === 'text') return withoutEffect(insert(state, stripControls(key.text)));
-  if (key.type === 'paste') return withoutEffect(insert(state, sanitizePaste(state, key.text)));
+  if (key.type === 'paste') return withoutEffect(insert(state, fitPasteToCommand(state.text.slice(0, state.cursor), key.text)));
+  const moved = key.name === 'up' || key.name === 'down' ? moveByLines(state, key.name === 'up' ? -1 : 1) : state;
+  if (moved !== state) return withoutEffect(moved);
   const recalled = recallKey(state, key.name, history);
   if (recalled !== null) return withoutEffect(recalled);
   const effect = effectOf(state, key.name);
   if (effect !== null) return { state, effect };
   const edit = EDITS[key.name];
   return withoutEffect(edit === undefined ? state : edit(state));
+}
+
+const PAGE_LINES = 10;
+const LINE_MOVES: Readonly<Record<string, number>> = { up: -1, down: 1, 'page-up': -PAGE_LINES, 'page-down': PAGE_LINES };
+
+/** Applies one input to a value. A paste is taken literally, Tab is a tab, and a new line ends as the value's first line does. */
+export function applyValueEditorInput(state: LineEditorState, key: LineEditorInputEvent): LineEditorState {
+  if (key.type === 'text') return insert(state, stripControls(key.text));
+  if (key.type === 'paste') return insert(state, restoreLineEnds(key.text, lineEndOf(state.text)));
+  if (key.name === 'enter' || key.name === 'ctrl-n') return insert(state, lineEndOf(state.text));
+  if (key.name === 'tab') return insert(state, '\t');
+  const lines = LINE_MOVES[key.name];
+  return lines === undefined ? (EDITS[key.name]?.(state) ?? state) : moveByLines(state, lines);
+}
+
+export const lineEndOf = (text: string): string => (text[text.indexOf('\n') - 1] === '\r' ? '\r\n' : '\n');
+
+/** The bounds of the line that contains `at`, without its line end. */
+export function lineAround(text: string, at: number): { readonly start: number; readonly end: number } {
+  const start = at === 0 ? 0 : text.lastIndexOf('\n', at - 1) + 1;
+  const feed = text.indexOf('\n', at);
+  if (feed < 0) return { start, end: text.length };
+  return { start, end: feed > start && text[feed - 1] === '\r' ? feed - 1 : feed };
+}
+
+const lineStart = ({ text, cursor }: LineEditorState): number => lineAround(text, cursor).start;
+const lineEnd = ({ text, cursor }: LineEditorState): number => lineAround(text, cursor).end;
+
+/** Stands for a control character, such as a tab, whose escape takes two cells. */
+const WIDE_SPACE = '\u3000';
+
+/** Keeps the column on the screen. Returns `state` itself if there is no line in that direction. */
+function moveByLines(state: LineEditorState, count: number): LineEditorState {
+  const { text, cursor } = state;
+  const from = lineStart(state);
+  let start = from;
+  for (let i = 0; i < Math.abs(count); i += 1) {
+    start = count < 0 ? lineAround(text, Math.max(0, start - 1)).start : text.indexOf('\n', start) + 1 || start;
+  }
+  if (start === from) return state;
+  const column = measureTextWidth(text.slice(from, cursor).replace(/\p{Cc}/gu, WIDE_SPACE));
+  const line = text.slice(start, lineAround(text, start).end).replace(/\p{Cc}/gu, WIDE_SPACE);
+  return moveTo(state, boundaryFrom(text, start + (column === 0 ? 0 : textPrefixOfWidth(line, column).length)));
 }
 
 const withoutEffect = (state: LineEditorState): LineEditorResult => ({ state, effect: null });
@@ -88,10 +135,10 @@ function effectOf(state: LineEditorState, name: string): LineEditorEffect {
 }
 
 const EDITS: Readonly<Record<string, (state: LineEditorState) => LineEditorState>> = {
-  'ctrl-a': (state) => moveTo(state, 0),
-  home: (state) => moveTo(state, 0),
-  'ctrl-e': (state) => moveTo(state, state.text.length),
-  end: (state) => moveTo(state, state.text.length),
+  'ctrl-a': (state) => moveTo(state, lineStart(state)),
+  home: (state) => moveTo(state, lineStart(state)),
+  'ctrl-e': (state) => moveTo(state, lineEnd(state)),
+  end: (state) => moveTo(state, lineEnd(state)),
   'ctrl-b': (state) => moveTo(state, previousGraphemeBoundary(state.text, state.cursor)),
   left: (state) => moveTo(state, previousGraphemeBoundary(state.text, state.cursor)),
   'ctrl-f': (state) => moveTo(state, nextGraphemeBoundary(state.text, state.cursor)),
@@ -104,8 +151,8 @@ const EDITS: Readonly<Record<string, (state: LineEditorState) => LineEditorState
   'ctrl-h': (state) => remove(state, previousGraphemeBoundary(state.text, state.cursor), state.cursor),
   delete: (state) => remove(state, state.cursor, nextGraphemeBoundary(state.text, state.cursor)),
   'ctrl-d': (state) => remove(state, state.cursor, nextGraphemeBoundary(state.text, state.cursor)),
-  'ctrl-k': (state) => kill(state, state.cursor, state.text.length),
-  'ctrl-u': (state) => kill(state, 0, state.cursor),
+  'ctrl-k': (state) => kill(state, state.cursor, Math.max(lineEnd(state), nextGraphemeBoundary(state.text, state.cursor))),
+  'ctrl-u': (state) => kill(state, lineStart(state), state.cursor),
   'ctrl-w': (state) => kill(state, previousWhitespaceWordStart(state.text, state.cursor), state.cursor),
   'alt-backspace': (state) => kill(state, previousWordStart(state.text, state.cursor), state.cursor),
   'alt-d': (state) => kill(state, state.cursor, nextWordEnd(state.text, state.cursor)),
@@ -147,30 +194,8 @@ function transpose(state: LineEditorState): LineEditorState {
   return { ...state, text, cursor: boundaryFrom(text, end), recalled: null };
 }
 
-function toWellFormed(text: string): string {
-  return text.replace(/\p{Cs}/gu, '\u{fffd}');
-}
-
 function stripControls(text: string): string {
-  return toWellFormed(text.replace(/\p{Cc}/gu, ''));
-}
-
-/**
- * Replaces control characters in text that is pasted into the command line: by escape sequences if the cursor is inside double
- * quotes. Otherwise line ends and tabs become spaces, and others are removed.
- */
-function sanitizePaste(state: LineEditorState, text: string): string {
-  const quoted = insideQuotes(state.text.slice(0, state.cursor));
-  const trimmed = toWellFormed(text.replace(/[\r\n]+$/, ''));
-  return trimmed.replace(/\r\n|\p{Cc}/gu, (control) => {
-    if (control === '\r\n' || control === '\n' || control === '\r') return quoted ? '\\n' : ' ';
-    if (control === '\t') return quoted ? '\\t' : ' ';
-    return quoted ? `\\x${control.charCodeAt(0).toString(16).padStart(2, '0')}` : '';
-  });
-}
-
-function insideQuotes(text: string): boolean {
-  return (text.replace(/\\./g, '').match(/"/g)?.length ?? 0) % 2 === 1;
+  return text.replace(/\p{Cc}/gu, '').toWellFormed();
 }
 
 function recallKey(state: LineEditorState, name: string, history: readonly string[]): LineEditorState | null {

@@ -1,6 +1,8 @@
 /** The history of typed command lines, kept in memory and in a file to which several consoles may append. */
+
 import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { toSingleLine } from './pasted-text.ts';
 
 export const MAX_HISTORY_LINES = 5_000;
 
@@ -32,7 +34,7 @@ export class ShellHistory {
 
   /** Skips a repetition and a line that must not be saved. If the file cannot be written, the line stays in memory. */
   add(line: string): void {
-    const flat = line.replace(/\p{Cc}/gu, ' ');
+    const flat = toSingleLine(line);
     if (!isSavedInHistory(flat) || this.#lines.at(-1) === flat) return;
     this.#lines = [...this.#lines.slice(-(MAX_HISTORY_LINES - 1)), flat];
     if (this.#file === null) return;

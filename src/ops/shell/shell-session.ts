@@ -12,7 +12,7 @@ import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
-import { commonCompletionPrefix, completeCommandLine, remainingArgumentsHint, suggestFromHistory } from './completion.ts';
+import { completeCommandLine, completedWord, remainingArgumentsHint, suggestFromHistory } from './completion.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from './job-control.ts';
 import {
   applyLineEditorInput,
@@ -23,6 +23,7 @@ import {
   replaceEditorText,
 } from './line-editor.ts';
 import { ShellHistory } from './line-history.ts';
+import { describeSkipped, listCommands, splitCommands, stopsCommandList } from './pasted-text.ts';
 import { parseShellLineToCommand } from './run-line.ts';
 import {
   arrangeWordsInColumns,
@@ -149,8 +150,13 @@ export class InteractiveShell {
     else if (effect === 'end-of-input') this.#leave();
     else {
       if (effect === 'redraw') this.#write('\x1b[H\x1b[2J');
+      if (key.type === 'paste') this.#listCommands();
       if (!this.#echo(before)) this.#draw();
     }
+  }
+
+  #listCommands(): void {
+    for (const row of listCommands(this.#line.text, MAX_PENDING_LINES)) this.#write(`\r\x1b[K${escapeForTerminal(row)}\n`);
   }
 
   /** For screen readers: appends typed text without redrawing the line. False if the line must be redrawn. */
@@ -185,14 +191,22 @@ export class InteractiveShell {
   }
 
   async #submit(): Promise<void> {
-    const { text } = this.#line;
-    this.#endLine('');
+    const commands = splitCommands(this.#line.text);
+    if (commands.length === 0) this.#endLine('');
+    for (const [i, text] of commands.entries()) {
+      this.#line = replaceEditorText(this.#line, text);
+      this.#endLine('');
+      this.#line = clearEditorLine(this.#line);
+      this.#history.add(text);
+      const word = text.trim();
+      if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
+      if (word === 'clear') this.#write('\x1b[H\x1b[2J');
+      else if (!(await this.#execute(text)) && i < commands.length - 1) {
+        this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
+        break;
+      }
+    }
     this.#line = clearEditorLine(this.#line);
-    this.#history.add(text);
-    const word = text.trim();
-    if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
-    if (word === 'clear') this.#write('\x1b[H\x1b[2J');
-    else await this.#execute(text);
     this.#flushPending();
     this.#draw();
     for (const key of this.#typedAhead.splice(0)) this.#press(key);
@@ -203,7 +217,8 @@ export class InteractiveShell {
     running.abort();
   }
 
-  async #execute(text: string): Promise<void> {
+  /** Resolves with false if the command failed, was declined or was interrupted. */
+  async #execute(text: string): Promise<boolean> {
     const controller = new AbortController();
     this.#running = controller;
     try {
@@ -222,17 +237,22 @@ export class InteractiveShell {
         lastFailure: this.#lastFailure,
       };
       const prepared = parseShellLineToCommand(text, context);
-      if (!prepared.ok) return this.#show(prepared.problem);
+      if (!prepared.ok) {
+        this.#show(prepared.problem);
+        return false;
+      }
       const { action, consequence, run } = prepared.command;
       const question = await prepared.command.question('prompt');
       if (question !== null && !(await this.#confirm(question))) {
-        return this.#write('nothing was done\n');
+        this.#write('nothing was done\n');
+        return false;
       }
       if (action !== null && isMembershipChangeAction(action) && question === null && consequence !== null)
         this.#write(`${escapeForTerminal(consequence.text)}\n`);
       const result = await run();
       this.#lastFailure = toLastFailure(text, result, Date.now()) ?? this.#lastFailure;
       this.#show(result);
+      return !stopsCommandList(result.exit) && !controller.signal.aborted;
     } finally {
       this.#running = null;
     }
@@ -289,15 +309,15 @@ export class InteractiveShell {
     const found = await completeCommandLine(text, cursor, this.#driver);
     // The user has typed more meanwhile, so the found completions are outdated.
     if (this.#line.text !== text || this.#line.cursor !== cursor || this.#running !== null) return;
-    const [only, ...others] = found.candidates;
-    const insert = only !== undefined && others.length === 0 ? `${only.text} ` : commonCompletionPrefix(found, text);
+    const insert = completedWord(found, text);
     if (insert !== null) {
       const joined = text.slice(0, found.from) + insert + text.slice(found.to);
       this.#line = replaceEditorText(this.#line, joined, found.from + insert.length);
-    } else if (others.length > 0) {
+    } else if (found.candidates.length > 1) {
       this.#endLine('');
       const words = found.candidates.map((candidate) => candidate.text);
-      for (const row of arrangeWordsInColumns(words, this.#columns(), 8)) this.#write(`${row}\n`);
+      const isPart = found.candidates.some(({ isOneOfMore }) => isOneOfMore);
+      for (const row of arrangeWordsInColumns(words, this.#columns(), 8, isPart)) this.#write(`${row}\n`);
     } else {
       const hint = remainingArgumentsHint(text);
       if (hint !== '') {

@@ -68,7 +68,13 @@ function fitEnd(text: string, cells: number): string {
   return pieces.slice(from).join('');
 }
 
-export function arrangeWordsInColumns(words: readonly string[], cells: number, maxRows: number): readonly string[] {
+/** With `isPart`, there are more words than these, and their number is unknown. */
+export function arrangeWordsInColumns(
+  words: readonly string[],
+  cells: number,
+  maxRows: number,
+  isPart = false,
+): readonly string[] {
   const shown = words.map(escapeForTerminal);
   const width = Math.max(1, ...shown.map((word) => stringWidth(word))) + 2;
   const perRow = Math.max(1, Math.floor(cells / width));
@@ -77,6 +83,7 @@ export function arrangeWordsInColumns(words: readonly string[], cells: number, m
     const row = shown.slice(i, i + perRow).map((word) => word + ' '.repeat(Math.max(0, width - stringWidth(word))));
     rows.push(row.join('').trimEnd());
   }
+  if (isPart) return [...rows, 'and more'];
   const left = shown.length - maxRows * perRow;
   return left > 0 ? [...rows, `and ${left} more`] : rows;
 }

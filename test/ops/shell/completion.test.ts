@@ -28,13 +28,13 @@ describe('complete', () => {
   it('offers aliases only if no command name matches', async () => {
     expect(await offers('se')).toEqual(['set', 'setnx', 'setex']);
     expect(await offers('exi')).toEqual(['exists']);
-    expect(await offers('exists us')).toEqual(['"user 3"', 'user:1', 'user:2']);
+    expect(await offers('exists us')).toEqual(['"user 3"', 'user:']);
     expect(await offers('mov')).toEqual(['move-leader']);
     expect(remainingArgumentsHint('set ')).toContain('KEY VALUE');
   });
 
   it('offers the keys of the cluster, quoted where they must be', async () => {
-    expect(await offers('get user')).toEqual(['"user 3"', 'user:1', 'user:2']);
+    expect(await offers('get user')).toEqual(['"user 3"', 'user:']);
     expect(await offers('get "user ')).toEqual(['"user 3"']);
   });
 
@@ -53,7 +53,7 @@ describe('complete', () => {
     expect(await offers('range --prefix user:')).toEqual(['user:1', 'user:2']);
     expect(await offers('undo -')).toEqual(['-w']);
     expect(await offers('get -w ta')).toEqual(['table']);
-    expect(await offers('get -w table us')).toEqual(['"user 3"', 'user:1', 'user:2']);
+    expect(await offers('get -w table us')).toEqual(['"user 3"', 'user:']);
     expect(remainingArgumentsHint('get -w ')).toBe('simple|table|json');
     expect(remainingArgumentsHint('get -w json ')).toMatch(/^KEY /);
   });

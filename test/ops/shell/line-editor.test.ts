@@ -88,9 +88,9 @@ describe('editLine', () => {
   it('never runs what is pasted', () => {
     const paste = (text: string, state = EMPTY_LINE_EDITOR_STATE) =>
       applyLineEditorInput(state, { type: 'paste', text }, HISTORY);
-    expect(paste('del a\rdel b\r\n')).toEqual({ state: expect.objectContaining({ text: 'del a del b' }), effect: null });
+    expect(paste('del a\rdel b\r')).toEqual({ state: expect.objectContaining({ text: 'del a\ndel b' }), effect: null });
     expect(paste('a\nb\tc', type('put k "')).state.text).toBe('put k "a\\nb\\tc');
-    expect(paste('\x1b[31mred').state.text).toBe('[31mred');
+    expect(paste('\x1b[31mred').state.text).toBe('\x1b[31mred');
   });
 
   it('ends a search with Enter by running what was found', () => {
@@ -148,7 +148,7 @@ describe('editLine, for any keys', () => {
           expect(
             /[\ud800-\udbff]$/.test(state.text.slice(0, state.cursor)) && /^[\udc00-\udfff]/.test(state.text.slice(state.cursor)),
           ).toBe(false);
-          expect(/\p{Cc}|\p{Cs}/u.test(state.text)).toBe(false);
+          expect(state.text.isWellFormed()).toBe(true);
         }
       }),
     );

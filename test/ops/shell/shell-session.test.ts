@@ -99,7 +99,7 @@ describe('the shell at a terminal', () => {
 
   it('does not run what is pasted, and does not lose fast keys', async () => {
     await type('\x1b[200~get a\rget b\r\x1b[201~');
-    await shows(`test n1*> get a get b${OF_GET}`);
+    await shows(`test n1*> get a\\nget b${OF_GET}`);
     await type('\x03', 'put x 1\rput y 2\r');
     await output.until((text) => text.includes('put y 2') && text.includes('rev 2'));
     expect([...cluster.store.keys()]).toEqual(['x', 'y']);

@@ -2,9 +2,11 @@
 
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
+import { splitCommands } from '../../../ops/shell/pasted-text.ts';
 import { openCommandLine, promptText } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
 import {
+  continueCommandList,
   EMPTY_PROMPT,
   HISTORY_HINTS,
   type Prompt,
@@ -64,10 +66,12 @@ export const commandLine: Overlay<CommandLine> = {
     const [name, { line }] = [keyName(key), own.prompt];
     if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null) return closed(state);
     // Up brings the line back.
-    if (name === 'escape' && line.search === null) return emit(closed(state), { type: 'remember', line: line.text });
+    if (name === 'escape' && line.search === null)
+      return splitCommands(line.text).reduce((next, each) => emit(next, { type: 'remember', line: each }), closed(state));
     return typeKey(state, fieldOf(state, own), key);
   },
-  update: (state, message) => {
+  update: (before, message) => {
+    const state = continueCommandList(before, message);
     const own = ownState(state, commandLine);
     return own === null ? state : updatePrompt(state, fieldOf(state, own), message);
   },

@@ -1,16 +1,24 @@
-/** Edits a value on one line or in the user's editor, or restores an old version. */
+/** Edits a value in the console or in the user's editor, or restores an old version. */
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { parseKubernetesObjectName } from '../../../base/text/kubernetes-object.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
-import { applyLineEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
+import { applyValueEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
 import { keyName, QUESTION_DEAD_MS } from '../../input/key-input.ts';
 import { type EditorOutcome, startTask } from '../../state/messages.ts';
 import { type Overlay, ownState } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
-import { isInlineValue, type KeyEdit, type SaveOutcome, saveValue } from './save.ts';
+import {
+  entersNewLine,
+  findJsonProblem,
+  isEditableValue,
+  isInlineValue,
+  type KeyEdit,
+  type SaveOutcome,
+  saveValue,
+} from './save.ts';
 import { listEditHints, renderEditLine, renderEditPanel } from './view.ts';
 
 export const valueEditor: Overlay<KeyEdit> = {
@@ -35,11 +43,14 @@ export const valueEditor: Overlay<KeyEdit> = {
     const name = keyName(key);
     if (edit.stage === 'busy') return state;
     if (name === 'escape') return notify(closed(state), 'The edit was discarded.');
-    if (name === 'enter')
+    if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
       return edit.stage !== 'typing' && state.now - edit.since < QUESTION_DEAD_MS ? state : submit(state, edit);
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
-    if (!isInlineValue(edit.line.text) || name === 'ctrl-r') return state;
-    return withOverlay(state, { ...edit, line: applyLineEditorInput(edit.line, key, []).state });
+    if (!isEditableValue(edit.line.text)) return state;
+    const line = applyValueEditorInput(edit.line, key);
+    // A question covers the lines of a value, and a confirmation holds only for the text that it showed.
+    const resumes = !isInlineValue(line.text) || (edit.stage === 'confirm' && line.text !== edit.line.text);
+    return withOverlay<KeyEdit>(state, { ...edit, line, stage: resumes ? 'typing' : edit.stage });
   },
 };
 
@@ -53,7 +64,8 @@ function createEdit(purpose: KeyEdit['purpose'], { key, value }: KeyValue, base:
     key,
     purpose,
     base,
-    line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, value),
+    line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, value, value.includes('\n') ? 0 : value.length),
+    warnedText: null,
     stage: 'typing',
     notice: '',
     since: 0,
@@ -66,7 +78,7 @@ function beginEdit(state: State, kv: KeyValue, inEditor: boolean): State {
   if (isNonUtf8ByteText(kv.value))
     return notify(state, 'This value is not text. In a terminal: raftkv-tui put KEY - < FILE', 'warn');
   const edit = createEdit('edit', kv, kv);
-  return inEditor || !isInlineValue(kv.value) ? openEditor(state, edit) : atStage(state, edit, 'typing');
+  return inEditor ? openEditor(state, edit) : atStage(state, edit, 'typing');
 }
 
 function openEditor(state: State, edit: KeyEdit): State {
@@ -89,6 +101,12 @@ function submit(state: State, edit: KeyEdit): State {
   const { key, base, line, stage } = edit;
   // After a failure the outcome may be unknown, so only the store can tell that nothing changes.
   if (line.text === base?.value && stage !== 'failed') return notify(closed(state), 'The value is unchanged.');
+  const wasJson = edit.purpose === 'edit' && base !== null && findJsonProblem(base.value) === null;
+  const problem = wasJson && edit.warnedText !== line.text ? findJsonProblem(line.text) : null;
+  if (problem !== null) {
+    const warning = `The stored value is valid JSON, and yours is not: ${problem}. Enter saves it anyway; type to correct it.`;
+    return atStage(state, { ...edit, warnedText: line.text }, 'confirm', warning);
+  }
   if (stage === 'typing' && state.capabilities.has('confirmed-changes'))
     return atStage(state, edit, 'confirm', `Enter writes this value to ${state.status.name}.`);
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {

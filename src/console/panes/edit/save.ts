@@ -1,5 +1,7 @@
 /** An edit of one value. It is saved only if the key is still as the user saw it. */
 
+import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { parseKubernetesObjectName } from '../../../base/text/kubernetes-object.ts';
@@ -19,6 +21,8 @@ export interface KeyEdit {
   readonly stage: 'typing' | 'busy' | 'confirm' | 'conflict' | 'failed';
   /** Says what happened, or what Enter will do. */
   readonly notice: string;
+  /** The text that the user was warned is not JSON. */
+  readonly warnedText: string | null;
   /** When the stage began, in monotonic milliseconds. */
   readonly since: number;
 }
@@ -59,3 +63,19 @@ const MAX_INLINE_UNITS = 8_192;
 /** Whether a value can be edited on one line, where it looks exactly as it is. A hidden Kubernetes Secret cannot. */
 export const isInlineValue = (value: string): boolean =>
   value.length <= MAX_INLINE_UNITS && escapeForTerminal(value) === value && parseKubernetesObjectName(value) === null;
+
+export const isEditableValue = (value: string): boolean => !isNonUtf8ByteText(value) && parseKubernetesObjectName(value) === null;
+
+/** While the user types in a value of several lines, Enter begins a new line. Otherwise it saves. */
+export const entersNewLine = ({ stage, base, line }: KeyEdit): boolean =>
+  stage === 'typing' && (line.text.includes('\n') || base?.value.includes('\n') === true);
+
+/** Null if the text is valid JSON. */
+export function findJsonProblem(text: string): string | null {
+  try {
+    JSON.parse(text);
+    return null;
+  } catch (error) {
+    return errorMessageOf(error);
+  }
+}

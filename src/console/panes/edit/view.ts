@@ -3,6 +3,7 @@
 import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { lineEndOf } from '../../../ops/shell/line-editor.ts';
 import { valueRows } from '../../drawing/json-rows.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
@@ -10,13 +11,13 @@ import { dim, plainText, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { diffRows } from '../../widgets/key-parts.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
-import { isInlineValue, type KeyEdit } from './save.ts';
+import { entersNewLine, isEditableValue, isInlineValue, type KeyEdit } from './save.ts';
+import { renderTextRows } from './text-rows.ts';
 
-export function renderEditPanel(
-  { key, purpose, base, line, stage, notice }: KeyEdit,
-  { width, height }: Area,
-  glyphs: Glyphs,
-): readonly Row[] {
+const isOnOneLine = (edit: KeyEdit): boolean => isInlineValue(edit.line.text) && !entersNewLine(edit);
+
+export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const { key, purpose, base, line, stage, notice } = edit;
   const about =
     base === null ? 'does not exist' : `rev ${base.modRevision}${base.lease === undefined ? '' : `  keeps lease ${base.lease}`}`;
   const title = panelTitle(
@@ -25,7 +26,8 @@ export function renderEditPanel(
     glyphs,
     [dim(about)],
   );
-  if (stage === 'typing') return [title];
+  if (stage === 'typing')
+    return isOnOneLine(edit) ? [title] : [title, ...renderTextRows(line, { width, height: height - 1 }, glyphs)];
   const style = stage === 'failed' ? 'bad' : stage === 'busy' ? 'dim' : 'warn';
   const words = wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, style));
   if (stage === 'busy') return [title, ...words];
@@ -43,20 +45,24 @@ export function renderEditPanel(
   return [title, ...words, legend, ...diff.slice(top, top + room).map((row) => [span(' '), ...row])];
 }
 
-export function renderEditLine(
-  { line }: KeyEdit,
-  width: number,
-  glyphs: Glyphs,
-): { readonly row: Row; readonly x: number | null } {
-  if (isInlineValue(line.text)) return renderPromptLine(' value: ', line, width, glyphs);
-  return { row: textRow(' This value cannot be edited on one line.', 'dim'), x: null };
+export function renderEditLine(edit: KeyEdit, width: number, glyphs: Glyphs): { readonly row: Row; readonly x: number | null } {
+  const { line, base } = edit;
+  if (isOnOneLine(edit)) return renderPromptLine(' value: ', line, width, glyphs);
+  if (!isEditableValue(line.text)) return { row: textRow(' This value cannot be edited here.', 'dim'), x: null };
+  const facts = [
+    line.text === base?.value ? 'unchanged' : 'changed',
+    ...(lineEndOf(line.text) === '\n' ? [] : ['lines end with CRLF']),
+  ];
+  return { row: textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim'), x: null };
 }
 
-export function listEditHints({ stage, base }: KeyEdit): readonly (readonly [string, string])[] {
+export function listEditHints(edit: KeyEdit): readonly (readonly [string, string])[] {
+  const { stage, base } = edit;
   if (stage === 'busy') return [];
   const save = stage !== 'conflict' ? 'save' : base === null ? 'create it again' : 'overwrite';
   return [
-    ['Enter', save],
+    [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save],
+    [entersNewLine(edit) ? 'Enter' : 'Ctrl-N', 'new line'],
     ['Ctrl-O', 'open in editor'],
     ['Esc', 'discard'],
   ];

@@ -39,7 +39,9 @@ export const filterPrompt: Overlay<FilterPrompt> = {
   onKey: (state, own, key) => {
     const filterBy = (text: string): State => (own.filter.get(state) === text ? state : own.filter.set(state, text));
     if (keyName(key) === 'escape') return closed(filterBy(own.before));
-    const { state: line, effect } = applyLineEditorInput(own.line, key, []);
+    // A filter is not a command, so a paste needs no quotes.
+    const typed = key.type === 'paste' ? ({ type: 'text', text: key.text.trim().replace(/\s/g, ' ') } as const) : key;
+    const { state: line, effect } = applyLineEditorInput(own.line, typed, []);
     if (effect !== null) return effect === 'submit' ? closed(state) : state;
     return withOverlay(filterBy(line.text), { ...own, line });
   },

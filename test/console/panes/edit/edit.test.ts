@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
@@ -72,13 +73,13 @@ describe('an edit', () => {
     expect(await (await onKey('original', { writable: false })).press('E')).toContain('Read-only');
   });
 
-  it('opens a value with several lines in the editor, and returns to it with the text after a conflict', async () => {
+  it("opens a value in the user's editor, and returns to it with the text after a conflict", async () => {
     const session = await onKey('a\nb');
     session.editor = (text) => {
       session.store.put({ key: 'setting', value: 'newer' });
       return { text: `${text}\nc` };
     };
-    expect(await session.press('e')).toContain('CONFLICT');
+    expect(await session.press('E')).toContain('CONFLICT');
     session.editor = (text) => ({ text: `${text}\nd` });
     await session.press('ctrl-o');
     expect(stored(session)?.value).toBe('a\nb\nc\nd');
@@ -103,4 +104,56 @@ it('adds the equivalent command to the shell', async () => {
   const session = new ConsoleSession();
   await session.driver.kv.put('greeting', 'hello');
   expect(await session.press('4', 'e', ' you', 'enter', '8')).toContain('> put greeting "hello you"');
+});
+
+const paste = (session: ConsoleSession, text: string): Promise<string> =>
+  session.send({ type: 'key', key: { type: 'paste', text }, now: session.state.now, wall: session.state.wall });
+
+describe('a value of several lines', () => {
+  it('is edited in place, and keeps its line ends', async () => {
+    const session = await onKey('名前: a\r\n\tport: 80\r\n');
+    expect(await session.press('e')).toMatch(/1 名前: a(.|\n)*2 \\tport: 80(.|\n)*CRLF(.|\n)*Ctrl-S save/);
+    await session.press('down', 'end', '80', 'enter', 'tab', 'x', 'ctrl-s');
+    expect(stored(session)?.value).toBe('名前: a\r\n\tport: 8080\r\n\tx\r\n');
+  });
+
+  it('gets its lines back from a terminal that pastes them with CR', async () => {
+    const session = await onKey('');
+    await session.press('e');
+    await paste(session, 'a: 1\rb: 2\r');
+    await session.press('ctrl-s');
+    expect(stored(session)?.value).toBe('a: 1\nb: 2\n');
+  });
+
+  it('is stored with exactly what was pasted into it', async () => {
+    const pieces = fc.constantFrom('\n', '\r\n', '\r', '\t', '\x1b[2J', '\0', '"', '\\', '漢', '👨‍👩‍👧', 'e\u0301', ' ');
+    const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: 'binary', maxLength: 2 })) });
+    await fc.assert(
+      fc.asyncProperty(text, text, async (rest, pasted) => {
+        const session = await onKey(`first\n${rest}`);
+        await session.press('e', 'down');
+        expect(await paste(session, `${pasted}\n`)).not.toMatch(/[^\P{Cc}\n]/u);
+        await session.press('page-up', 'page-up', 'page-up', 'home', 'delete', 'F', 'ctrl-s');
+        expect(stored(session)?.value).toBe(`First\n${pasted}\n${rest}`);
+      }),
+      { numRuns: 30 },
+    );
+  });
+});
+
+it('warns before it saves broken JSON in place of valid JSON', async () => {
+  const session = await onKey('{"a":1}');
+  expect(await session.press('e', 'backspace', 'enter')).toContain('yours is not');
+  expect(stored(session)?.value).toBe('{"a":1}');
+  await session.press('enter');
+  expect(stored(session)?.value).toBe('{"a":1');
+});
+
+it('shows a pasted list of commands, and runs it until a command fails', async () => {
+  const session = new ConsoleSession();
+  await session.press(':');
+  expect(await paste(session, 'put a "1\r2"\rput b 2\rnonsense\rput c 3\r')).toMatch(/these 4 commands(.|\n)*4 {2}put c 3/);
+  expect(session.store.rows.size).toBe(0);
+  expect(await session.press('enter')).toContain('1 command of the list did not run');
+  expect([...session.store.rows.values()].map(({ value }) => value)).toEqual(['1\n2', '2']);
 });

@@ -1,0 +1,93 @@
+/** Pasted text in a command line: a pasted value keeps its bytes, and pasted lines are separate commands. */
+
+import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
+import { quoteConsoleShellWord } from '../../base/text/quote.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+
+/** Most terminals send each line end of a paste as CR. A paste that contains LF was not converted, and stays as it is. */
+export function restoreLineEnds(pasted: string, lineEnd = '\n'): string {
+  return (pasted.includes('\n') ? pasted : pasted.replaceAll('\r', lineEnd)).toWellFormed();
+}
+
+/** Null if the text is not complete, for example because a quote is open. */
+function wordsOf(text: string): readonly CommandLineWord[] | null {
+  try {
+    return splitCommandLine(text);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return null;
+  }
+}
+
+/** Returns what to insert after `before`. Inside quotes, and as an argument of several lines, the paste is one literal value. */
+export function fitPasteToCommand(before: string, pasted: string): string {
+  const text = restoreLineEnds(pasted);
+  const command = splitCommands(before).at(-1) ?? '';
+  if (wordsOf(command) === null) {
+    if (wordsOf(`${command}"`) !== null) return quoteConsoleShellWord(text).slice(1, -1);
+    if (wordsOf(`${command}'`) !== null) return /['\\]/.test(text) ? `'${quoteConsoleShellWord(text)}'` : text;
+    return text;
+  }
+  const trimmed = text.replace(/[\r\n]+$/, '');
+  const isArgument = /\S[ \t]+$/.test(before);
+  return isArgument && splitCommands(trimmed).length > 1 ? quoteConsoleShellWord(text) : trimmed;
+}
+
+/** Splits at the line ends outside of quotes and JSON, and leaves out empty lines. An open quote takes the rest of the text. */
+export function splitCommands(text: string): readonly string[] {
+  if (!text.includes('\n')) return text.trim() === '' ? [] : [text];
+  const commands: string[] = [];
+  let [start, end] = [0, 0];
+  while (end < text.length) {
+    const lineEnd = text.indexOf('\n', end);
+    end = lineEnd < 0 ? text.length : lineEnd + 1;
+    const command = text.slice(start, end);
+    const isComplete = /^\s*#/.test(command) || wordsOf(command) !== null;
+    if (!isComplete && end < text.length) {
+      end = Math.max(end, lineOfClosing(text, start, end));
+      if (end < text.length) continue;
+    }
+    commands.push(isComplete ? command.replace(/\r?\n$/, '') : text.slice(start));
+    start = end;
+  }
+  return commands.filter((command) => command.trim() !== '');
+}
+
+/** Lines that are tried one by one for the end of a command. Each try parses the command again. */
+const MAX_TRIED_UNITS = 16_384;
+
+/** For a long command, finds the start of its last line from one parse of the remaining text. */
+function lineOfClosing(text: string, start: number, end: number): number {
+  if (end - start < MAX_TRIED_UNITS) return end;
+  const open = wordsOf(text.slice(start))?.find((word) => start + word.end >= end);
+  return open === undefined ? text.length : text.lastIndexOf('\n', start + open.end - 1) + 1;
+}
+
+/** The same command without control characters, for the history. */
+export function toSingleLine(command: string): string {
+  if (!/\p{Cc}/u.test(command)) return command;
+  let line = command;
+  for (const { text, start, end } of wordsOf(command)?.toReversed() ?? []) {
+    if (/\p{Cc}/u.test(line.slice(start, end))) line = line.slice(0, start) + quoteConsoleShellWord(text) + line.slice(end);
+  }
+  return line.replace(/\p{Cc}/gu, ' ');
+}
+
+/** Lists the commands of a text that has several, in at most `maxRows` rows. Empty for a single command. */
+export function listCommands(text: string, maxRows: number): readonly string[] {
+  const commands = splitCommands(text);
+  if (commands.length < 2) return [];
+  const shown = commands.length < maxRows ? commands : commands.slice(0, Math.max(0, maxRows - 2));
+  return [
+    `Enter runs these ${commands.length} commands one by one, until one fails. Ctrl-C discards them.`,
+    ...shown.map((command, i) => `${String(i + 1).padStart(3)}  ${command}`),
+    ...(shown === commands ? [] : [`     and ${commands.length - shown.length} more`]),
+  ];
+}
+
+/** Exit code 3 is an answer, such as "no such key", so the list continues. */
+export const stopsCommandList = (exit: number): boolean => exit !== 0 && exit !== 3;
+
+export const describeSkipped = (count: number): string =>
+  `Stopped: ${formatCountWithNoun(count, 'command')} of the list did not run.`;

@@ -1,0 +1,25 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
+import { fitPasteToCommand, splitCommands, toSingleLine } from '../../../src/ops/shell/pasted-text.ts';
+
+const pieces = fc.constantFrom('\n', '\r\n', '\t', '\x1b', '"', "'", '\\', '漢', '{', ' ');
+const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: 'binary', maxLength: 2 })) });
+
+it('makes one exact value of lines that are pasted as an argument, also when it is recalled from the history', () => {
+  fc.assert(
+    fc.property(text, fc.constantFrom('"', "'", ''), (rest, quote) => {
+      const value = `name: app\nport${rest}`;
+      const line = `put k ${quote}${fitPasteToCommand(`put k ${quote}`, value)}${quote}`;
+      expect(splitCommands(line)).toEqual([line]);
+      for (const each of [line, toSingleLine(line)])
+        expect(splitCommandLine(each).map((word) => word.text)).toEqual(['put', 'k', value]);
+    }),
+  );
+});
+
+it('splits commands only at line ends outside of quotes, JSON and comments', () => {
+  const commands = ["# Ann's keys", 'put a {\n "b": 1\n}', `put long "${'line\n'.repeat(9_000)}"`, 'get a'];
+  expect(splitCommands(`${commands.join('\r\n\n')}\n`)).toEqual(commands);
+  expect(splitCommands('get a\nput b "open\nget c')).toEqual(['get a', 'put b "open\nget c']);
+});
