@@ -37,7 +37,8 @@ export class FolderMonitor {
   /** For each running node, the newest report that it has read from each member. */
   readonly #reports = new WeakMap<ProbedParts, Map<string, DiskPosition>>();
   readonly #suspects = new Map<string, Suspect>();
-  #hasHadWrongFolder = false;
+  /** Whether a node has run on a folder from which it may take the intact disks of others for older. */
+  #hasHadAccuser = false;
 
   constructor(network: SimNetwork, find: (machine: string) => SimNode | undefined, referee: SimInvariantMonitor) {
     this.#network = network;
@@ -52,7 +53,7 @@ export class FolderMonitor {
 
   noteFolder({ kind }: SimFolder): void {
     if (kind === 'own') return;
-    this.#hasHadWrongFolder = true;
+    this.#hasHadAccuser ||= kind !== 'other-life' && kind !== 'misplaced';
     this.#network.ports.isClosedTo = (from, to) => this.#keepsAway(from, to);
   }
 
@@ -79,7 +80,7 @@ export class FolderMonitor {
   halted({ disk, folder, id }: SimNode, halt: Halt): void {
     const isAboutFiles = halt.cause === 'files-removed' || halt.cause === 'files-replaced';
     // A node with a wrong folder takes the others for wrong. They must serve again once it is gone, which the run checks.
-    const isAccused = this.#hasHadWrongFolder && halt.cause !== 'log-conflict';
+    const isAccused = this.#hasHadAccuser && halt.cause !== 'log-conflict';
     const hasReason = isAboutFiles ? disk.isDetached || disk.isCorrupted : isAccused || folder.kind !== 'own';
     assert(hasReason, 'a node with an intact disk does not halt', () => ({ id, halt }));
   }
@@ -89,9 +90,10 @@ export class FolderMonitor {
     const { kind } = folder;
     const { commitIndex: index } = parts.replica.coreStatus();
     const [term] = parts.replica.terms(index, index);
-    const isInCluster =
-      kind === 'outdated' || (kind === 'forked' && term !== undefined && this.#referee.isCommitted({ index, term }));
-    assert(isInCluster, 'a node sets aside only data that its cluster has', () => ({ id, kind, index, term }));
+    const isHeld = index === 0 || (term !== undefined && this.#referee.isCommitted({ index, term }));
+    const isRefused = kind === 'outdated' || kind === 'forked' || (kind === 'own' && this.#hasHadAccuser);
+    assert(isRefused && isHeld, 'a node sets aside only data that its cluster has', () => ({ id, kind, index, term }));
+    this.#referee.diskLost(id);
     folder.isBeingSetAside = true;
   }
 

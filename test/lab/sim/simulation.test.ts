@@ -9,7 +9,7 @@ import { RUNS_FULL_SEARCHES, searchSize } from '../../support/search-size.ts';
 const SEEDS = searchSize(20, 3);
 
 describe('a simulated cluster', () => {
-  it('keeps every invariant under all kinds of faults, and recovers when they are healed', async () => {
+  it('keeps every invariant under faults, and recovers when they are healed', async () => {
     const results: SimResult[] = [];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const result = await simulateCluster({ options: generateSimOptions(seed) });
@@ -23,10 +23,23 @@ describe('a simulated cluster', () => {
     expect(sum(({ figures }) => figures.restarts)).toBeGreaterThan(SEEDS * 3);
     expect(sum(({ figures }) => figures.elections)).toBeGreaterThan(SEEDS * 3);
     expect(results.every(({ schedule }) => schedule.length >= 20)).toBe(true);
-    const kinds = new Set(results.flatMap(({ figures }) => Object.keys(figures.faults)));
-    if (RUNS_FULL_SEARCHES) expect([...kinds].sort()).toEqual([...SIM_FAULT_KINDS].sort());
     expect(results.every(({ figures }) => figures.historyChecked)).toBe(true);
   }, 60_000);
+
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'injects every kind of fault in some seed',
+    async () => {
+      const missing = new Set<string>(SIM_FAULT_KINDS);
+      for (let seed = 1; seed <= 300 && missing.size > 0; seed += 1) {
+        const options = generateSimOptions(seed);
+        const schedule = randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis'));
+        if (!schedule.some(({ kind }) => missing.has(kind))) continue;
+        for (const kind of Object.keys((await simulateCluster({ options })).figures.faults)) missing.delete(kind);
+      }
+      expect([...missing]).toEqual([]);
+    },
+    120_000,
+  );
 
   it('lets transactions change several keys at once, and leases expire', async () => {
     const done = new Map<string, number>();

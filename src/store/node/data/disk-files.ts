@@ -5,13 +5,14 @@ import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import { z } from 'zod';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { errorMessageOf, systemErrorCodeOf, toError } from '../../../base/cluster-error.ts';
 import { type KnownDisk, knownDiskSchema } from '../../net/peers/disk-judge.ts';
 import { type DiskHistory, diskHistorySchema, MAX_RUNS } from '../../net/peers/disk-messages.ts';
 import { type Halt, isVerdict } from '../../replica/halt.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
+import { toStorageError } from '../../storage/storage-error.ts';
 import { haltSchema, lifeSchema } from '../../wire/status-schema.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../node-log.ts';
@@ -56,6 +57,9 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
     await promisify(writeFileAtomically)(disk, place.dataDir, DISK_FILE, Buffer.from(encodeOwnDisk(place, own)));
     return own;
   } catch (error) {
+    // If only the sync of the new name has failed, the next start may find either run, so the node can claim neither.
+    const isNamed = read(place, DISK_FILE, schema, () => {})?.history.runs.at(-1)?.id === run.id;
+    if (isNamed) throw toStorageError(toError(error), join(place.dataDir, DISK_FILE));
     // A node must start on a full disk. It then continues its last run.
     log('warn', `cannot write ${DISK_FILE}`, { error: errorMessageOf(error) });
     return { history, life };

@@ -101,7 +101,7 @@ export async function openNodeStorage(
       beginRun(faults.disk, { host, dataDir, clusterId: config.clusterId }, recovered, log).then(
         (ownDisk) =>
           resolve({ opened: { folder, faults, ...files, logStore, snapshots, neededFiles, ownDisk, observeSyncs }, recovered }),
-        reject,
+        (failure) => logStore.close(() => void folder.release().finally(() => reject(failure))),
       );
     });
   });
