@@ -188,7 +188,8 @@ describe('the console on a running cluster', () => {
     await screen.until(has('3/3 up', '● n'));
     await screen.press(':', has(':default n'));
     await screen.press('ge\t', (text) => /> get *\n.*KEY/.test(text));
-    await screen.press('veg\t', has('> get vegetable:carrot'));
+    await screen.press('veg\t', has('> get vegetable:'));
+    await screen.press('\t', has('> get vegetable:carrot'));
     await screen.press('\r', has('"orange"'));
     const readHistory = (): Promise<string> => readFile(join(cluster.home, 'raftkv-tui/history'), 'utf8');
     await expect.poll(readHistory, { timeout: 30_000 }).toContain('get vegetable:carrot');

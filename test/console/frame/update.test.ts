@@ -274,8 +274,8 @@ describe('commands', () => {
   it('never runs what was pasted', () => {
     const paste = { type: 'key', key: { type: 'paste', text: 'kill n1\nkill n2\n' }, now: 1, wall: FAKE_NOW } as const;
     const { state, effects } = send(press(healthy(), ['8']).state, paste);
-    expect(types(effects)).toEqual(['preview']);
-    expect(shell.get(state).prompt.line.text).toBe('kill n1 kill n2');
+    expect(types(effects)).toEqual([]);
+    expect(shell.get(state).prompt.line.text).toBe('kill n1\nkill n2');
     expect(send(healthy(), paste).effects).toEqual([]);
   });
 

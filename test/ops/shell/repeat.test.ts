@@ -92,7 +92,8 @@ describe('a number before a command', () => {
       (await completeCommandLine(line, line.length, cluster)).candidates.map(({ text }) => text);
     expect(await offers('5 pu')).toEqual(['put']);
     expect(await offers('5 ki')).toEqual([]);
-    expect(await offers('12 get us')).toEqual(['user:1']);
+    expect(await offers('12 get us')).toEqual(['user:']);
+    expect(await offers('12 get user:')).toEqual(['user:1']);
     expect(remainingArgumentsHint('5 put ')).toContain('KEY VALUE');
     expect(remainingArgumentsHint('5 ')).toContain('COMMAND');
     expect(remainingArgumentsHint('99999 ')).toBe('');
