@@ -75,3 +75,7 @@ export function isReadOnly(method: RpcMethodName): boolean {
 export function isStale(params: unknown): boolean {
   return (params as ReadOptions).consistency === 'stale';
 }
+
+export function changesMembers(method: RpcMethodName): boolean {
+  return method.startsWith('cluster.') && method.endsWith('Member');
+}

@@ -30,6 +30,8 @@ export interface ClientCall {
   readonly bare?: boolean;
   /** True if the call is not retried when the node cannot be reached, or when the outcome of a change is unknown. */
   readonly once?: boolean;
+  /** True for a write without a session, which a second attempt could apply again. */
+  readonly isUnrepeatable?: boolean;
   /** Called when an attempt is refused for lack of room. The call continues until its deadline. */
   readonly onFull?: (() => void) | undefined;
   /** Keeps a write after the earlier writes to its keys. */
@@ -83,9 +85,6 @@ const REACTION = {
   UNKNOWN_OUTCOME: 'unknown',
   INTERNAL: 'unknown',
 } as const satisfies Record<ErrorKind, string>;
-
-/** Whether another attempt would fail in the same way. */
-export const isFinal = ({ kind }: RpcError): boolean => REACTION[kind] === 'give-up';
 
 type Outcome =
   | { readonly type: 'answer'; readonly value: unknown }
@@ -187,18 +186,28 @@ export class Caller {
       const firstWaitMs = Math.max(silenceMs, Math.min(this.#pool.stretch(silenceMs), remainingMs / 3));
       for (let waitMs = firstWaitMs; ; waitMs = Math.min(2 * waitMs, this.#pool.stretch(SURVEY_EVERY_MS))) {
         const answer = await deadline.within(request, waitMs);
-        if (answer !== TIMED_OUT) return { type: 'answer', value: answer };
+        if (answer !== TIMED_OUT) {
+          if (call.to === 'leader') this.#finder.noteAnswer();
+          return { type: 'answer', value: answer };
+        }
         if (deadline.remainingMs === 0 || (await this.#givesUpOn(endpoint, call, request))) break;
       }
       gate?.fail(true);
+      this.#noteTimeout(endpoint, call);
       return { type: 'silent' };
     } catch (thrown) {
       const error = thrown instanceof RpcError ? thrown : new RpcError('UNKNOWN_OUTCOME', { detail: errorMessageOf(thrown) });
       // Releases up to 0.4.0 refuse `after`. An attempt without it shows whether the write has another fault.
       const mayLackAfter = isPipelined && (error.kind === 'INVALID_PARAMS' || error.kind === 'UPGRADE_NEEDED');
       gate?.fail(!mayLackAfter);
+      if (error.kind === 'UNKNOWN_OUTCOME') this.#noteTimeout(endpoint, call);
       return mayLackAfter ? { type: 'held' } : { type: 'error', error };
     }
+  }
+
+  #noteTimeout(silent: NodeEndpoint, { deadline, to }: ClientCall): void {
+    const isTimedOut = deadline.remainingMs < TIMER_TOLERANCE_MS && !deadline.cancelled;
+    if (to === 'leader' && isTimedOut && !this.#pool.closed) this.#finder.suspect(silent);
   }
 
   /** Whether to try another node while `silent` has not responded to `request`. */
@@ -257,6 +266,8 @@ class Attempts {
   /** Handles a failed attempt of a call: throws if a retry is pointless, otherwise resolves when the next attempt may start. */
   async failed(endpoint: NodeEndpoint, outcome: Failure): Promise<void> {
     this.#tried.add(endpoint);
+    const mayHaveArrived = outcome.type === 'silent' || outcome.error.outcome === 'unknown';
+    if (this.#call.isUnrepeatable && mayHaveArrived) throw new RpcError('UNKNOWN_OUTCOME');
     if (outcome.type === 'silent') {
       this.#maybeApplied = true;
       return;
@@ -287,7 +298,7 @@ class Attempts {
         if (this.#call.to === 'anyone' || this.#call.to === 'each-in-turn') return;
         return this.#pause();
       case 'wait':
-        if (error.kind === 'STORAGE_FULL') this.#call.onFull?.();
+        if (error.kind === 'STORAGE_FULL') this.#onFull(endpoint);
         return this.#pauseAfterRefusal(error);
       case 'unknown':
         if (this.#call.once && this.#call.changes) throw error;
@@ -372,6 +383,12 @@ class Attempts {
     if (hinted === null || !this.#tried.has(hinted) || (hinted === endpoint && !wasRelay)) return;
     this.#finder.lost(hinted);
     await this.#pause();
+  }
+
+  /** A node with a full disk refuses writes also after it has handed its leadership to one with room. */
+  #onFull(endpoint: NodeEndpoint): void {
+    this.#call.onFull?.();
+    this.#finder.suspect(endpoint);
   }
 
   /** The first retry has no pause: a closed connection usually means that a new leader is being elected. */

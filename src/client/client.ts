@@ -16,7 +16,7 @@ import type { TraceRecord } from '../store/replica/trace.ts';
 import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import type { AdminRpcMethodResults, ListedMember } from './admin-results.ts';
-import { isStale, type Route, type RouteOptions, routeOf } from './call.ts';
+import { changesMembers, isStale, type Route, type RouteOptions, routeOf } from './call.ts';
 import { closedError, forCaller } from './call-errors.ts';
 import { Caller, type ClientCall } from './caller.ts';
 import type { NodeDialer } from './connection.ts';
@@ -63,6 +63,8 @@ export interface ClientOptions {
   readonly dial?: NodeDialer;
   /** @internal The clock and randomness. Default: those of this process. */
   readonly runtime?: Runtime;
+  /** @internal For lessons, whose logs must match the Raft paper. A write is then not repeated once it may have been applied. */
+  readonly opensNoSession?: boolean;
 }
 
 interface Subscription {
@@ -95,6 +97,7 @@ export class ClusterClient extends KvClient {
   readonly #traces = new Map<NodeEndpoint, TraceListener>();
   readonly #subscriptions = new Map<NodeEndpoint, Subscription>();
   readonly #updater = new Updater(this, (options) => this.#deadlineMs(options));
+  readonly #opensNoSession: boolean;
   #ending: Promise<void> | null = null;
 
   /**
@@ -136,6 +139,7 @@ export class ClusterClient extends KvClient {
       failures: () => this.#finder.failures,
     });
     this.#defaultDeadlineMs = options.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
+    this.#opensNoSession = options.opensNoSession === true;
     this.#readFrom = options.readFrom ?? 'leader';
   }
 
@@ -199,6 +203,11 @@ export class ClusterClient extends KvClient {
   /** The members of the cluster's current Raft configuration, as one node knows them. */
   async members(node: NodeId, options: NodeCallOptions = {}): Promise<readonly ListedMember[]> {
     return (await this.#call('cluster.members', {}, { ...options, node })).members;
+  }
+
+  /** @internal Opens the session ahead of the first write. */
+  openSession(options: CallOptions): Promise<void> {
+    return this.#writer.openSession(this.#deadline(options));
   }
 
   /** Replaces the members that the client knows, after nodes joined, left or moved. Later calls use only the given nodes. */
@@ -325,7 +334,8 @@ export class ClusterClient extends KvClient {
 
   #call<M extends RpcMethodName>(method: M, params: unknown, options: RouteOptions): Promise<RpcMethodResult<M>> {
     const route = routeOf(method);
-    if (route !== 'write') return this.#request(method, params as object, route, options);
+    if (route !== 'write') return this.#request(method, params as object, route, options, changesMembers(method));
+    if (this.#opensNoSession) return this.#request(method, params as object, route, options, true);
     const isNew = method !== 'lease.revoke' && options.isPending !== true;
     if (this.#ending !== null && isNew) return Promise.reject(closedError());
     return this.#writer.write(method, params as object, options, this.#watches.starting);
@@ -347,10 +357,14 @@ export class ClusterClient extends KvClient {
     }
   }
 
-  #target(route: Route, params: object, options: RouteOptions): Pick<ClientCall, 'to' | 'forward' | 'bare' | 'once'> {
+  #target(
+    route: Route,
+    params: object,
+    options: RouteOptions,
+  ): Pick<ClientCall, 'to' | 'forward' | 'bare' | 'once' | 'isUnrepeatable'> {
     const { node, readFrom = this.#readFrom } = options;
     if (route === 'node') return { to: node === undefined ? 'anyone' : { node }, bare: true, once: options.retry === false };
-    if (route !== 'read') return { to: 'leader' };
+    if (route !== 'read') return { to: 'leader', isUnrepeatable: route === 'write' };
     const single = isStale(params) ? 'anyone' : 'leader';
     const somewhere = readFrom === 'any' ? 'each-in-turn' : single;
     const to = node === undefined ? somewhere : { node };

@@ -12,6 +12,9 @@ import { type LeaderSurveyResult, SURVEY_MS, surveyNodesForLeader } from './surv
 
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 80;
+/** An election takes less than this. In a longer outage, surveys are spaced by a quarter of its length, up to the next value. */
+const LONG_OUTAGE_MS = 1_200;
+const LONGEST_SURVEY_GAP_MS = 600;
 /** Maximum number of node addresses that a client keeps. Further addresses from leader hints or member lists are ignored. */
 const MAX_ENDPOINTS = 4 * LIMITS.maxNodes;
 
@@ -48,6 +51,10 @@ export class LeaderFinder {
   /** A follower that forwards to a leader which this client cannot reach. After `until`, the client searches again. */
   #relay: { readonly endpoint: NodeEndpoint; readonly until: number } | null = null;
   #survey: Promise<LeaderSurveyResult> | null = null;
+  /** When the first survey began after which the leader has answered no call; null if there is none. */
+  #searchingSince: number | null = null;
+  #surveyedAt = 0;
+  readonly #suspectedAt = new WeakMap<NodeEndpoint, number>();
   #learnedAt: number;
   #cancelRefresh: CancelTimer = () => {};
   #failures: readonly string[] = [];
@@ -123,7 +130,7 @@ export class LeaderFinder {
       pauseMs = Math.min(2 * pauseMs, this.#pool.stretch(LONGEST_PAUSE_MS))
     ) {
       if (this.#target !== null) return this.#target;
-      const survey = await deadline.within(this.#joinSurvey());
+      const survey = this.#surveyGapMs > 0 ? TIMED_OUT : await deadline.within(this.#joinSurvey());
       if (this.#target !== null) return this.#target;
       if (survey !== TIMED_OUT && survey.refusal !== null) throw survey.refusal;
       // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
@@ -181,6 +188,8 @@ export class LeaderFinder {
    * route: another node leads, or a follower has a leader while `silent` is out of reach or has lost touch with the cluster.
    */
   async findsOtherRoute(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
+    if (this.#surveyGapMs > 0) await deadline.sleep(this.#surveyGapMs);
+    if (deadline.remainingMs === 0) return false;
     const survey = await deadline.within(this.#joinSurvey(silent));
     if (survey === TIMED_OUT) return false;
     const { follower, leader } = survey;
@@ -190,6 +199,24 @@ export class LeaderFinder {
     if (this.#probes.silenceMs(silent) > allowedMs) return true;
     const status = this.#probes.lastAnswer(silent)?.status ?? null;
     return status !== null && (status.term < follower.term || (status.role !== 'leader' && status.leader === null));
+  }
+
+  /** Called when a call for the leader has succeeded. */
+  noteAnswer(): void {
+    this.#searchingSince = null;
+  }
+
+  /**
+   * Called when the presumed leader has let a call time out, or has refused one for lack of room. If that continues, the client
+   * looks for a better route in the background. Calls with short deadlines would otherwise end before they do.
+   */
+  suspect(endpoint: NodeEndpoint): void {
+    const now = this.#clock.now();
+    const suspectedAt = this.#suspectedAt.get(endpoint) ?? now;
+    this.#suspectedAt.set(endpoint, suspectedAt);
+    if (now - suspectedAt < this.#pool.stretch(SURVEY_MS / 2) || this.#surveyGapMs > 0) return;
+    this.#suspectedAt.delete(endpoint);
+    void this.#joinSurvey(endpoint);
   }
 
   /** Asks all nodes if the id is unknown. Null if no node has it. */
@@ -287,10 +314,19 @@ export class LeaderFinder {
     return follower;
   }
 
+  /** How long the next survey must wait. Clients would otherwise load the nodes most while these recover. */
+  get #surveyGapMs(): number {
+    const outageMs = this.#surveyedAt - (this.#searchingSince ?? this.#surveyedAt);
+    if (outageMs < LONG_OUTAGE_MS || this.#survey !== null) return 0;
+    return this.#surveyedAt + Math.min(outageMs / 4, LONGEST_SURVEY_GAP_MS) - this.#clock.now();
+  }
+
   /** Asks all nodes for the leader. A client runs only one such survey at a time; all waiting calls share it. */
   #joinSurvey(silent: NodeEndpoint | null = null): Promise<LeaderSurveyResult> {
+    this.#searchingSince ??= this.#clock.now();
     this.#survey ??= this.#runSurvey(silent).finally(() => {
       this.#survey = null;
+      this.#surveyedAt = this.#clock.now();
     });
     return this.#survey;
   }

@@ -10,7 +10,7 @@ it.each(['STORAGE_FULL', 'OVERLOADED'] as const)('reports %s, although its retri
   vi.useFakeTimers();
   const request = vi.fn(() => new Promise((_, reject) => setTimeout(reject, 40, new RpcError(kind))));
   const pool = { runtime: REAL_RUNTIME, closed: false, current: () => ({ request }), stretch: (ms: number) => ms };
-  const finder = { target: { id: 'n1', url: '' }, failures: [], isRelay: () => false };
+  const finder = { target: { id: 'n1', url: '' }, failures: [], isRelay: () => false, suspect: () => {} };
   const executor = new Caller(pool as never, finder as never);
   const kinds = Array.from({ length: 200 }, (_, at) =>
     executor

@@ -84,7 +84,8 @@ describe('a node with 10,000 connections', () => {
     onTestFinished(() => void vi.useRealTimers());
     const [quiet, crowded] = [await countRequests(0), await countRequests(10_000 * LIMITS.pollPerConnectionMs)];
     expect([quiet['cluster.members'], crowded['cluster.members']]).toEqual([13, 1]);
-    expect(quiet['node.status']).toBeGreaterThan(700);
+    expect(quiet['node.status']).toBeGreaterThan(90);
+    expect(quiet['node.status']).toBeLessThan(150);
     expect(crowded['node.status']).toBeLessThan(40);
   });
 });

@@ -119,7 +119,7 @@ it.each([
 });
 
 it('has a signature for every public method', () => {
-  const internal = ['constructor', 'call', 'wrap', 'hasTransactions', 'runtime'];
+  const internal = ['constructor', 'call', 'wrap', 'hasTransactions', 'runtime', 'openSession'];
   const methods = [RaftKvClient, ClusterClient, KvClient].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
   expect(new Set(methods)).toEqual(new Set([...Object.keys(CLIENT_SIGNATURES), ...internal]));
 });

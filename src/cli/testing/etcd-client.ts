@@ -29,7 +29,8 @@ const NODE_METHODS = ['status', 'members', 'logRows', 'usage', 'subscribe', 'tra
  * The methods that work on both engines. A new method of `RaftKvClient` must be implemented here, or listed as refused. In a
  * `history` on etcd, a deletion has no origin.
  */
-type SharedClient = Omit<RaftKvClient, (typeof NODE_METHODS)[number] | 'replaceMembers' | 'history'> & Pick<KvClient, 'history'>;
+type SharedClient = Omit<RaftKvClient, (typeof NODE_METHODS)[number] | 'replaceMembers' | 'openSession' | 'history'> &
+  Pick<KvClient, 'history'>;
 type Method<Name extends keyof SharedClient> = SharedClient[Name];
 
 export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOptions): RaftKvClient {

@@ -57,7 +57,7 @@ export class EventBuffer {
 }
 
 /** Copies the versions, since one notification may serve several watches. */
-export function toWatchEvent(event: WatchNotice['events'][number]): PutOrDeleteEvent {
+function toWatchEvent(event: WatchNotice['events'][number]): PutOrDeleteEvent {
   const { prevKv, revision } = event;
   const change: PutOrDeleteEvent =
     event.type === 'put'

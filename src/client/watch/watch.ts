@@ -1,6 +1,6 @@
 /** One watch. It moves from node to node, and delivers each change once and in order or ends with an error. */
 
-import { type Clock, sleep } from '../../base/clock.ts';
+import { type CancelTimer, type Clock, sleep } from '../../base/clock.ts';
 import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
 import { forCaller } from '../call-errors.ts';
 import { refuseIfGone } from '../cluster-pin.ts';
@@ -54,6 +54,8 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   #hasStarted = false;
   #isCancelled = false;
   #acceptMs = ACCEPT_MS;
+  #lastError: RpcError | null = null;
+  #cancelDeadline: CancelTimer = () => {};
   /** When a node last served the watch, and since when nodes have answered that they have no room for it. */
   #servedAt: number;
   #overloadedAt: number | null = null;
@@ -109,6 +111,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   }
 
   fail(error: unknown): void {
+    this.#cancelDeadline();
     this.#end.abort(error);
     this.#wake();
   }
@@ -122,6 +125,9 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     const { endpoints, startRevision } = this.#host;
     const { signal } = this.#end;
     this.#buffer.next = this.#params.fromRevision ?? (await startRevision({ deadlineMs: this.#options.deadlineMs, signal })) + 1;
+    if (signal.aborted) return;
+    const remainingMs = this.#servedAt + this.#options.deadlineMs - this.#clock.now();
+    this.#cancelDeadline = this.#clock.after(remainingMs, () => this.fail(this.#timeoutError(this.#lastError)));
     // A random first node spreads the watches over the cluster.
     const { runtime } = this.#host.kv;
     const reachable = endpoints().filter((node) => !this.#host.isUnreachable(node));
@@ -139,6 +145,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
         this.#servedAt = this.#clock.now();
         continue;
       }
+      this.#lastError = error;
       await this.#checkRefusal(node, this.#hasStarted ? refuseIfGone(error) : error);
       this.#checkTime(error);
       if (!signal.aborted) this.#options.onTrouble?.(error, this.#buffer.next - 1);
@@ -190,6 +197,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
 
   #onStarted(node: NodeEndpoint, revision: number): void {
     this.#hasStarted = true;
+    this.#cancelDeadline();
     this.#overloadedAt = null;
     // A node that is behind accepts a revision which the others have compacted, and may never deliver it.
     if (this.#refusal?.error.kind !== 'COMPACTED') this.#refusal = null;
@@ -225,17 +233,18 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   }
 
   #checkTime(error: RpcError): void {
-    const { deadlineMs, maxOutageMs = Number.POSITIVE_INFINITY } = this.#options;
+    const { maxOutageMs = Number.POSITIVE_INFINITY } = this.#options;
     const now = this.#clock.now();
-    if (now - this.#servedAt >= (this.#hasStarted ? maxOutageMs : deadlineMs)) throw this.#refusal?.error ?? asDefinite(error);
+    if (this.#hasStarted && now - this.#servedAt >= maxOutageMs) throw this.#timeoutError(error);
     warnOfOutage(this.#host.kv, this.#options, now - this.#servedAt, error);
     if (error.kind !== 'OVERLOADED') return;
     this.#overloadedAt ??= now;
     if (now - this.#overloadedAt >= Math.max(MAX_OVERLOAD_MS, this.#host.pool.pollMs)) throw error;
   }
-}
 
-/** A watch changes nothing, also when its request got no response. */
-function asDefinite(error: RpcError): RpcError {
-  return error.outcome === 'definite' ? error : new RpcError('NO_QUORUM', { detail: 'no node accepted the watch in time' });
+  /** A watch changes nothing, also when its request got no response. */
+  #timeoutError(last: RpcError | null): RpcError {
+    if (this.#refusal !== null) return this.#refusal.error;
+    return last?.outcome === 'definite' ? last : new RpcError('NO_QUORUM', { detail: 'no node accepted the watch in time' });
+  }
 }

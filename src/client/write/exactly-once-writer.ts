@@ -111,6 +111,10 @@ export class ExactlyOnceWriter {
     }
   }
 
+  openSession(deadline: ClientCallDeadline): Promise<void> {
+    return this.#context.session.ensureOpen(deadline);
+  }
+
   /** Resolves when no write or retry is in progress. */
   async untilIdle(): Promise<void> {
     if (this.#pendingCount === 0) return;
@@ -161,12 +165,12 @@ function hasChanges({ failure, success }: RpcMethodParams<'kv.txn'>): boolean {
   return [...success, ...failure].some(({ type }) => type !== 'range');
 }
 
-export function describeRetry(method: RetriedWrite['method'], key: string, result: RpcMethodResult<typeof method>): RetriedWrite {
+function describeRetry(method: RetriedWrite['method'], key: string, result: RpcMethodResult<typeof method>): RetriedWrite {
   const { revision } = result;
   if ('deleted' in result) return { method, key, revision, changed: result.deleted };
   return { method, key, revision, changed: 'swapped' in result ? result.swapped : true };
 }
 
-export function isRetryableWriteMethod(method: string): method is RetriedWrite['method'] {
+function isRetryableWriteMethod(method: string): method is RetriedWrite['method'] {
   return method === 'kv.put' || method === 'kv.delete' || method === 'kv.cas';
 }

@@ -46,7 +46,7 @@ export class ClientWriteSession {
    */
   async ticket(deadline: ClientCallDeadline): Promise<WriteTicket | null> {
     while (deadline.remainingMs > 0 && !this.#isClosed()) {
-      if (!this.#numbers.isOpen) await this.#ensureOpen(deadline);
+      if (!this.#numbers.isOpen) await this.ensureOpen(deadline);
       if (!this.#numbers.isOpen) continue;
       const ticket = this.next();
       if (ticket !== null) return ticket;
@@ -67,7 +67,7 @@ export class ClientWriteSession {
   }
 
   /** All waiting writes share one attempt to open the session, so the attempt has its own deadline. */
-  async #ensureOpen(deadline: ClientCallDeadline): Promise<void> {
+  async ensureOpen(deadline: ClientCallDeadline): Promise<void> {
     this.#opening ??= this.#open()
       .then((id) => this.#numbers.opened(id))
       .finally(() => {
