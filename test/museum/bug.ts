@@ -1,5 +1,7 @@
 /** What an exhibit is. Data alone: nothing here may load the source before the bug is planted in it. */
 
+import type { LastClientFault } from '../../src/lab/sim/clients/programs/program-load.ts';
+
 /** `find` stands exactly once in `file` (under src), and `replace` takes its place. */
 export interface Edit {
   readonly file: string;
@@ -25,6 +27,8 @@ export type Catcher =
       readonly folders?: boolean;
       /** The lasting condition of the disks that the healed cluster goes through. */
       readonly hardship?: 'slow-disks' | 'full-disks' | 'rot-in-use';
+      /** Programs use the published client, and this is their last fault. */
+      readonly programs?: LastClientFault;
       /** The scenario that tells its story: it is what catches the bug when the remembered seed does not, or none is known. */
       readonly scenario?: string;
     }

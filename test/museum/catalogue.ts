@@ -1,4 +1,5 @@
 import type { Bug } from './bug.ts';
+import { CLIENT_BUGS } from './bugs/client.ts';
 import { CLUSTER_BUGS } from './bugs/clusters.ts';
 import { DISK_BUGS } from './bugs/disks.ts';
 import { EDGE_BUGS } from './bugs/edges.ts';
@@ -30,5 +31,6 @@ export const BUGS: readonly Bug[] = [
   ...EDGE_BUGS,
   ...SNAPSHOT_BUGS,
   ...WIRE_BUGS,
+  ...CLIENT_BUGS,
   ...CLUSTER_BUGS,
 ];

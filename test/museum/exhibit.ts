@@ -101,8 +101,8 @@ async function control(): Promise<Verdict> {
     if (scenario !== undefined) failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
     if (caught.by === 'walks' && caught.seed !== null) failed.push(...[walk(caught.seed)].flatMap((how) => how ?? []));
     if (caught.by !== 'simulation' || caught.seed === null) continue;
-    const { seed, nodes, transactions, distant, changeMembers, folders, hardship } = caught;
-    const run = JSON.stringify([seed, nodes, transactions, distant, changeMembers, folders, hardship]);
+    const { seed, nodes, transactions, distant, changeMembers, folders, hardship, programs } = caught;
+    const run = JSON.stringify([seed, nodes, transactions, distant, changeMembers, folders, hardship, programs]);
     if (ran.has(run)) continue;
     ran.add(run);
     const failure = await simulateSeed(caught.seed, caught);

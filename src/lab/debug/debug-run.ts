@@ -14,6 +14,7 @@ import type { ScenarioCondition } from '../scenario/condition.ts';
 import { ScenarioContext } from '../scenario/context.ts';
 import type { ScenarioInterpreter } from '../scenario/interpreter.ts';
 import { isScenarioConditionMet } from '../scenario/judge.ts';
+import { formatCommandOutcome, hasUnknownOutcome } from '../scenario/outcome.ts';
 import { beginScenario } from '../scenario/run.ts';
 import { parseScenarioStatement } from '../scenario/statement.ts';
 import { LONGEST_STEP_MS, VirtualEnvironment } from '../scenario/virtual-environment.ts';
@@ -180,7 +181,9 @@ export class DebugRun {
       if (outcome === null) continue;
       this.#requests.delete(name);
       this.isNotable = true;
-      this.log.note(this.env.now, `< ${text}: ${outcome.lines[0] ?? 'done'}`);
+      // The client's own message for an unknown outcome is too long for this line.
+      const [answer = 'done'] = hasUnknownOutcome(outcome) ? formatCommandOutcome(outcome, outcome.isRead) : outcome.lines;
+      this.log.note(this.env.now, `< ${text}: ${answer}`);
     }
   }
 

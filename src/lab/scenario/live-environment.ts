@@ -1,15 +1,13 @@
 /** Runs a scenario on real processes in real time. Conditions are polled until they are met. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../base/brand.ts';
+import { realClock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
-import { LIMITS } from '../../base/limits.ts';
 import type { Call } from '../../client/call.ts';
 import { dialNode } from '../../client/dial.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { parseRpcResult } from '../../store/wire/check.ts';
-import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { ScenarioEnvironment } from './environment.ts';
-import { directParams } from './environment.ts';
+import { callOnce } from './environment.ts';
 
 const POLL_MS = 20;
 const REFRESH_MS = 400;
@@ -32,30 +30,11 @@ export class LiveEnvironment implements ScenarioEnvironment {
   }
 
   at(node: NodeId): Call {
-    return async (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) =>
-      parseRpcResult(method, await this.#request(node, method, params, deadlineMs));
-  }
-
-  /** Uses a new connection. If connecting fails, nothing was executed; after that, a lost response is an unknown outcome. */
-  async #request(node: NodeId, method: RpcMethodName, params: unknown, deadlineMs: number): Promise<unknown> {
-    const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
-    if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
-    const until = performance.now() + deadlineMs;
-    const { token } = this.#options;
-    const connection = await dialNode({
-      url,
-      token,
-      ca: null,
-      timeoutMs: deadlineMs,
-      onNotification: () => {},
-      onClose: () => {},
-    });
-    try {
-      const left = Math.max(1, Math.floor(until - performance.now()));
-      return await connection.request(method, directParams(method, params, left), left);
-    } finally {
-      connection.close();
-    }
+    return async (method, params, options) => {
+      const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
+      if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
+      return callOnce(dialNode, realClock, { url, token: this.#options.token })(method, params, options);
+    };
   }
 
   wall(): number {

@@ -22,6 +22,10 @@ export function formatCommandOutcome(result: CommandResult, isRead: boolean): re
   return isActionResult(result) ? [] : result.lines;
 }
 
+export function hasUnknownOutcome(result: CommandResult): boolean {
+  return failureOf(result)?.outcome === 'unknown';
+}
+
 /** The error if the command could not be executed at all. Null if it was, even if the cluster refused it. */
 export function findCommandError(result: CommandResult): string | null {
   const failure = failureOf(result);

@@ -2,9 +2,11 @@
 
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asTerm, type LogIndex, type NodeId } from '../../base/brand.ts';
+import { sleep } from '../../base/clock.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
-import { RpcError } from '../../base/errors.ts';
+import { isTransient, RpcError } from '../../base/errors.ts';
 import type { MembershipRpcMethod } from '../../client/admin-results.ts';
+import type { RouteOptions } from '../../client/call.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { type ActionHandlers, groupsOf, runHandler } from '../../ops/cluster/action-handlers.ts';
 import type {
@@ -38,6 +40,7 @@ const REFUSALS: Partial<Record<ClusterAction['type'], string>> = {
   stop: 'A simulated cluster stops when its scenario ends.',
 };
 const CHANGE_TIMEOUT_MS = 5_000;
+const CHANGE_PAUSE_MS = 10;
 const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
   role: 'role',
   election: 'election',
@@ -253,8 +256,9 @@ export class SimulatedClusterDriver implements ClusterDriver {
     await this.#change('cluster.addMember', { id, url: `ws://${id}`, learner, force });
     if (learner) return { text: `${id} is running as a learner, without a vote`, fault: null };
     for (;;) {
-      const { outgoing, voters } = (await this.kv.call('node.status', {})).configuration;
+      const { outgoing, voters } = (await this.kv.call('node.status', {}, this.#atLeader)).configuration;
       if (voters.includes(id) && outgoing.length === 0) return { text: `${id} has caught up and is a voter`, fault: null };
+      await sleep(this.kv.runtime.clock, CHANGE_PAUSE_MS);
     }
   }
 
@@ -262,12 +266,19 @@ export class SimulatedClusterDriver implements ClusterDriver {
   async #change<M extends MembershipRpcMethod>(method: M, params: RpcMethodParamsInput<M>): Promise<unknown> {
     for (const end = this.#host.now() + CHANGE_TIMEOUT_MS; ; ) {
       try {
-        return await this.kv.call(method, params);
+        return await this.kv.call(method, params, { ...this.#atLeader, retry: false });
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
-        if (error.data.reason !== 'change-under-way' || this.#host.now() >= end) throw new ClusterError(error.message);
+        const mayPass = error.data.reason === 'change-under-way' || (isTransient(error) && error.outcome === 'definite');
+        if (!mayPass || this.#host.now() >= end) throw new ClusterError(error.message);
+        await sleep(this.kv.runtime.clock, CHANGE_PAUSE_MS);
       }
     }
+  }
+
+  get #atLeader(): RouteOptions {
+    const { leader } = this.status();
+    return leader === null ? {} : { node: leader };
   }
 
   #transfer(to: NodeId): ClusterActionResult {

@@ -5,33 +5,32 @@
 
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
-import type { NodeId } from '../../base/brand.ts';
-import { type ErrorKind, RpcError } from '../../base/errors.ts';
+import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type Backend, type Call, isReadOnly, isStale, type RouteOptions, routeOf } from '../../client/call.ts';
-import { isFinal } from '../../client/caller.ts';
-import { KvClient, type PutOrDeleteEvent, type WatchOptions, type WatchQuery } from '../../client/kv-client.ts';
-import { toWatchEvent } from '../../client/watch/event-buffer.ts';
-import { describeRetry, isRetryableWriteMethod } from '../../client/write/exactly-once-writer.ts';
+import { type Call, isReadOnly, isStale, routeOf } from '../../client/call.ts';
+import type { ClusterClient } from '../../client/client.ts';
 import { type FlightVerb, isAuxiliary } from '../../ops/cluster/trace/debugger.ts';
 import { StateHasher } from '../../store/kv/state-hash.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../store/replica/trace.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
-import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
+import { ClientMachine, type RequestTap } from '../sim/clients/client-machine.ts';
 import { SIM_IMMEDIATE_FIRST_START } from '../sim/faults/first-start.ts';
 import type { SimInvariantMonitor } from '../sim/invariant-monitor.ts';
 import { SimCluster } from '../sim/machine/cluster.ts';
 import type { FlightGate, SimFlights } from '../sim/machine/flights.ts';
+import { SIM_TOKENS } from '../sim/machine/host.ts';
 import { type SimNode, TURN_MS } from '../sim/machine/node.ts';
+import { simUrlOf } from '../sim/machine/node-settings.ts';
 import { SimTrace } from '../sim/trace.ts';
 import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from './environment.ts';
-import { directParams } from './environment.ts';
+import { callOnce } from './environment.ts';
 import { SimulatedClusterDriver } from './virtual-driver.ts';
-import { VirtualConnection, VirtualServer } from './virtual-server.ts';
+import { VirtualServer } from './virtual-server.ts';
 
 const LATENCY_MS = [0.2, 1.5] as const;
 export const MEAN_ROUND_TRIP_MS = LATENCY_MS[0] + LATENCY_MS[1];
@@ -40,9 +39,6 @@ const SYNC_MS = [0.5, 3] as const;
 const SEGMENT_BYTES = 8_192;
 const SEED = 1;
 const POLL_MS = 5;
-/** Virtual milliseconds without a response after which the simulated client looks for another leader. */
-const RIVAL_MS = 100;
-const PAUSE_MS = 20;
 const START_TIMEOUT_MS = 15_000;
 /** Virtual time for one operation. It is longer than any request may take. */
 const STALL_MS = 600_000;
@@ -63,18 +59,11 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   #answers = 0;
   readonly driver: SimulatedClusterDriver;
   readonly #cluster: SimCluster;
-  /** Callbacks that end the open requests to each node when it stops. */
-  readonly #open = new Map<NodeId, Set<() => void>>();
+  readonly #machine: ClientMachine;
+  readonly #client: ClusterClient;
   /** Counts the events that a command may be waiting for. After each, virtual time pauses so that it can continue. */
   #changes = 0;
-  #session = 0;
-  #sequence = 0;
-  /** Repeats the newest write of unknown outcome. */
-  #retry: Backend['retryUnknown'];
-  readonly #watches = new Set<VirtualConnection>();
   readonly #servers = new WeakMap<KvReplica, VirtualServer>();
-  /** The nodes of the calls that a handler is working on. Handlers await promises, which must settle before time advances. */
-  readonly #serving = new Map<object, NodeId>();
 
   constructor({ nodes, snapshotEntries, isBare = false }: ScenarioClusterSpec, seed = SEED) {
     this.hasSessions = !isBare;
@@ -90,16 +79,22 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       onRecord: (record) => this.onRecord(record),
       onEvent: (id, event) => this.driver.emit(id, event, this.now),
       onTurn: (node, status) => this.driver.observe(node, status),
-      onDown: ({ id }) => {
-        for (const closed of this.#open.get(id) ?? []) closed();
-        for (const [call, node] of this.#serving) if (node === id) this.#serving.delete(call);
-      },
     });
-    const kv = new KvClient({
-      call: (method, params, options) => this.#call(method, params as object, options),
-      watch: (query, options) => this.#watch(query, options),
-      retryUnknown: async (options) => this.#retry?.(options) ?? null,
-      hasTransactions: true,
+    this.#cluster.callProbeOf = () => ({
+      propose: async (command, propose) => {
+        const answer = await propose(command);
+        this.invariants.acknowledgedEntry(answer.at);
+        return answer;
+      },
+      keepAlive: (_, renew) => renew(),
+    });
+    this.#machine = new ClientMachine(this.#cluster, 'client', createSeededRandom(seed).fork('client'));
+    this.#cluster.network.instantMachine = this.#machine.name;
+    this.#client = this.#machine.connect(this.#delayCalls, { token: SIM_TOKENS.admin, opensNoSession: isBare });
+    const kv = this.#client.wrap((call) => (method, params, options) => {
+      // As on a local cluster, the client learns the members from the driver.
+      this.#client.replaceMembers(this.#machine.endpoints);
+      return call(method, params, options);
     });
     this.driver = new SimulatedClusterDriver(
       this.#cluster,
@@ -121,7 +116,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     this.#cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: !this.hasSessions });
     await this.until(() => Promise.resolve(this.driver.status().leader !== null), START_TIMEOUT_MS);
     if (!this.hasSessions) return;
-    this.#session = (await this.run(this.#call('session.open', {}, { deadlineMs: START_TIMEOUT_MS }))).session;
+    await this.run(this.#client.openSession({ deadlineMs: START_TIMEOUT_MS }));
   }
 
   get flights(): SimFlights {
@@ -218,7 +213,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       const node = target === null ? undefined : this.#cluster.nodes.get(target);
       if (node?.replica == null) throw new RpcError('NO_QUORUM');
       const direct = route === 'read' ? { ...params, consistency: 'stale' } : params;
-      return parseRpcResult(method, await this.#serverOf(node, node.replica).serve(method, direct, new VirtualConnection()));
+      return parseRpcResult(method, await this.#serverOf(node, node.replica).serve(method, direct));
     };
   }
 
@@ -246,7 +241,9 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   at(node: NodeId): Call {
-    return (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) => this.#request(node, method, params, deadlineMs);
+    const { dial, runtime } = this.#machine;
+    const call = callOnce(dial, runtime.clock, { url: simUrlOf(node), token: SIM_TOKENS.admin });
+    return (method, params, options) => this.#withLatency(() => call(method, params, options));
   }
 
   async run<T>(work: Promise<T>): Promise<T> {
@@ -293,57 +290,34 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   async close(): Promise<void> {
-    for (const connection of this.#watches) connection.terminate();
+    this.#client.close();
   }
 
-  async #call<M extends RpcMethodName>(
-    method: M,
-    params: { readonly key?: string },
-    options: RouteOptions,
-  ): Promise<RpcMethodResult<M>> {
-    const route = routeOf(method);
-    if (route === 'read') return this.#send(method, { ...params, forward: options.node !== undefined }, options);
-    if (route !== 'write' || !this.hasSessions) return this.#send(method, params, options);
-    const numbered = { ...params, session: this.#session, sequence: ++this.#sequence };
+  /**
+   * A saved run names the messages that are in flight at each step, so the client's search for the leader must not shift them. It
+   * therefore takes no time. Any other request and its response each take one draw of the network's latency, and end a step.
+   */
+  readonly #delayCalls: RequestTap = (node, send) => async (method, params, timeoutMs) => {
+    const isSearch = method === 'cluster.members' || method === 'node.status';
+    const isRedirected = 'forward' in params && !params.forward && !isStale(params) && !this.#leads(node);
+    return isSearch || isRedirected ? send(method, params, timeoutMs) : this.#withLatency(() => send(method, params, timeoutMs));
+  };
+
+  #leads(node: string): boolean {
+    return this.#cluster.nodes.get(asNodeId(node))?.replica?.coreStatus().role === 'leader';
+  }
+
+  async #withLatency<T>(send: () => Promise<T>): Promise<T> {
+    const { network, queue } = this.#cluster;
+    const travel = (): Promise<void> => new Promise((resolve) => queue.after(network.latency(), resolve));
+    await travel();
     try {
-      return await this.#send(method, numbered, options);
-    } catch (error) {
-      const name: string = method;
-      if (error instanceof RpcError && error.kind === 'UNKNOWN_OUTCOME' && isRetryableWriteMethod(name)) {
-        this.#retry = async (again) => {
-          const result = await this.#send(name, numbered, again, true);
-          this.#retry = undefined;
-          return describeRetry(name, params.key ?? '', result);
-        };
-      }
-      throw error;
+      return await send();
+    } finally {
+      await travel();
+      this.#changes += 1;
+      this.#answers += 1;
     }
-  }
-
-  /** Repeats a call until a node answers it, as the real client does. */
-  async #send<M extends RpcMethodName>(
-    method: M,
-    params: object,
-    options: RouteOptions,
-    isRetry = false,
-  ): Promise<RpcMethodResult<M>> {
-    const route = routeOf(method);
-    const end = this.now + (options.deadlineMs ?? LIMITS.requestDeadlineMs);
-    const choose = (): NodeId | null => options.node ?? this.#target(route === 'node' || isStale(params));
-    let mayHaveHappened = isRetry;
-    while (this.now < end) {
-      const target = choose();
-      try {
-        if (target !== null) return await this.#request(target, method, params, end - this.now, () => choose() !== target);
-      } catch (error) {
-        if (!(error instanceof RpcError) || (isFinal(error) && !mayHaveHappened)) throw error;
-        if (error.outcome === 'unknown' && !isReadOnly(method)) mayHaveHappened = true;
-        // Without a session, a second attempt could apply the write twice.
-        if (mayHaveHappened && !this.hasSessions) break;
-      }
-      await this.#sleep(Math.min(PAUSE_MS, end - this.now));
-    }
-    throw new RpcError(mayHaveHappened ? 'UNKNOWN_OUTCOME' : 'NO_QUORUM');
   }
 
   #target(isAnyNode: boolean): NodeId | null {
@@ -351,113 +325,10 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return leader ?? (isAnyNode ? (nodes.find(({ state }) => state === 'up')?.id ?? null) : null);
   }
 
-  /** Watches at the leader, and continues at the next one after the last complete revision. */
-  async *#watch({ previous = false, ...query }: WatchQuery, options: WatchOptions): AsyncGenerator<PutOrDeleteEvent> {
-    let fromRevision = query.fromRevision ?? (await this.#send('kv.range', { countOnly: true }, options)).revision + 1;
-    const isWanted = (): boolean => options.signal?.aborted !== true;
-    for (; isWanted(); await this.#sleep(PAUSE_MS)) {
-      const node = this.#cluster.leader();
-      if (node === null || node.replica === null) continue;
-      const { life } = node;
-      const server = this.#serverOf(node, node.replica);
-      const connection = new VirtualConnection();
-      this.#watches.add(connection);
-      try {
-        const opened = await server.serve('kv.watch', { ...query, prevKv: previous, fromRevision }, connection);
-        options.onStart?.(node.id, parseRpcResult('kv.watch', opened).revision);
-        for (let isOpen = true; isOpen && isWanted() && node === this.#cluster.leader() && node.life === life; ) {
-          for (const { events, ended } of server.drain(connection)) {
-            yield* events.map(toWatchEvent);
-            fromRevision = (events.at(-1)?.revision ?? fromRevision - 1) + 1;
-            isOpen &&= ended === undefined;
-          }
-          await this.#sleep(PAUSE_MS);
-        }
-      } finally {
-        this.#watches.delete(connection);
-        connection.terminate();
-      }
-    }
-  }
-
-  #request<M extends RpcMethodName>(
-    id: NodeId,
-    method: M,
-    params: unknown,
-    deadlineMs: number,
-    shouldGiveUp = (): boolean => false,
-  ): Promise<RpcMethodResult<M>> {
-    const { queue, network, nodes } = this.#cluster;
-    const node = nodes.get(id);
-    return new Promise((resolve, reject) => {
-      let isOpen = true;
-      const end = (settle: () => void): void => {
-        if (!isOpen) return;
-        isOpen = false;
-        cancel();
-        this.#open.get(id)?.delete(closed);
-        this.#changes += 1;
-        this.#answers += 1;
-        settle();
-      };
-      const fail = (kind: ErrorKind): void => end(() => reject(new RpcError(kind)));
-      const isThere = node !== undefined && node.state === 'up';
-      // If the simulated node is not up, no connection is established, so the request was certainly not executed.
-      const closed = (): void => fail(isThere ? 'UNKNOWN_OUTCOME' : 'NO_QUORUM');
-      const cancel = queue.after(deadlineMs, closed);
-      if (!isThere) {
-        if (node?.state !== 'paused') queue.after(network.latency(), closed);
-        return;
-      }
-      this.#openAt(id).add(closed);
-      const pollRivals = (): void => {
-        if (shouldGiveUp()) closed();
-        else if (isOpen) queue.after(RIVAL_MS, pollRivals);
-      };
-      queue.after(RIVAL_MS, pollRivals);
-      const { life } = node;
-      const answer = (settle: () => void): void => {
-        this.#serving.delete(closed);
-        queue.after(network.latency(), () => end(settle));
-      };
-      queue.after(network.latency(), () =>
-        node.enter(life, () => {
-          if (node.replica === null) return;
-          this.#serving.set(closed, id);
-          this.#serverOf(node, node.replica)
-            .serve(method, directParams(method, params, deadlineMs), new VirtualConnection())
-            .then(
-              (result) =>
-                answer(() => {
-                  if (method === 'kv.put') this.invariants.acknowledgedEntry(parseRpcResult('kv.put', result));
-                  resolve(parseRpcResult(method, result));
-                }),
-              (error: unknown) => answer(() => reject(error)),
-            );
-        }),
-      );
-    });
-  }
-
   #serverOf(node: SimNode, replica: KvReplica): VirtualServer {
     const server = this.#servers.get(replica) ?? new VirtualServer(node, replica);
     this.#servers.set(replica, server);
     return server;
-  }
-
-  #openAt(id: NodeId): Set<() => void> {
-    const open = this.#open.get(id) ?? new Set();
-    this.#open.set(id, open);
-    return open;
-  }
-
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#cluster.queue.after(ms, () => {
-        this.#changes += 1;
-        resolve();
-      });
-    });
   }
 }
 

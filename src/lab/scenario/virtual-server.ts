@@ -1,4 +1,4 @@
-/** The RPC handlers of a real node, on one process of a simulated node. */
+/** Reads the state of a simulated node through the RPC handlers of a real one, at once and without a connection. */
 import { asMillis } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { createPublicRpcHandlers } from '../../store/net/api/client-api.ts';
@@ -7,14 +7,19 @@ import { NodeEventPublisher } from '../../store/node/publisher.ts';
 import { ReplicaService, replicaStatus } from '../../store/node/service.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
-import { parseNotificationParams } from '../../store/wire/check.ts';
-import type { RpcMethodParams } from '../../store/wire/methods.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
 export const VIRTUAL_CLUSTER = 'virtual';
 
+const NO_CONNECTION: NotificationChannel = {
+  bufferedBytes: 0,
+
+  notify: () => false,
+  whenClosed: () => {},
+  terminate: () => {},
+};
+
 export class VirtualServer {
-  readonly #publisher: NodeEventPublisher;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
 
   constructor(node: SimNode, replica: KvReplica) {
@@ -24,42 +29,16 @@ export class VirtualServer {
     const forbid = (): never => {
       throw new RpcError('FORBIDDEN');
     };
-    this.#publisher = new NodeEventPublisher(id, status);
+    const publisher = new NodeEventPublisher(id, status);
     const parts = { id, clock, replica, status, dataDir: '/data', logStore: { isFull: false }, growth: { shortage: () => null } };
-    const service = new ReplicaService(parts, this.#publisher, { set: forbid, stall: forbid });
+    const service = new ReplicaService(parts, publisher, { set: forbid, stall: forbid });
     this.#handlers = createPublicRpcHandlers({ self: id, clusterId: VIRTUAL_CLUSTER, service, admin: service, forwarder: null });
   }
 
-  /** Takes all that the watch of `connection` has to report, so the last revision is complete. */
-  drain({ notifications }: VirtualConnection): RpcMethodParams<'kv.event'>[] {
-    for (let count = -1; count < notifications.length; this.#publisher.changed()) count = notifications.length;
-    return notifications.splice(0).map((params) => parseNotificationParams('kv.event', params));
-  }
-
-  async serve(method: string, params: unknown, connection: VirtualConnection): Promise<unknown> {
+  async serve(method: string, params: unknown): Promise<unknown> {
     const handler = this.#handlers.get(method);
     if (handler === undefined) throw new RpcError('METHOD_NOT_FOUND');
-    return handler(params, { role: 'admin', peer: null, connection });
-  }
-}
-
-export class VirtualConnection implements NotificationChannel {
-  readonly bufferedBytes = 0;
-  readonly callerName = null;
-  readonly notifications: unknown[] = [];
-  readonly #onClose: (() => void)[] = [];
-
-  notify(_method: string, params: unknown): boolean {
-    this.notifications.push(params);
-    return true;
-  }
-
-  whenClosed(run: () => void): void {
-    this.#onClose.push(run);
-  }
-
-  terminate(): void {
-    for (const run of this.#onClose.splice(0)) run();
+    return handler(params, { role: 'admin', peer: null, connection: NO_CONNECTION });
   }
 }
 

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KvCommandReply, StoredKeyValue, StoredRange } from '../../store/kv/commands.ts';
+import type { KvCommandReply, SessionRequestId, StoredKeyValue } from '../../store/kv/commands.ts';
 import { createEmptyParts, KvStateMachine } from '../../store/kv/machine.ts';
 import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
 import type { ClusterInvariantId } from '../../store/raft/invariants/invariant-list.ts';
@@ -13,6 +13,7 @@ import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
 import type { ReplicaOptions } from '../../store/replica/options.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { KvReplica } from '../../store/replica/replica.ts';
+import { SIM_ALL_KEYS_QUERY } from './clients/history.ts';
 import { StoreModel } from './clients/model.ts';
 import { FeatureMonitor } from './feature-monitor.ts';
 import { SimLeaseLifetimeChecker } from './lease-monitor.ts';
@@ -192,12 +193,21 @@ export class SimInvariantMonitor {
     assert(hash === recomputed, 'the incremental hash matches the state', () => ({ id, hash, recomputed }));
   }
 
-  /** The write must be committed, with the right reply and a revision not below `floor`, the newest at its start. */
-  acknowledged(at: LogEntryId, reply: KvCommandReply, floor: number): void {
+  /** A node answers a write only when it is committed, and with the right reply. */
+  answered(at: LogEntryId, reply: KvCommandReply): void {
     this.acknowledgedEntry(at);
     const expected = this.model.replyAt(at.index);
     assert(expected !== null && isSame(expected, reply), 'the answer is what the log says', () => ({ at, reply, expected }));
-    assert(reply.type !== 'session-expired' || this.#mayForget, 'a session in use does not expire', () => at);
+  }
+
+  /** Called when a write that its caller still waits for gets SESSION_EXPIRED. */
+  sessionExpired(request: SessionRequestId): void {
+    assert(this.#mayForget, 'a session in use does not expire', () => request);
+  }
+
+  /** The write must be committed, with the right reply and a revision not below `floor`, the newest at its start. */
+  acknowledged(at: LogEntryId, reply: KvCommandReply, floor: number): void {
+    this.answered(at, reply);
     if (!('revision' in reply)) return;
     const isLater = hasChanged(reply) ? reply.revision > floor : reply.revision >= floor;
     assert(isLater, 'a write comes after all that ended before it began', () => ({ at, reply, floor }));
@@ -211,9 +221,9 @@ export class SimInvariantMonitor {
     assert(isSameKv(expected, found), 'a read returns what was there', () => ({ key, seenAt, found, expected }));
   }
 
-  range({ kvs, revision }: StoredRange, floor: number): void {
+  range({ kvs, revision }: { readonly kvs: readonly StoredKeyValue[]; readonly revision: number }, floor: number): void {
     this.#checkFresh(revision, floor, 'range');
-    const expected = this.model.allAt(revision);
+    const expected = this.model.allAt(revision).filter(({ key }) => key >= SIM_ALL_KEYS_QUERY.start);
     const same = expected.length === kvs.length && expected.every((kv, i) => isSameKv(kv, kvs[i] ?? null));
     assert(same, 'a range returns what was there', () => ({ revision, kvs, expected }));
   }

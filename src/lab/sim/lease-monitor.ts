@@ -52,6 +52,7 @@ export class SimLeaseLifetimeChecker {
   readonly #now: () => number;
   readonly #leases = new Map<number, WatchedLease>();
   readonly #leaderships = new Map<NodeId, Leadership>();
+  readonly #revokedWithoutSession = new Set<number>();
   readonly expired: SimExpiredLease[] = [];
   keptAliveAt = 0;
 
@@ -71,6 +72,11 @@ export class SimLeaseLifetimeChecker {
   keepAliveArrived({ id, clock }: SimNode, lease: number): void {
     this.keptAliveAt = this.#now();
     this.#leaderships.get(id)?.renewedAt.set(lease, clock.now());
+  }
+
+  /** A client that closes revokes its locks without a session, so the log entry looks like an expiry. */
+  revokedWithoutSession(lease: number): void {
+    this.#revokedWithoutSession.add(lease);
   }
 
   /** Checks the leases on a simulated node after each turn of its event loop: a leader must end expired leases in time. */
@@ -105,6 +111,7 @@ export class SimLeaseLifetimeChecker {
 
   /** Records a committed expiry that the leader of `term` proposed, and checks that it was not too early. */
   ended(lease: number, term: Term, { deleted, revision, revoked }: Extract<KvCommandReply, { type: 'revoked' }>): void {
+    if (this.#revokedWithoutSession.has(lease)) return;
     const watched = this.#of(lease);
     const ending = watched.endings.get(term);
     // A client's revocation was applied in the turn of the proposal, so `observe` never saw it. The entry changes nothing.

@@ -5,6 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import type { RaftCoreLimits } from '../../store/raft/core.ts';
 import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
+import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
 import { type ConfigDifferences, describeDifferences, randomDifferences } from './faults/differences.ts';
@@ -40,11 +41,13 @@ export interface SimOptions {
   readonly leases: SimLeaderLeaseOptions | null;
   readonly differences: ConfigDifferences;
   readonly valueUnits: number;
-  /** Milliseconds without a response after which a simulated client retries at another node. */
+  /** The fault under which the programs (clients/programs) run their last tasks; null: the run has no programs. */
+  readonly programs: LastClientFault | null;
+  /** The deadline of each call of a caller. */
   readonly attemptMs: number;
   /** Milliseconds after which a simulated client gives up an operation, whose outcome is then unknown to it. */
   readonly patienceMs: number;
-  /** Probability that the request of a simulated client, or its response, is lost or delayed. */
+  /** Probability that a request of a caller meets a fault of its link. */
   readonly strayShare: number;
   /** Probability that a simulated client accepts a definite refusal instead of retrying. */
   readonly meekness: number;
@@ -114,11 +117,13 @@ export interface SimOptionOverrides {
   readonly folders?: boolean;
   /** Default: some seeds draw one. */
   readonly hardship?: Hardship | null;
+  /** Default: some seeds have programs. */
+  readonly programs?: LastClientFault | null;
 }
 
 type UsualOptions = Omit<
   SimOptions,
-  'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances' | 'cutsAreFirewalls' | 'folders' | 'hardship'
+  'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances' | 'cutsAreFirewalls' | 'folders' | 'hardship' | 'programs'
 >;
 
 const SECONDS = 12;
@@ -191,7 +196,14 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
 
 function complete(usual: UsualOptions, overrides: SimOptionOverrides): SimOptions {
   const drawn = { ...usual, ...drawAims(usual), ...drawDiskTrouble(usual, overrides) };
-  return spreadOut(vary({ ...drawn, drawsEdges: false, distances: null }), overrides);
+  return addPrograms(spreadOut(vary({ ...drawn, drawsEdges: false, programs: null, distances: null }), overrides), overrides);
+}
+
+/** Programs need transactions, and as many replies in each session as the client counts on. */
+function addPrograms(options: SimOptions, { programs = drawLastClientFault(options.seed) }: SimOptionOverrides): SimOptions {
+  const { sessionLimits } = options.memberLimits;
+  const fits = options.differences.older === undefined && sessionLimits.sessionReplies === LIMITS.sessionReplies;
+  return fits ? { ...options, programs } : options;
 }
 
 /** Folders are mixed up only while the members stay the same, so that it is clear which of them are a minority. */
@@ -413,8 +425,9 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ],
     [
       'patience',
-      `${options.attemptMs} ms for an answer, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of messages astray`,
+      `${options.attemptMs} ms for a call, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of requests disturbed`,
     ],
+    ['programs', options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`],
     ['operations', mix.join(', ')],
     ['transactions', describeTransactions(options)],
     ['reads', `${options.readsAnywhere * 100} % put to any node`],

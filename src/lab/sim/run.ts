@@ -9,8 +9,9 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/check.ts';
 import type { RaftMessage } from '../../store/raft/messages.ts';
-import type { InjectedSimClientBugs } from './clients/client-attempt.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
+import { ProgramLoad } from './clients/programs/program-load.ts';
+import type { InjectedSimClientBugs } from './clients/shared-client.ts';
 import { SimClientWorkload, type SimOperationOutcomeCounts } from './clients/workload.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
 import { fillAllDisks, type Hardship, type HardshipContext, rotInUse, slowAllDisks } from './faults/hardships.ts';
@@ -91,6 +92,7 @@ class Simulation {
   readonly #cluster: SimCluster;
   readonly #injector: SimFaultInjector;
   readonly #workload: SimClientWorkload;
+  readonly #programs: ProgramLoad | null;
   readonly #schedule: readonly ScheduledSimFault[];
   readonly #slowdown: number;
   #progressMs: number | null = null;
@@ -148,13 +150,12 @@ class Simulation {
     this.#trace = new SimTrace(() => cluster.queue.now, setting.onTrace ?? null);
     this.#injector = new SimFaultInjector({ cluster, random: random.fork('injector'), note });
     this.#workload = new SimClientWorkload(options, random.fork('workload'), {
-      queue: cluster.queue,
-      nodes: cluster.nodes,
-      latency: () => cluster.network.latency(),
-      referee: cluster.referee,
+      cluster,
       plants: plants ?? {},
       onOperation: (operation) => note(operation.process, describeOperation(operation)),
     });
+    const programs = { cluster, random: random.fork('programs'), slowdown: this.#slowdown, note };
+    this.#programs = options.programs === null ? null : new ProgramLoad(programs);
   }
 
   async run(): Promise<SimResult> {
@@ -183,6 +184,7 @@ class Simulation {
     this.#injector.heal();
     this.#cluster.correctNodes();
     this.#workload.calm();
+    this.#programs?.calm();
     await this.#correctFolders();
     await this.#injectUnhealedFault();
     if (this.#setting.options.lostDisks === 'majority' && (await this.#checkHalt())) return;
@@ -193,6 +195,8 @@ class Simulation {
     await this.#endure('full-disks', fillAllDisks);
     this.#workload.stop();
     await this.#until('all pending operations finish', () => this.#workload.isIdle);
+    this.#workload.close();
+    await this.#finishPrograms();
     // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
     // announced it yet.
     if (this.#setting.options.lastCrash) this.#crashLeader();
@@ -245,6 +249,12 @@ class Simulation {
     await this.#until(invariant, () => this.#workload.hasProgressed(sinceMs, true));
   }
 
+  async #finishPrograms(): Promise<void> {
+    const fault = this.#setting.options.programs;
+    if (this.#programs === null || fault === null) return;
+    assert(await this.#programs.finish(fault, () => this.#crashLeader()), 'all pending operations finish');
+  }
+
   /** Replaces one more disk in the calm cluster. Under faults, a change of leader would hide a leader that never fills it. */
   async #refillAtDistance(): Promise<void> {
     const cluster = this.#cluster;
@@ -285,6 +295,7 @@ class Simulation {
     await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     const isQuiet = this.#cluster.mayHaveLostEntries() && this.#cluster.referee.commitIndex === commitIndex;
     assert(isQuiet, 'a cluster that may have lost data commits nothing', () => this.#cluster.nodeSummaries());
+    this.#programs?.abandon();
     this.#workload.stop();
     await this.#until('all pending operations finish', () => this.#workload.isIdle);
     return true;
@@ -335,6 +346,7 @@ class Simulation {
       if (result.outcome === 'failed' || (result.outcome === 'ok' && result.type === 'cas' && !result.swapped))
         referee.checkNeverHappened(action.value);
     }
+    this.#programs?.checkEnd();
     this.#checkHistory();
   }
 

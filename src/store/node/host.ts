@@ -2,15 +2,19 @@
  * Everything that a node needs from the world around it. `startNode` assembles a node from its configuration and a host, and the
  * node touches nothing else. real-host.ts is the host of a process, and the simulator has one for each simulated process.
  */
+
 import type { Clock } from '../../base/clock.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { FaultyRaftTransport } from '../fault/faulty-transport.ts';
+import type { KvCommand } from '../kv/commands.ts';
+import type { AppliedCommandReply } from '../net/api/service.ts';
 import type { AuthenticatedCaller } from '../net/handshake.ts';
 import type { PeerHost } from '../net/peers/peer-socket.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import type { NodeWebSocketServer, NodeWebSocketServerOptions } from '../net/server.ts';
 import type { FrameSocket } from '../net/socket.ts';
 import type { RaftMessage } from '../raft/messages.ts';
+import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import type { ReplicaOptions } from '../replica/options.ts';
 import type { ReplicaClock } from '../replica/ports.ts';
 import type { KvReplica } from '../replica/replica.ts';
@@ -76,8 +80,18 @@ export interface ProcessMonitor {
   stop(): void;
 }
 
+/** Stands between the RPC handlers and the replica. Each method must call the function that it gets. */
+export interface CallProbe {
+  propose(command: KvCommand, propose: (command: KvCommand) => Promise<AppliedCommandReply>): Promise<AppliedCommandReply>;
+  keepAlive(
+    leases: readonly number[],
+    renew: () => Promise<readonly LeaseRenewalResult[]>,
+  ): Promise<readonly LeaseRenewalResult[]>;
+}
+
 /** Lets the simulator observe a node from inside, and give it limits that node.json does not offer. */
 export interface NodeProbe {
+  readonly calls: CallProbe | null;
   adjustStorage(options: RaftLogStoreOptions): RaftLogStoreOptions;
   adjustReplica(options: ReplicaOptions): ReplicaOptions;
   /** Called before the node listens, and again when it has started over with an empty disk. */

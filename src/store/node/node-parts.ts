@@ -164,7 +164,11 @@ export class NodeParts {
     const hasLease = (lease: string): boolean => this.#replica.machine.leaseIds.find(lease) !== null;
     this.#clients = new ClientTable(opened.faults.clients, hasLease, clock);
     const { writerOf } = this.#clients;
-    const service = new ReplicaService({ ...parts, status: this.#readStatus, writerOf }, this.#publisher, this.#faults);
+    const service = new ReplicaService(
+      { ...parts, status: this.#readStatus, writerOf, probe: host.probe?.calls },
+      this.#publisher,
+      this.#faults,
+    );
     const watches = new KeyWatchRegistry(service, this.#limits.watches, clock);
     const shared = { pace: new ReadPacer(clock).run, watches, forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };

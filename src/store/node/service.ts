@@ -30,7 +30,7 @@ import { toProposal } from '../replica/proposal.ts';
 import type { KvReplica } from '../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
 import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/waiting.ts';
-import type { NodeHost, ProcessMonitor } from './host.ts';
+import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
 import type { NodeEventPublisher } from './publisher.ts';
 
 const MIN_REPORTED_WAIT_MS = 1_000;
@@ -122,6 +122,7 @@ interface ServiceOptions extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 
   readonly status: () => MemberStatus;
   /** Names the client that wrote a revision without a session. */
   readonly writerOf?: (revision: number) => string | null;
+  readonly probe?: CallProbe | null | undefined;
 }
 
 /** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
@@ -138,6 +139,12 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
+    return (
+      this.#options.probe?.propose(command, (probed) => this.#propose(probed, deadlineMs)) ?? this.#propose(command, deadlineMs)
+    );
+  }
+
+  #propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
     return new Promise((resolve, reject) => {
       const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
@@ -160,6 +167,12 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
+    return (
+      this.#options.probe?.keepAlive(leases, () => this.#keepAlive(leases, deadlineMs)) ?? this.#keepAlive(leases, deadlineMs)
+    );
+  }
+
+  #keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
     return new Promise((resolve, reject) => {
       this.#options.replica.leases.keepAlive(leases, this.#deadline(deadlineMs), (outcome) => {
         if (outcome.ok) resolve(outcome.leases);

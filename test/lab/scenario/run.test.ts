@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { RpcError } from '../../../src/base/errors.ts';
 import { runScenarioScript, type ScenarioResult } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
@@ -61,7 +60,7 @@ describe('a scenario', () => {
 
   it('does not deny a member change that was proposed', async () => {
     const { failure } = await tell(['cluster 3 led by n1', 'kill n2', 'member remove n3 --force']);
-    expect(failure?.message).toContain(new RpcError('UNKNOWN_OUTCOME').message);
+    expect(failure?.message).toContain('may have been applied');
   });
 
   it('measures the age of faults in virtual time', async () => {

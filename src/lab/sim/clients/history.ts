@@ -15,8 +15,12 @@ import type { StoredValue } from '../../../store/kv/memory/value-bytes.ts';
 import type { SimExpiredLease } from '../lease-monitor.ts';
 import { toRecordedTransaction } from './recorded-transaction.ts';
 
+/** The value of the claims of locks, which a client may write several times. Every other value is written once. */
+export const REPEATABLE_VALUE = 'owner';
+
+/** The keys of the callers. Those of the programs begin with a capital letter, and are not part of this history. */
 export const SIM_ALL_KEYS_QUERY: RangeQuery = {
-  start: '',
+  start: 'a',
   end: null,
   prefix: null,
   limit: 0,
@@ -89,7 +93,14 @@ export function toCheckerHistory(
   revisionOf: (request: SessionRequestId) => number | null,
 ): readonly CheckedOperation[] {
   const keys = new Set(operations.flatMap(({ action }) => keysWrittenBy(action)));
-  return [...operations.flatMap((operation) => toRecordedOperation(operation, keys, revisionOf)), ...expired.map(toRevocation)];
+  const leases = new Set(operations.flatMap(({ action }) => leasesUsedBy(action)));
+  const revocations = expired.filter(({ lease }) => leases.has(lease)).map(toRevocation);
+  return [...operations.flatMap((operation) => toRecordedOperation(operation, keys, revisionOf)), ...revocations];
+}
+
+function leasesUsedBy(action: SimClientRequest): readonly number[] {
+  if (action.type !== 'transaction') return [];
+  return [...action.success, ...action.failure].flatMap((operation) => (operation.type === 'put' && operation.lease) || []);
 }
 
 function keysWrittenBy(action: SimClientRequest): readonly string[] {

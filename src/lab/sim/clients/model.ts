@@ -2,6 +2,7 @@
  * The simulation's reference model of the key-value store: applies committed commands to plain maps and keeps all old versions.
  * It shares no code with store/kv/machine.ts, so the two agree only if both are right, or if both have the same mistake.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { asRevision, type Revision } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -15,6 +16,7 @@ import type {
 } from '../../../store/kv/commands.ts';
 import { type ClientSessionLimits, estimateReplyUtf16Units } from '../../../store/kv/sessions.ts';
 import type { LogEntry } from '../../../store/raft/stored-state.ts';
+import { REPEATABLE_VALUE } from './history.ts';
 import { ModelDraft } from './model-draft.ts';
 
 type Write = Exclude<KvCommand, { type: 'open-session' }>;
@@ -224,12 +226,16 @@ export class StoreModel {
   #noteEffect({ key, value }: KeyValue): void {
     const at = this.revision;
     const earlier = this.#effects.get(value);
-    assert(earlier === undefined || this.#valuesRepeat, 'a write takes effect at most once', () => ({
-      key,
-      value: value.slice(0, 20),
-      earlier,
-      at,
-    }));
+    assert(
+      earlier === undefined || this.#valuesRepeat || value === REPEATABLE_VALUE,
+      'a write takes effect at most once',
+      () => ({
+        key,
+        value: value.slice(0, 20),
+        earlier,
+        at,
+      }),
+    );
     this.#effects.set(value, at);
   }
 }

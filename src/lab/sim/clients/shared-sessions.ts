@@ -1,12 +1,6 @@
-/** Lets several simulated clients share a session, like one real client with many concurrent writes. */
+/** Lets several callers share one client, which then has many concurrent writes in its session. */
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import { SessionNumbers } from '../../../store/wire/session-numbers.ts';
 import type { MillisecondRange } from '../machine/disk.ts';
-
-export class SharedSession extends SessionNumbers {
-  /** Whether one of the clients is opening the session. The others wait meanwhile. */
-  isOpening = false;
-}
 
 export interface SimSessionSharingOptions {
   readonly clients: number;

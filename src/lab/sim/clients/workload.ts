@@ -1,12 +1,14 @@
-/** All simulated clients of a run: draws their operations and collects the results. */
+/** The callers of a run and the clients that they use: draws their operations and collects the results. */
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import type { SimCluster } from '../machine/cluster.ts';
 import type { SimOptions } from '../options.ts';
-import { SimClient, type SimClientOptions } from './client.ts';
+import { CallMonitor } from './call-monitor.ts';
 import { drawEdge, drawLargeValue, type EdgeRequest } from './edges.ts';
 import { inEtcdForm } from './etcd-use.ts';
 import type { SimClientRequest, SimHistoryOperation } from './history.ts';
-import { SharedSession } from './shared-sessions.ts';
+import { type InjectedSimClientBugs, SharedClient } from './shared-client.ts';
+import { SimCaller, type SimCallerOptions } from './sim-caller.ts';
 import {
   createTransactionAction,
   randomKeepAlive,
@@ -21,12 +23,19 @@ export interface SimOperationOutcomeCounts {
   readonly unknown: number;
 }
 
+export interface WorkloadParts {
+  readonly cluster: SimCluster;
+  readonly plants: InjectedSimClientBugs;
+  readonly onOperation: (operation: SimHistoryOperation) => void;
+}
+
 const EDGE_SHARE = 0.12;
 /** Just below the numbers that need more bytes in a snapshot, and near the largest one. */
 const SEQUENCE_BASES = [2 ** 32 - 5, 2 ** 48 - 5, Number.MAX_SAFE_INTEGER - 1e7];
 
 export class SimClientWorkload {
-  readonly #clients: readonly SimClient[];
+  readonly #callers: readonly SimCaller[];
+  readonly #shared: SharedClient[] = [];
   readonly #operations: SimHistoryOperation[] = [];
   /** When the latest successful put began. Progress by reads alone would hide a leader that refuses all writes. */
   #wroteFrom = Number.NEGATIVE_INFINITY;
@@ -34,11 +43,10 @@ export class SimClientWorkload {
   #largeLeft = 3;
   #large: SimClientRequest | null = null;
 
-  constructor(
-    options: SimOptions,
-    random: RandomSource,
-    parts: Omit<SimClientOptions, 'random' | 'readRandom' | 'draw' | 'options' | 'session' | 'sequenceBase'>,
-  ) {
+  constructor(options: SimOptions, random: RandomSource, parts: WorkloadParts) {
+    const { cluster, plants } = parts;
+    const monitor = new CallMonitor(cluster);
+    cluster.callProbeOf = (node) => monitor.probeOf(node);
     const onOperation = (operation: SimHistoryOperation): void => {
       this.#operations.push(operation);
       if (operation.action === this.#large) {
@@ -48,12 +56,19 @@ export class SimClientWorkload {
       if (isSuccessfulPut(operation)) this.#wroteFrom = Math.max(this.#wroteFrom, operation.callMs);
       parts.onOperation(operation);
     };
-    let session = new SharedSession();
-    this.#clients = Array.from({ length: options.clients }, (_, i) => {
-      if (i % options.clientsPerSession === 0) session = new SharedSession();
+    const connect = (name: string): SharedClient => {
+      const isAtEdge = options.drawsEdges && this.#shared.length === 0;
+      const sequenceBase = isAtEdge ? (SEQUENCE_BASES[options.seed % SEQUENCE_BASES.length] ?? 0) : 0;
+      const { strayShare } = options;
+      const client = new SharedClient(name, { cluster, random: random.fork(`${name} link`), strayShare, sequenceBase, plants });
+      this.#shared.push(client);
+      return client;
+    };
+    this.#callers = Array.from({ length: options.clients }, (_, i) => {
       const name = `c${i + 1}`;
+      const client = this.#shared[Math.floor(i / options.clientsPerSession)] ?? connect(name);
       const useRandom = random.fork(`${name} transactions`);
-      const draw: SimClientOptions['draw'] = (from, index, known) => {
+      const draw: SimCallerOptions['draw'] = (from, index, known) => {
         const action = drawAction(options, from, `${name}.${index}`, known);
         const { keys, transactions: use } = options;
         if (options.drawsEdges && useRandom.next() < EDGE_SHARE) return this.#drawEdge(`${name}.${index}`, useRandom);
@@ -65,10 +80,10 @@ export class SimClientWorkload {
         const drawn = randomStoreOperation({ keys, use, name: `${name}.${index}`, known }, useRandom);
         return use.etcdApi === true ? inEtcdForm(drawn, known, index * options.clients + i, useRandom) : drawn;
       };
-      return new SimClient(name, {
-        ...parts,
-        session,
-        sequenceBase: options.drawsEdges && i === 0 ? (SEQUENCE_BASES[options.seed % SEQUENCE_BASES.length] ?? 0) : 0,
+      return new SimCaller(name, {
+        cluster,
+        client,
+        monitor,
         onOperation,
         random: random.fork(name),
         readRandom: random.fork(`${name} reads`),
@@ -90,7 +105,7 @@ export class SimClientWorkload {
   }
 
   get isIdle(): boolean {
-    return this.#clients.every((client) => client.isIdle);
+    return this.#callers.every((client) => client.isIdle);
   }
 
   counts(): SimOperationOutcomeCounts {
@@ -101,23 +116,28 @@ export class SimClientWorkload {
 
   /** Whether every simulated client has succeeded with an operation begun after `sinceMs`, and one of them with a put. */
   hasProgressed(sinceMs: number, isMemberAway = false): boolean {
-    const mayFail = (client: SimClient): boolean => isMemberAway && client.mayFailFrom >= sinceMs;
-    const hasWritten = this.#wroteFrom >= sinceMs || this.#clients.every(mayFail);
-    return hasWritten && this.#clients.every((client) => client.succeededFrom >= sinceMs || mayFail(client));
+    const mayFail = (client: SimCaller): boolean => isMemberAway && client.mayFailFrom >= sinceMs;
+    const hasWritten = this.#wroteFrom >= sinceMs || this.#callers.every(mayFail);
+    return hasWritten && this.#callers.every((client) => client.succeededFrom >= sinceMs || mayFail(client));
   }
 
   /** Called when all simulated faults are healed: the clients' own connections then lose no more messages either. */
   calm(): void {
-    for (const client of this.#clients) client.calm();
+    for (const each of [...this.#callers, ...this.#shared]) each.calm();
   }
 
   /** Makes simulated clients with long pauses begin a new operation soon, since the run waits for a success of each client. */
   expectProgress(): void {
-    for (const client of this.#clients) client.expectProgress();
+    for (const client of this.#callers) client.expectProgress();
+  }
+
+  /** Call it when all callers are idle. */
+  close(): void {
+    for (const { kv } of this.#shared) kv.close();
   }
 
   stop(): void {
-    for (const client of this.#clients) client.stop();
+    for (const client of this.#callers) client.stop();
   }
 }
 

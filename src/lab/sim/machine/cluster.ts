@@ -4,6 +4,7 @@ import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { cutsLink, type LinkFault } from '../../../store/fault/plan.ts';
 import type { DialHost } from '../../../store/net/connect.ts';
+import type { CallProbe } from '../../../store/node/host.ts';
 import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { RecoveredNodeState } from '../../../store/replica/ports.ts';
@@ -69,6 +70,8 @@ export class SimCluster {
   /** Checks the invariants of the simulated cluster. If one is violated, `step` throws an InvariantViolation. */
   readonly referee: SimInvariantMonitor;
   readonly folders: FolderMonitor;
+  /** Sees the calls of clients in each process that starts from now on. */
+  callProbeOf: (node: SimNode) => CallProbe | null = () => null;
   readonly #nodes: Map<NodeId, SimNode>;
   readonly network: SimNetwork;
   readonly #options: SimClusterOptions;
@@ -423,6 +426,7 @@ export class SimCluster {
       network: this.network,
       replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#options.quotaBytes ?? null,
+      callProbeOf: (node) => this.callProbeOf(node),
       mayGetDamagedSnapshot: () => this.#hasDamagedSnapshot,
       onRecovered: (node, recovered) => this.#onRecovered(node, recovered),
       onSent: (message) => this.#isInHistory(id) && this.referee.sent(message),

@@ -42,6 +42,8 @@ export class SimNetwork implements SimCarrier {
   readonly #withoutPower = new Set<string>();
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
+  /** A machine whose frames take no time, since its owner delays them itself. */
+  instantMachine: string | null = null;
   onPeerFrame: SimCarrier['onPeerFrame'] = () => {};
   /** Takes over the arrivals of Raft messages if they are traced. */
   flights: SimFlights | null = null;
@@ -67,7 +69,9 @@ export class SimNetwork implements SimCarrier {
 
   transmit(link: SimLink, arrive: () => void): void {
     this.framesInTransit += 1;
-    this.#options.queue.after(this.#travelMs(link, drawMs(this.#frameRandom, this.#options.latencyMs), 0), () => {
+    const isInstant = link.from === this.instantMachine || link.to === this.instantMachine;
+    const latencyMs = isInstant ? 0 : drawMs(this.#frameRandom, this.#options.latencyMs);
+    this.#options.queue.after(this.#travelMs(link, latencyMs, 0), () => {
       this.framesInTransit -= 1;
       if (link.backlog.length > 0 || this.#isBlocked(link)) link.backlog.push(arrive);
       else arrive();

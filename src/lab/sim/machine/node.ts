@@ -3,7 +3,7 @@ import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
-import type { NodeProbe, ProbedParts } from '../../../store/node/host.ts';
+import type { CallProbe, NodeProbe, ProbedParts } from '../../../store/node/host.ts';
 import { type RunningNode, startNode } from '../../../store/node/start-node.ts';
 import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
@@ -40,6 +40,7 @@ export interface SimNodeOptions {
   readonly network: SimNetwork;
   readonly quotaBytes: number | null;
   readonly replicaSettings: SimReplicaSettings;
+  readonly callProbeOf: (node: SimNode) => CallProbe | null;
   readonly onRecovered: (node: SimNode, recovered: RecoveredNodeState) => void;
   /** Whether a bit was flipped in a snapshot of any node. That node may find it much later, or send the snapshot on. */
   readonly mayGetDamagedSnapshot: () => boolean;
@@ -218,6 +219,7 @@ export class SimNode {
     const { network, queue } = this.#options;
     let flipsAtStart = 0;
     return {
+      calls: this.#options.callProbeOf(this),
       adjustStorage: (options) => {
         flipsAtStart = this.folder.flips;
         return this.#adjustStorage(options);
@@ -307,6 +309,10 @@ export class SimNode {
   setPlan(plan: ActiveFaultRules): void {
     this.#plan = plan;
     this.#parts?.faults.set(plan);
+  }
+
+  setClientRules(clients: NonNullable<ActiveFaultRules['clients']>): void {
+    this.setPlan({ ...this.#plan, clients });
   }
 
   setLinks(links: ActiveFaultRules['links']): void {

@@ -1,0 +1,88 @@
+import { RpcError } from '../../../base/errors.ts';
+import type { RandomSource } from '../../../base/random.ts';
+import type { ClusterClient } from '../../../client/client.ts';
+import type { NodeConnection } from '../../../client/connection.ts';
+import type { SessionRequestId } from '../../../store/kv/commands.ts';
+import type { SimCluster } from '../machine/cluster.ts';
+import { drawMs, type MillisecondRange } from '../machine/disk.ts';
+import { ClientMachine } from './client-machine.ts';
+
+export interface InjectedSimClientBugs {
+  readonly request?: (request: SessionRequestId) => SessionRequestId | null;
+}
+
+/** What the caller of a write learns about its attempts. */
+export interface AttemptObserver {
+  readonly onSent: (request: SessionRequestId) => void;
+  readonly onRefused: (request: SessionRequestId, error: RpcError) => void;
+}
+
+/** The key of an `AttemptObserver` in the parameters of a write. The client passes it on, and JSON leaves it out. */
+export const OBSERVER = Symbol('observer');
+
+export interface SharedClientOptions {
+  readonly cluster: SimCluster;
+  readonly random: RandomSource;
+  readonly strayShare: number;
+  /** Is added to all sequence numbers. */
+  readonly sequenceBase: number;
+  readonly plants: InjectedSimClientBugs;
+}
+
+const LATE: MillisecondRange = [20, 1_500];
+
+/**
+ * The published client on its own machine, shared by one or more callers of the workload. Some of its requests meet a fault of
+ * their link: the request or its response is held up, or the connection breaks between the two. A request that was held up may
+ * arrive long after the client has repeated it elsewhere.
+ */
+export class SharedClient {
+  readonly machine: ClientMachine;
+  readonly kv: ClusterClient;
+  readonly #options: SharedClientOptions;
+  #isCalm = false;
+
+  constructor(name: string, options: SharedClientOptions) {
+    this.#options = options;
+    this.machine = new ClientMachine(options.cluster, name, options.random.fork('client'));
+    this.kv = this.machine.connect((node, send) => (method, params, timeoutMs) => {
+      if (method.startsWith('kv.') || method.startsWith('lease.')) this.#disturb(node);
+      return 'sequence' in params
+        ? this.#sendWrite(send, method, params as SessionRequestId, timeoutMs)
+        : send(method, params, timeoutMs);
+    });
+  }
+
+  calm(): void {
+    this.#isCalm = true;
+  }
+
+  #disturb(node: string): void {
+    const { cluster, random, strayShare } = this.#options;
+    if (this.#isCalm || random.next() >= strayShare) return;
+    const { network, queue } = cluster;
+    const { name } = this.machine;
+    const kind = random.next();
+    if (kind < 0.3) queue.after(2 * network.latency() * random.next(), () => network.reset(name, node));
+    else queue.after(drawMs(random, LATE), kind < 0.65 ? network.sever(name, node) : network.sever(node, name));
+  }
+
+  async #sendWrite(
+    send: NodeConnection['request'],
+    method: string,
+    params: SessionRequestId & { readonly [OBSERVER]?: AttemptObserver },
+    timeoutMs: number,
+  ): Promise<unknown> {
+    const { plants, sequenceBase: base } = this.#options;
+    const { session, sequence, acknowledged, after, [OBSERVER]: observer, ...rest } = params;
+    const order = after && { after: after.map((earlier) => earlier + base) };
+    const request = { session, sequence: sequence + base, acknowledged: acknowledged + base, ...order };
+    observer?.onSent(request);
+    try {
+      return await send(method, { ...rest, ...(plants.request === undefined ? request : plants.request(request)) }, timeoutMs);
+    } catch (error) {
+      if (error instanceof RpcError) observer?.onRefused(request, error);
+      throw error;
+    }
+  }
+}

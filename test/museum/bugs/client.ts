@@ -1,0 +1,69 @@
+import type { Bug } from '../bug.ts';
+
+const NO_PROGRESS = /a call succeeds if it has a path to a majority/;
+
+/** Faults of the published client, which the simulator runs. */
+export const CLIENT_BUGS: readonly Bug[] = [
+  {
+    name: 'retry-of-another-write',
+    title: 'retryUnknown() repeats the newest write, whichever its caller means',
+    source: 'release 0.4.0',
+    edits: [{ file: 'client/write/exactly-once-writer.ts', find: '{ takesNewest = false,', replace: '{ takesNewest = true,' }],
+    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: null, programs: 'none' },
+  },
+  {
+    name: 'read-without-a-relay',
+    title: 'A read is not forwarded by the follower through which the client reaches the leader',
+    source: 'release 0.4.0',
+    edits: [
+      {
+        file: 'client/client.ts',
+        find: "if (to === 'leader') return { to };",
+        replace: "if (to === 'leader') return { to, forward: false };",
+      },
+    ],
+    caught: { by: 'simulation', breaks: NO_PROGRESS, seed: null, programs: 'cut from the leader' },
+  },
+  {
+    name: 'survey-too-short-for-the-link',
+    title: 'The search for the leader gives each node 500 ms, however slow the link is',
+    source: 'release 0.4.0',
+    edits: [
+      { file: 'client/role-probes.ts', find: 'PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;', replace: 'PROBE_TIMEOUT_MS = 500;' },
+    ],
+    caught: { by: 'simulation', breaks: NO_PROGRESS, seed: null, programs: 'slow links and a new leader' },
+  },
+  {
+    name: 'lock-gives-up-early',
+    title: 'lock() fails in an outage after the default deadline, although its own is longer',
+    source: 'release 0.4.0',
+    edits: [
+      {
+        file: 'client/lock/locks.ts',
+        find: 'await persist(stop.signal, () => this.#renewer.grant(ttlMs, { signal: stop.signal, isBackground: true }));',
+        replace: 'await this.#renewer.grant(ttlMs, { signal: stop.signal, isBackground: true });',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: null, programs: 'outage' },
+  },
+  {
+    name: 'lease-lost-at-its-grant',
+    title: 'A slow grant yields a lease whose time has already run out',
+    source: 'release 0.4.0',
+    edits: [{ file: 'client/kept-leases.ts', find: 'MAX_GRANT_SHARE = 1 / 2;', replace: 'MAX_GRANT_SHARE = Infinity;' }],
+    caught: { by: 'simulation', breaks: /not lost when it is granted/, seed: null, programs: 'outage' },
+  },
+  {
+    name: 'pipelined-write-overtakes',
+    title: 'The leader appends a write although it lacks an earlier one that the write must follow',
+    source: 'Kafka: reordering with several requests in flight',
+    edits: [
+      {
+        file: 'store/replica/call-queue.ts',
+        find: 'else if (after.every(isAhead)) return true;',
+        replace: 'else if (after.length > 0 || after.every(isAhead)) return true;',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /in the order of its calls/, seed: null, programs: 'none' },
+  },
+];
