@@ -1,5 +1,13 @@
+/** An error whose JSON has its message, which that of a plain `Error` lacks. */
+export class SerializableError extends Error {
+  /** @internal */
+  toJSON(): object {
+    return { ...this, message: this.message };
+  }
+}
+
 /** An error of an operation on a local cluster. The message names the cause and the next step, and is safe to show. */
-export class ClusterError extends Error {
+export class ClusterError extends SerializableError {
   override readonly name: string = 'ClusterError';
 }
 

@@ -3,6 +3,7 @@
 import { bytesToText, textToBytes } from '../base/byte-text.ts';
 import { ClusterError } from '../base/cluster-error.ts';
 import { RpcError } from '../base/errors.ts';
+import { hasRetry } from '../client/call-errors.ts';
 import { checkCalls, findProblem } from '../client/check-calls.ts';
 import { type ClientOptions, ClusterClient } from '../client/client.ts';
 import { refuseIfGone } from '../client/cluster-pin.ts';
@@ -19,6 +20,7 @@ import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
 
 export type { ErrorData, ErrorKind, Outcome } from '../base/errors.ts';
+export type { ErrorWithRetry } from '../client/call-errors.ts';
 export type { ClientOptions } from '../client/client.ts';
 export type { KeptLease } from '../client/kept-leases.ts';
 export type {
@@ -56,7 +58,7 @@ export type { KvValueInput } from '../client/values.ts';
 export type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
 export type { HistoryResult } from '../store/kv/key-history.ts';
 export type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../store/replica/status.ts';
-export { bytesToText, ClaimTimeoutError, ClusterError, LeaseLostError, RpcError, textToBytes };
+export { bytesToText, ClaimTimeoutError, ClusterError, hasRetry, LeaseLostError, RpcError, textToBytes };
 
 /**
  * Options of a client for a cluster on this machine: all client options except endpoints and token, which `RaftKvClient.local`

@@ -9,6 +9,13 @@ export const SUPERSEDED = 'superseded';
 
 export const closedError = (): RpcError => new RpcError('NO_QUORUM', { detail: 'the client is closed', reason: CLIENT_CLOSED });
 
+/** The session ends with the client, so a loop that retries until `SESSION_EXPIRED` stops. */
+export const retryAfterCloseError = (): RpcError =>
+  new RpcError('SESSION_EXPIRED', {
+    detail: 'The client is closed, so it cannot find out whether the write was applied. Read the keys with a new client.',
+    reason: CLIENT_CLOSED,
+  });
+
 export const hasReason = (error: unknown, reason: string): error is RpcError =>
   error instanceof RpcError && error.data.reason === reason;
 
@@ -56,4 +63,15 @@ export async function mapWrite<Raw, Result>(
     throw error;
   }
   return convert(raw);
+}
+
+/** The error of a write that may have been applied. `Result` is what the write resolves with. */
+export interface ErrorWithRetry<Result = unknown> extends RpcError {
+  readonly outcome: 'unknown';
+  retry: (...options: Parameters<WriteRetry>) => Promise<Result>;
+}
+
+/** Whether `error` comes from a write that may have been applied, and has the `retry()` that finishes it. */
+export function hasRetry<Result = unknown>(error: unknown): error is ErrorWithRetry<Result> {
+  return error instanceof RpcError && error.retry !== undefined;
 }

@@ -5,8 +5,7 @@
  */
 
 import type { LogIndex, NodeId } from '../base/brand.ts';
-import { errorMessageOf } from '../base/cluster-error.ts';
-import { RpcError } from '../base/errors.ts';
+import { ClusterError } from '../base/cluster-error.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { HistoryResult } from '../store/kv/key-history.ts';
 import type { PrefixUsageAnswer } from '../store/net/api/service.ts';
@@ -92,7 +91,7 @@ export class ClusterClient extends KvClient {
   readonly #writer: ExactlyOnceWriter;
   readonly #defaultDeadlineMs: number;
   readonly #watches: Watches;
-  readonly #locks = new Locks(this);
+  readonly #locks: Locks;
   readonly #readFrom: LeaderOrAnyNodeReadRouting;
   readonly #traces = new Map<NodeEndpoint, TraceListener>();
   readonly #subscriptions = new Map<NodeEndpoint, Subscription>();
@@ -139,6 +138,7 @@ export class ClusterClient extends KvClient {
       failures: () => this.#finder.failures,
     });
     this.#defaultDeadlineMs = options.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
+    this.#locks = new Locks(this, this.#defaultDeadlineMs);
     this.#opensNoSession = options.opensNoSession === true;
     this.#readFrom = options.readFrom ?? 'leader';
   }
@@ -161,7 +161,7 @@ export class ClusterClient extends KvClient {
    * whenever another write comes first. It returns the new value, null to delete the key, or undefined to leave it as it is.
    */
   update(key: string, change: KeyUpdate, options: CallOptions = {}): Promise<Updated> {
-    if (this.#ending !== null) return Promise.reject(closedError());
+    if (this.#refusesWrites) return Promise.reject(closedError());
     return this.#updater.update(key, change, options);
   }
 
@@ -286,8 +286,8 @@ export class ClusterClient extends KvClient {
   }
 
   /**
-   * Closes the client in order: refuses new writes, waits for the pending ones, and revokes its locks and the leases of `lease()`.
-   * If that takes longer than the deadline, it closes the client all the same, and rejects.
+   * Closes the client in order: stops the work of `lead()`, refuses new writes, waits for the pending ones, and revokes its locks
+   * and the leases of `lease()`. If that takes longer than the deadline, it closes the client all the same, and rejects.
    */
   async end(options: CallOptions = {}): Promise<void> {
     this.#ending ??= this.#pool.closed ? Promise.resolve() : this.#end(options);
@@ -298,20 +298,31 @@ export class ClusterClient extends KvClient {
     await this.end();
   }
 
+  /** The work of `lead()` may still save its state after `end()` has told it to stop. */
+  get #refusesWrites(): boolean {
+    return this.#ending !== null && !this.#locks.leaderWork.isRunning;
+  }
+
+  /** Its errors have no outcome, since some of the writes and releases may have been applied. */
   async #end(options: CallOptions): Promise<void> {
     try {
       // Without a deadline of the caller, each pending write ends by its own.
       const writing = this.#deadline({ ...options, deadlineMs: options.deadlineMs ?? Number.POSITIVE_INFINITY });
+      const { leaderWork } = this.#locks;
+      const stopped = leaderWork.stop(closedError());
+      if (leaderWork.isRunning && (await writing.within(stopped, this.#deadlineMs(options))) === TIMED_OUT) {
+        throw new ClusterError('The client was closed before the work of lead() had returned.');
+      }
       const idle = this.#updater.untilIdle().then(() => this.#writer.untilIdle());
       if ((await writing.within(idle)) === TIMED_OUT) {
-        throw new RpcError('NO_QUORUM', { detail: 'The client was closed before its pending writes had finished.' });
+        throw new ClusterError('The client was closed before its pending writes had finished.');
       }
       const deadlineMs = options.deadlineMs == null ? this.#defaultDeadlineMs : writing.remainingMs;
       const revoking: RouteOptions = { ...options, deadlineMs, isBackground: true };
       const leases = [...this.#locks.close(), ...this.#renewer.close()];
-      await Promise.all(leases.map((lease) => this.revokeLease(lease, revoking))).catch((error: unknown) => {
-        const detail = `The client was closed before its locks and leases were released, so they will expire. ${errorMessageOf(error)}`;
-        throw new RpcError('NO_QUORUM', { detail });
+      await Promise.all(leases.map((lease) => this.revokeLease(lease, revoking))).catch((cause: unknown) => {
+        const message = 'The client was closed before it could release its locks and leases, so they may stay until they expire.';
+        throw new ClusterError(message, { cause });
       });
     } finally {
       this.close();
@@ -337,7 +348,7 @@ export class ClusterClient extends KvClient {
     if (route !== 'write') return this.#request(method, params as object, route, options, changesMembers(method));
     if (this.#opensNoSession) return this.#request(method, params as object, route, options, true);
     const isNew = method !== 'lease.revoke' && options.isPending !== true;
-    if (this.#ending !== null && isNew) return Promise.reject(closedError());
+    if (this.#refusesWrites && isNew) return Promise.reject(closedError());
     return this.#writer.write(method, params as object, options, this.#watches.starting);
   }
 

@@ -4,16 +4,18 @@
  */
 
 import type { Clock } from '../base/clock.ts';
+import { SerializableError } from '../base/cluster-error.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { RouteOptions } from './call.ts';
-import { asDefinite, closedError, forCaller, mapWrite } from './call-errors.ts';
+import { asDefinite, closedError, forCaller, mapWrite, retryAfterCloseError } from './call-errors.ts';
 import { checkCalls } from './check-calls.ts';
 import { ClientCallDeadline } from './deadline.ts';
-import type { GrantedLease, KvClient } from './kv-client.ts';
-import { withoutArguments } from './signatures.ts';
+import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
+import { endingCall } from './signatures.ts';
+import { isRecord } from './strict-input.ts';
 
 /** Error: the lease ended or was not renewed in time. Its keys are deleted, or will be. */
-export class LeaseLostError extends Error {
+export class LeaseLostError extends SerializableError {
   override readonly name = 'LeaseLostError';
 }
 
@@ -37,12 +39,12 @@ export class KeptLease implements GrantedLease {
   readonly id: number;
   readonly ttlMs: number;
   readonly #controller = new AbortController();
-  readonly #onRevoke: (lease: KeptLease) => Promise<void>;
+  readonly #onRevoke: (lease: KeptLease, options: CallOptions) => Promise<void>;
   /** Time at which the client must treat the lease as expired unless it is renewed, on the clock of `performance.now()`. */
   validUntil: number;
   renewAt: number;
 
-  constructor({ id, ttlMs }: GrantedLease, sentAt: number, onRevoke: (lease: KeptLease) => Promise<void>) {
+  constructor({ id, ttlMs }: GrantedLease, sentAt: number, onRevoke: (lease: KeptLease, options: CallOptions) => Promise<void>) {
     this.id = id;
     this.ttlMs = ttlMs;
     this.validUntil = sentAt + ttlMs;
@@ -56,8 +58,9 @@ export class KeptLease implements GrantedLease {
   }
 
   /** Revokes the lease in the store, which deletes its keys, and stops renewing it. */
-  async revoke(): Promise<void> {
-    await this.#onRevoke(this);
+  async revoke(options?: CallOptions): Promise<void> {
+    // An event listener or a hook of a test runner may pass something else.
+    await this.#onRevoke(this, isRecord(options) ? options : {});
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -74,7 +77,7 @@ export class KeptLease implements GrantedLease {
   }
 }
 
-checkCalls(KeptLease.prototype, { revoke: withoutArguments('await lease.revoke()') });
+checkCalls(KeptLease.prototype, { revoke: endingCall('await lease.revoke({ deadlineMs? })') });
 
 export class LeaseRenewer {
   readonly #client: LeaseCalls;
@@ -136,7 +139,9 @@ export class LeaseRenewer {
 
   /** Starts to renew a lease. `sentAt`: the time before the lease was requested, from which its time counts. */
   keep(granted: GrantedLease, sentAt: number): KeptLease {
-    const lease = new KeptLease(granted, sentAt, (revoked) => this.revoke(revoked, `lease ${revoked.id} was revoked`));
+    const lease = new KeptLease(granted, sentAt, (revoked, options) =>
+      this.revoke(revoked, `lease ${revoked.id} was revoked`, options),
+    );
     this.#leases.add(lease);
     if (this.#isClosed) this.close();
     else this.#schedule();
@@ -153,13 +158,17 @@ export class LeaseRenewer {
     this.#leases.delete(lease);
     if (this.#leases.size === 0) this.#cancelTimer();
     // The listeners of the lease's signal may call this method again, so the revocation is registered first.
-    const revoking = this.#unrevoked.get(lease) ?? this.#sendRevocation(lease, options);
+    // A call with its own deadline or signal cannot share the revocation of another one.
+    const shared = options.deadlineMs == null && options.signal == null ? this.#unrevoked.get(lease) : null;
+    const revoking = shared ?? this.#sendRevocation(lease, options);
     this.#unrevoked.set(lease, revoking);
     lease.end(reason);
     try {
       await revoking;
     } catch (error) {
-      throw forCaller(error, (retrying) => this.revoke(lease, reason, retrying));
+      throw forCaller(error, (retrying) =>
+        this.#isClosed && !this.#gone.has(lease) ? Promise.reject(retryAfterCloseError()) : this.revoke(lease, reason, retrying),
+      );
     }
   }
 
@@ -169,7 +178,7 @@ export class LeaseRenewer {
       this.#gone.add(lease);
       this.#unrevoked.delete(lease);
     } catch (error) {
-      this.#noteUnrevoked(lease);
+      if (!this.#gone.has(lease)) this.#noteUnrevoked(lease);
       throw error;
     }
   }

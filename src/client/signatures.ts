@@ -160,6 +160,12 @@ const isMember = (value: unknown): boolean => isRecord(value) && typeof value['u
 const call = (usage: string, ...params: readonly Check[]): Signature => ({ usage, params });
 const syncCall = (usage: string, ...params: readonly Check[]): Signature => ({ usage, params, isSync: true });
 export const withoutArguments = (usage: string): Signature => ({ usage, params: [], rest: noCallback });
+/** For a method that ends something. Hooks of test runners and event listeners may call it with their own arguments. */
+export const endingCall = (usage: string): Signature => ({
+  usage,
+  params: [(value) => (typeof value === 'function' ? noCallback(value) : CALL(isRecord(value) ? value : undefined))],
+  rest: noCallback,
+});
 
 export const CLIENT_SIGNATURES = {
   put: call('await put(key, value, { lease?: await grantLease(ttlMs), deadlineMs? })', KEY, VALUE, PUT),
@@ -226,9 +232,7 @@ export const CLIENT_SIGNATURES = {
       [REVISION[0], 'a mirror shows the newest revision'],
     ]),
   ),
-  end: call('await end({ deadlineMs? })', (value) =>
-    typeof value === 'function' ? noCallback(value) : CALL(isRecord(value) ? value : undefined),
-  ),
+  end: endingCall('await end({ deadlineMs? })'),
   compact: call('await compact(revision)', number('The revision'), CALL),
   retryUnknown: call('await retryUnknown({ deadlineMs? })', CALL),
   lease: call(

@@ -129,8 +129,8 @@ it('refuses what locks, leases and elections would drop', async () => {
   const [lock, lease, election] = [await kv.lock('l'), await kv.lease({ ttlMs: 60_000 }), kv.election('e')];
   await expect(Reflect.apply(kv.put, kv, ['k', 'v', lock])).rejects.toThrow('lock.fence');
   await expect(Reflect.apply(kv.put, kv, ['k', 'v', lease])).rejects.toThrow('{ lease }');
-  await expect(Reflect.apply(lock.release, lock, [() => {}])).rejects.toThrow('await lock.release()');
-  await expect(Reflect.apply(lease.revoke, lease, [() => {}])).rejects.toThrow('await lease.revoke()');
+  await expect(Reflect.apply(lock.release, lock, [() => {}])).rejects.toThrow('await lock.release(');
+  await expect(Reflect.apply(lease.revoke, lease, [() => {}])).rejects.toThrow('await lease.revoke(');
   await expect(Reflect.apply(election.campaign, election, ['me', () => {}])).rejects.toThrow('campaign(value');
   expect(() => Reflect.apply(election.observe, election, [() => {}])).toThrow('for await');
 });

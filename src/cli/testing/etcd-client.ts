@@ -3,7 +3,7 @@
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { Call } from '../../client/call.ts';
 import { checkCalls } from '../../client/check-calls.ts';
-import { checkDuration } from '../../client/deadline.ts';
+import { ClientCallDeadline, checkDuration, TIMED_OUT } from '../../client/deadline.ts';
 import { LeaseRenewer } from '../../client/kept-leases.ts';
 import { KvClient } from '../../client/kv-client.ts';
 import { Locks } from '../../client/lock/locks.ts';
@@ -48,10 +48,11 @@ export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOp
 
 class EtcdTestClient extends KvClient implements SharedClient {
   readonly #renewer = new LeaseRenewer(this);
-  readonly #locks = new Locks(this);
+  readonly #locks: Locks;
   readonly #transport: EtcdTransport;
   readonly #closed: AbortController;
   readonly #updater: Updater;
+  readonly #defaultDeadlineMs: number;
   readonly #calls: ReadonlySet<Promise<unknown>>;
 
   constructor(members: readonly EtcdMember[], defaultDeadlineMs: number) {
@@ -78,6 +79,8 @@ class EtcdTestClient extends KvClient implements SharedClient {
     this.#transport = transport;
     this.#closed = closed;
     this.#calls = calls;
+    this.#defaultDeadlineMs = defaultDeadlineMs;
+    this.#locks = new Locks(this, defaultDeadlineMs);
     this.#updater = new Updater(this, ({ deadlineMs = defaultDeadlineMs }) => deadlineMs);
   }
 
@@ -112,6 +115,10 @@ class EtcdTestClient extends KvClient implements SharedClient {
   async end(options: Parameters<Method<'end'>>[0] = {}): Promise<void> {
     if (this.#closed.signal.aborted) return;
     try {
+      const deadline = new ClientCallDeadline(options.deadlineMs ?? this.#defaultDeadlineMs, options.signal);
+      if ((await deadline.within(this.#locks.leaderWork.stop(new ClusterError('The client is closed.')))) === TIMED_OUT) {
+        throw new ClusterError('The client was closed before the work of lead() had returned.');
+      }
       await this.#updater.untilIdle();
       await Promise.allSettled(this.#calls);
       await Promise.all([...this.#locks.close(), ...this.#renewer.close()].map((lease) => this.revokeLease(lease, options)));

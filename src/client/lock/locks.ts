@@ -1,17 +1,20 @@
 /** The locks and election campaigns of one client. Each is a claim (claim.ts) with its own lease. */
-import { errorMessageOf } from '../../base/cluster-error.ts';
+import type { CancelTimer } from '../../base/clock.ts';
+import { errorMessageOf, SerializableError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
 import { asDefinite } from '../call-errors.ts';
 import { checkCalls } from '../check-calls.ts';
 import { ClientCallDeadline, checkDuration, onAbort } from '../deadline.ts';
 import { type KeptLease, LeaseRenewer } from '../kept-leases.ts';
-import type { KvClient } from '../kv-client.ts';
-import { withoutArguments } from '../signatures.ts';
+import type { CallOptions, KvClient } from '../kv-client.ts';
+import { endingCall } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
 import { warnOfClaimOutage } from '../watch/outage.ts';
 import { type Claim, findPrevious, lossOf, putClaim, retryUntilAborted, waitUntilGone } from './claim.ts';
+import { LeaderWork } from './leader-work.ts';
 
 const DEFAULT_LOCK_TTL_MS = 10_000;
-/** How long a call that has given up waits for the withdrawal of its claim. That continues in the background. */
+/** How long a call that leaves the queue waits for the withdrawal of its claim. That continues in the background. */
 export const WITHDRAW_WAIT_MS = 250;
 
 export interface ClaimOptions {
@@ -29,7 +32,7 @@ export interface LockOptions extends ClaimOptions {
 }
 
 /** A lock or leadership did not become free before the deadline. */
-export class ClaimTimeoutError extends Error {
+export class ClaimTimeoutError extends SerializableError {
   override readonly name = 'TimeoutError';
 }
 
@@ -66,8 +69,8 @@ export class OwnedName {
   }
 
   /** The next claim in the queue owns the name immediately. */
-  async release(): Promise<void> {
-    await this.#lease.revoke();
+  async release(options?: CallOptions): Promise<void> {
+    await this.#lease.revoke(options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -75,7 +78,7 @@ export class OwnedName {
   }
 }
 
-checkCalls(OwnedName.prototype, { release: withoutArguments('await lock.release()') });
+checkCalls(OwnedName.prototype, { release: endingCall('await lock.release({ deadlineMs? })') });
 
 /** One call of `acquire` or `tryAcquire`. */
 interface Wait {
@@ -93,9 +96,13 @@ interface Wait {
 export class Locks {
   readonly #kv: KvClient;
   readonly #renewer: LeaseRenewer;
+  readonly #defaultDeadlineMs: number | undefined;
+  readonly leaderWork = new LeaderWork();
 
-  constructor(kv: KvClient) {
+  /** `defaultDeadlineMs` limits a call that does not join the queue. Without it, only each of its steps has a deadline. */
+  constructor(kv: KvClient, defaultDeadlineMs?: number) {
     this.#kv = kv;
+    this.#defaultDeadlineMs = defaultDeadlineMs;
     this.#renewer = new LeaseRenewer(kv);
   }
 
@@ -135,18 +142,26 @@ export class Locks {
     };
     const wait: Wait = { name, value, joinsQueue, signal: stop.signal, persist, isQueued: false };
     const timeout = new ClaimTimeoutError();
-    const cancelTimer = hasDeadline ? clock.after(deadlineMs, () => stop.abort(timeout)) : null;
+    const defaultMs = persists ? undefined : this.#defaultDeadlineMs;
+    const calledAt = clock.now();
+    const stopAfter = (ms: number): CancelTimer => clock.after(calledAt + ms - clock.now(), () => stop.abort(timeout));
+    let cancelTimer = hasDeadline ? stopAfter(deadlineMs) : null;
     const stopListening = onAbort(signal, () => stop.abort(signal?.reason));
     try {
       for (;;) {
         wait.isQueued = false;
-        const lease = await persist(stop.signal, () => this.#renewer.grant(ttlMs, { signal: stop.signal, isBackground: true }));
+        const grant = (): Promise<KeptLease> =>
+          this.#renewer.grant(ttlMs, { signal: stop.signal, isBackground: true }, defaultMs);
+        const lease = await persist(stop.signal, grant);
+        // The first grant ends by the default deadline itself, with an error that names the cause.
+        if (defaultMs !== undefined) cancelTimer ??= stopAfter(defaultMs);
         const result = await this.#claimWith(lease, wait);
         if (result !== 'again') return result;
       }
     } catch (error) {
       if (stop.signal.reason !== timeout)
         throw stop.signal.aborted ? stop.signal.reason : asDefinite(error, `'${name}' was not granted in time.`);
+      if (!hasDeadline) throw new RpcError('NO_QUORUM', { detail: `'${name}' was not granted within ${defaultMs} ms.` });
       const why = wait.isQueued
         ? `free within ${deadlineMs} ms`
         : `granted within ${deadlineMs} ms: the cluster did not answer in time`;
@@ -191,11 +206,11 @@ export class Locks {
     return this.#kv.runtime.clock.now() >= lease.validUntil;
   }
 
-  async #withdraw(lease: KeptLease, { signal }: Wait): Promise<void> {
+  async #withdraw(lease: KeptLease, { joinsQueue, signal }: Wait): Promise<void> {
     const { clock } = this.#kv.runtime;
     const revoked = this.#revokeQuietly(lease, `lease ${lease.id} was revoked`);
     await new ClientCallDeadline(Number.POSITIVE_INFINITY, signal, clock).within(revoked);
-    if (signal.aborted) await new ClientCallDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
+    if (signal.aborted && joinsQueue) await new ClientCallDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
   }
 
   /** If this fails, the lease expires later. */

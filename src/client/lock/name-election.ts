@@ -1,7 +1,7 @@
 /** A leader election among the processes that campaign for one name. The first in the queue leads. */
 
 import { sleep } from '../../base/clock.ts';
-import { RpcError } from '../../base/errors.ts';
+import { isTransient, RpcError } from '../../base/errors.ts';
 import { closedError } from '../call-errors.ts';
 import { checkCalls } from '../check-calls.ts';
 import { LeaseLostError } from '../kept-leases.ts';
@@ -19,7 +19,7 @@ export interface ElectionWinner {
   readonly token: number;
 }
 
-/** What the work of `lead` gets. Its `signal` aborts when the leadership is lost, or when the caller's signal does. */
+/** What the work of `lead` gets. Its `signal` aborts when the leadership is lost, the client ends, or the caller's signal aborts. */
 export type Leadership = Pick<OwnedName, 'token' | 'key' | 'fence' | 'signal'>;
 
 export interface LeadOptions extends Pick<ClaimOptions, 'ttlMs'> {
@@ -53,8 +53,8 @@ export class NameElection {
 
   /**
    * Runs `work` whenever this process leads. When the leadership is lost, it aborts the work's signal, waits until the work has
-   * returned, and campaigns again. If the work ends by itself, it resigns and settles as the work did. Resolves with undefined
-   * after `options.signal` has aborted.
+   * returned, and campaigns again. It also does so if a call of the work fails in an outage. If the work ends in another way, it
+   * resigns and settles as the work did. Resolves with undefined after `options.signal` has aborted.
    */
   async lead<T>(
     value: KvValueInput,
@@ -62,21 +62,25 @@ export class NameElection {
     options: LeadOptions = {},
   ): Promise<T | undefined> {
     const stop = options.signal ?? new AbortController().signal;
+    const { leaderWork } = this.#locks;
     while (!stop.aborted) {
-      if (this.#locks.isClosed) throw closedError();
+      if (this.#locks.isClosed || leaderWork.signal.aborted) throw closedError();
       const term = await this.campaign(value, { ...options, deadlineMs: Number.POSITIVE_INFINITY }).catch((error: unknown) => {
         const isLost = error instanceof LeaseLostError || (error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND');
         if (stop.aborted || isLost) return null;
         throw error;
       });
       if (term === null) continue;
-      const signal = AbortSignal.any([term.signal, stop]);
+      const signal = AbortSignal.any([term.signal, stop, leaderWork.signal]);
       try {
-        const result = await work({ token: term.token, key: term.key, fence: term.fence, signal });
+        if (signal.aborted) continue;
+        const result = await leaderWork.run(() => work({ token: term.token, key: term.key, fence: term.fence, signal }));
         if (!signal.aborted) return result;
       } catch (error) {
         // Work that is told to stop usually throws.
-        if (!signal.aborted) throw error;
+        if (signal.aborted) continue;
+        if (!isRecoverable(error) || !isTransient(error)) throw error;
+        await sleep(this.#kv.runtime.clock, RETRY_MS, signal);
       } finally {
         // If this fails, the leadership expires.
         await term.release().catch(() => undefined);
@@ -106,9 +110,9 @@ export class NameElection {
     const { clock } = this.#kv.runtime;
     /** The time since which a response is due. Null while a watch that has started limits the outage itself. */
     let since: number | null = clock.now();
-    const onStart = (node: string, revision: number): void => {
+    const onStart = (node: string, revision: number): unknown => {
       since = null;
-      options.onStart?.(node, revision);
+      return options.onStart?.(node, revision);
     };
     for (let isRetry = false; signal?.aborted !== true; isRetry = true) {
       try {
@@ -122,7 +126,7 @@ export class NameElection {
           const outageMs = since === null ? (options.maxOutageMs ?? 0) : clock.now() - since;
           if (outageMs >= maxOutageMs) throw error;
           warnOfOutage(this.#kv, options, outageMs, error);
-          options.onTrouble?.(error, last.revision);
+          await options.onTrouble?.(error, last.revision);
         }
         await sleep(clock, RETRY_MS, signal);
       }

@@ -3,6 +3,7 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { compareKeys } from '../../store/kv/key-order.ts';
 import { CLIENT_CLOSED, hasReason } from '../call-errors.ts';
+import { runCallback } from '../callbacks.ts';
 import { onAbort } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, PutOrDeleteEvent, WatchOptions } from '../kv-types.ts';
@@ -16,7 +17,7 @@ const RETRY_MS = 200;
 export interface MirrorOptions extends CallOptions {
   /**
    * Called after the mirror has changed, with the differences; `previous` is what the mirror had before. It is not called for the
-   * keys that the mirror starts with. If it throws, the mirror ends.
+   * keys that the mirror starts with. If it throws or rejects, the mirror ends. The mirror does not wait for it.
    */
   readonly onChange?: (changes: readonly PutOrDeleteEvent[], mirror: Mirror) => void;
   /** Called when a node fails. The mirror keeps its keys, which may be out of date until a node serves it again. */
@@ -124,7 +125,7 @@ export class Mirror implements Iterable<KeyValue> {
         if (signal.aborted || !isRecoverable(error)) throw error;
         isCompacted ||= error.kind === 'COMPACTED';
         if (error.kind === 'COMPACTED') servedAt = clock.now();
-        else onTrouble?.(error, this.#revision);
+        else this.#notify(() => onTrouble?.(error, this.#revision));
         warnOfOutage(this.#kv, watching, clock.now() - servedAt, error);
         await sleep(clock, RETRY_MS, signal);
       }
@@ -165,11 +166,11 @@ export class Mirror implements Iterable<KeyValue> {
   }
 
   #report(changes: readonly PutOrDeleteEvent[]): void {
-    try {
-      if (changes.length > 0 && !this.#end.signal.aborted) this.#options.onChange?.(changes, this);
-    } catch (error) {
-      this.#fail(error);
-    }
+    if (changes.length > 0) this.#notify(() => this.#options.onChange?.(changes, this));
+  }
+
+  #notify(callback: () => unknown): void {
+    if (!this.#end.signal.aborted) runCallback(callback, (error) => this.#fail(error));
   }
 
   /** No call of the program can throw the error, and a mirror that stops in silence would serve old data for ever. */

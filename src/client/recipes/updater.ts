@@ -75,7 +75,8 @@ export class Updater {
     const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isPending: true });
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const { kv, revision } = await this.#kv.get(key, { ...rest(), consistency: 'linearizable' });
-      const next = await change(kv?.value ?? null, kv);
+      const next = await deadline.within(Promise.resolve(change(kv?.value ?? null, kv)));
+      if (next === TIMED_OUT) throw timeoutError(deadline, `The function that updates '${key}' had not returned.`);
       if (next === undefined || (next === null && kv === null)) return { value: kv?.value ?? null, changed: false, revision };
       const value = next === null ? null : convertKvValueToText(next);
       const lease = kv?.lease === undefined ? {} : { lease: kv.lease };

@@ -3,6 +3,7 @@
 import { type CancelTimer, type Clock, sleep } from '../../base/clock.ts';
 import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
 import { forCaller } from '../call-errors.ts';
+import { runCallback } from '../callbacks.ts';
 import { refuseIfGone } from '../cluster-pin.ts';
 import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 import { onAbort } from '../deadline.ts';
@@ -148,7 +149,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
       this.#lastError = error;
       await this.#checkRefusal(node, this.#hasStarted ? refuseIfGone(error) : error);
       this.#checkTime(error);
-      if (!signal.aborted) this.#options.onTrouble?.(error, this.#buffer.next - 1);
+      if (!signal.aborted) this.#notify(() => this.#options.onTrouble?.(error, this.#buffer.next - 1));
       turn += 1;
       const pauseMs = Math.min(
         FIRST_PAUSE_MS + (this.#clock.now() - this.#servedAt) / 2,
@@ -201,11 +202,11 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     this.#overloadedAt = null;
     // A node that is behind accepts a revision which the others have compacted, and may never deliver it.
     if (this.#refusal?.error.kind !== 'COMPACTED') this.#refusal = null;
-    try {
-      this.#options.onStart?.(nameOf(node), revision);
-    } catch (error) {
-      this.fail(error);
-    }
+    this.#notify(() => this.#options.onStart?.(nameOf(node), revision));
+  }
+
+  #notify(callback: () => unknown): void {
+    runCallback(callback, (error) => this.fail(error));
   }
 
   async #checkRefusal(node: NodeEndpoint, error: RpcError): Promise<void> {

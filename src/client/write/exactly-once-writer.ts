@@ -8,7 +8,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../store/wire/methods.ts';
 import type { RetryUnknownOptions, RouteOptions } from '../call.ts';
-import { forCaller, hasReason, SUPERSEDED } from '../call-errors.ts';
+import { forCaller, hasReason, retryAfterCloseError, SUPERSEDED } from '../call-errors.ts';
 import type { Caller } from '../caller.ts';
 import { ClientCallDeadline } from '../deadline.ts';
 import type { CallOptions, RetriedWrite } from '../kv-client.ts';
@@ -134,7 +134,8 @@ export class ExactlyOnceWriter {
     try {
       return await write.retry(time);
     } catch (error) {
-      throw forCaller(error, (retrying) => this.#retry(write, retrying));
+      const isHopeless = this.#context.caller.isClosed && write.isInDoubt;
+      throw forCaller(isHopeless ? retryAfterCloseError() : error, (retrying) => this.#retry(write, retrying));
     } finally {
       if (!write.isInDoubt) this.#unreported.delete(write);
       this.#endCall();

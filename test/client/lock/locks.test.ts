@@ -7,6 +7,7 @@ import { dialNode } from '../../../src/client/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
 import type { MachineService } from '../../support/machine-service.ts';
 import { startStore } from '../../support/start-store.ts';
+import { VirtualClients } from '../../support/virtual-clients.ts';
 
 /** Resolves when the store has so many claims on `name`. */
 async function untilClaims(service: MachineService, name: string, count: number): Promise<void> {
@@ -157,6 +158,28 @@ describe('a lock among other keys and faults', () => {
     vi.spyOn(kv, 'range').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
     expect((await kv.lock('report', { deadlineMs, ttlMs: LIMITS.maxLeaseTtlMs })).signal.aborted).toBe(false);
   });
+});
+
+describe('a deadline', () => {
+  it.each(['release', 'revoke'])('limits a %s, also beside an earlier one that has more time', (method) =>
+    VirtualClients.run(async (kv, world) => {
+      const [lock, lease] = [await kv.lock('job'), await kv.lease({ ttlMs: 10_000 })];
+      const release = method === 'release' ? lock.release.bind(lock) : lease.revoke.bind(lease);
+      world.cut();
+      const failures = await Promise.all([8_000, 1_000].map((deadlineMs) => world.failureOf(release({ deadlineMs }))));
+      expect(failures.map(({ afterMs }) => afterMs)).toEqual([8_000, 1_000]);
+    }),
+  );
+
+  it.each([
+    [{ deadlineMs: 3_000 }, { afterMs: 3_000, error: { name: 'TimeoutError' } }],
+    [{}, { afterMs: 5_000, error: { kind: 'NO_QUORUM' } }],
+  ])('limits the whole of tryLock(%o) on a slow link', (options, failure) =>
+    VirtualClients.run(async (kv, world) => {
+      world.delay(2_400);
+      expect(await world.failureOf(kv.tryLock('job', options))).toMatchObject(failure);
+    }),
+  );
 });
 
 describe('an election', () => {

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { startStore } from '../../support/start-store.ts';
+import { VirtualClients } from '../../support/virtual-clients.ts';
 
 it('shows no part of a revision that arrives in several notifications', async () => {
   const kv = (await startStore()).connect();
@@ -43,3 +44,14 @@ it('ends with a warning when its callback throws, and without one when its clien
   expect(warn.mock.calls).toMatchObject([[expect.stringContaining('a bug'), { code: 'RAFTKV_MIRROR_ENDED' }]]);
   warn.mockRestore();
 });
+
+it.each(['onChange', 'onTrouble'])('ends when an async %s rejects', (name) =>
+  VirtualClients.run(async (kv, world) => {
+    const mirror = await kv.mirror('', { [name]: () => Promise.reject(new Error('a bug')) });
+    await kv.put('a', '');
+    await world.sleep(100);
+    world.cut();
+    await world.sleep(40_000, mirror.signal);
+    expect(mirror.signal.reason).toMatchObject({ message: 'a bug' });
+  }),
+);

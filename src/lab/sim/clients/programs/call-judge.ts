@@ -28,7 +28,7 @@ export class CallJudge {
     const ended = await call().catch((error: unknown) => (isCallError(error) ? error : Promise.reject(error)));
     const now = this.#now();
     const facts = (): object => ({ method, calledAt, dueAt, error: ended instanceof Error && ended.message });
-    const graceMs = DEADLINE_TOLERANCE_MS + (ended instanceof ClaimTimeoutError || ended === null ? WITHDRAW_WAIT_MS : 0);
+    const graceMs = DEADLINE_TOLERANCE_MS + (ended instanceof ClaimTimeoutError && method === 'lock' ? WITHDRAW_WAIT_MS : 0);
     assert(now <= Math.max(dueAt, this.pausedUntil) + graceMs, 'a call ends by its deadline', facts);
     if (!(ended instanceof Error)) return ended;
     const isTimeout = ended instanceof ClaimTimeoutError || (ended instanceof RpcError && isTransient(ended));

@@ -1,6 +1,6 @@
 import { assert } from '../../../../base/assert.ts';
 import { sleep } from '../../../../base/clock.ts';
-import { RpcError } from '../../../../base/errors.ts';
+import { ClusterError } from '../../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../../base/random.ts';
 import type { ClusterClient } from '../../../../client/client.ts';
 import type { Mirror } from '../../../../client/recipes/mirror.ts';
@@ -163,7 +163,7 @@ export class SimProgram {
     const { cluster, note } = this.#options;
     const leases = this.#leases.splice(0);
     const error = await this.#kv.end({ deadlineMs }).catch((thrown: unknown) => thrown);
-    if (error !== undefined && !(error instanceof RpcError)) throw error;
+    if (error !== undefined && !(error instanceof ClusterError)) throw error;
     note(this.machine.name, `end: ${error?.message ?? 'ok'}`);
     const held = leases.filter((lease) => cluster.referee.model.leases.has(lease));
     assert(error !== undefined || held.length === 0, NOTHING_HELD, () => held);

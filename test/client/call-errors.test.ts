@@ -1,0 +1,45 @@
+import { expect, expectTypeOf, it } from 'vitest';
+import { hasRetry } from '../../src/client/call-errors.ts';
+import type { Written } from '../../src/client/kv-types.ts';
+import { VirtualClients } from '../support/virtual-clients.ts';
+
+it('gives TypeScript the retry() of an unknown outcome, with the type of its result', () =>
+  VirtualClients.run(async (kv, world) => {
+    const heal = world.cut();
+    const { error } = await world.failureOf(kv.put('k', 'v'));
+    expect(hasRetry((await world.failureOf(kv.get('k'))).error)).toBe(false);
+    heal();
+    if (!hasRetry<Written>(error)) throw error;
+    const { revision } = await error.retry();
+    expectTypeOf(revision).toBeNumber();
+    expect(revision).toBe(1);
+  }));
+
+it.each(['put', 'update', 'release'] as const)('says that the retry() of a %s is useless once the client is closed', (method) =>
+  VirtualClients.run(async (kv, world) => {
+    const lock = await kv.lock('job');
+    const update = (): string => {
+      world.cut();
+      return 'v';
+    };
+    const writes = { put: () => kv.put('k', 'v'), update: () => kv.update('k', update), release: () => lock.release() };
+    if (method !== 'update') world.cut();
+    const { error } = await world.failureOf(writes[method]());
+    if (!hasRetry(error)) throw error;
+    kv.close();
+    await expect(error.retry()).rejects.toMatchObject({ kind: 'SESSION_EXPIRED', data: { reason: 'client-closed' } });
+  }),
+);
+
+it('claims no outcome for an end() that could not release a lock, and puts the message of each error in its JSON', () =>
+  VirtualClients.run(async (kv, world) => {
+    const lock = await kv.lock('job');
+    const timeout = (await world.failureOf(kv.lock('job', { deadlineMs: 100 }))).error;
+    world.cut();
+    const { error } = await world.failureOf(kv.end({ deadlineMs: 1_000 }));
+    expect(JSON.parse(JSON.stringify([error, timeout, lock.signal.reason]))).toEqual([
+      { name: 'ClusterError', message: expect.stringContaining('may stay until they expire') },
+      { name: 'TimeoutError', message: "'job' was not free within 100 ms" },
+      { name: 'LeaseLostError', message: 'the client was closed' },
+    ]);
+  }));

@@ -1,0 +1,66 @@
+import { expect } from 'vitest';
+import { sleep } from '../../src/base/clock.ts';
+import { createSeededRandom } from '../../src/base/random.ts';
+import type { ClusterClient } from '../../src/client/client.ts';
+import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
+import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
+
+const LONGEST_TEST_MS = 120_000;
+
+/** A simulated node and its clients. Their calls make progress only inside `VirtualClients.run`. */
+export class VirtualClients {
+  readonly #random = createSeededRandom(1);
+  readonly #cluster = new SimCluster({
+    random: this.#random.fork('cluster'),
+    nodes: 1,
+    latencyMs: [0.2, 1],
+    syncMs: [0.2, 1],
+    segmentBytes: 262_144,
+    valuesRepeat: true,
+    note: () => {},
+  });
+  readonly #machine = new ClientMachine(this.#cluster, 'client', this.#random.fork('client'));
+
+  /** Lets virtual time pass until `test` has ended. */
+  static async run(test: (kv: ClusterClient, world: VirtualClients) => Promise<void>): Promise<void> {
+    const world = new VirtualClients();
+    const cluster = world.#cluster;
+    const kv = world.connect();
+    let hasEnded = false;
+    cluster.start();
+    const ended = kv.openSession({}).then(() => test(kv, world));
+    void Promise.allSettled([ended]).then(() => {
+      hasEnded = true;
+    });
+    expect(await cluster.queue.advance(LONGEST_TEST_MS, () => hasEnded), 'the test ends').toBe(true);
+    await ended;
+  }
+
+  connect(): ClusterClient {
+    return this.#machine.connect();
+  }
+
+  sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    return sleep(this.#machine.runtime.clock, ms, signal);
+  }
+
+  /** Holds up all responses until the returned function is called. */
+  cut(): () => void {
+    return this.#cluster.network.sever('n1', this.#machine.name);
+  }
+
+  delay(ms: number): void {
+    this.#cluster.network.delay(this.#machine.name, 'n1', ms);
+  }
+
+  /** The error of a call that has just begun, and the time until it failed, to the nearest 10 ms. */
+  async failureOf(call: Promise<unknown>): Promise<{ readonly error: unknown; readonly afterMs: number }> {
+    const { queue } = this.#cluster;
+    const calledAt = queue.now;
+    const error = await call.then(
+      () => expect.fail('the call has succeeded'),
+      (thrown: unknown) => thrown,
+    );
+    return { error, afterMs: Math.round((queue.now - calledAt) / 10) * 10 };
+  }
+}
