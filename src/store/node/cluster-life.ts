@@ -83,6 +83,8 @@ export class ClusterLife {
     const checked =
       (handler: RpcHandler): RpcHandler =>
       (params, context) => {
+        // A node that has just been filled can take the id now, before its next report.
+        if (this.#id === undefined) this.update();
         if (expected !== this.#id) throw this.#refusal();
         return handler(params, context);
       };

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { ClusterLife } from '../../../src/store/node/cluster-life.ts';
+import type { RaftStatus } from '../../../src/store/raft/messages.ts';
+
+const FOLLOWER = { id: 'n2', leader: 'n1', term: 3, configuration: { voters: ['n1', 'n2', 'n3'], outgoing: [], learners: [] } };
+
+function refilledNode() {
+  const node = { status: null as RaftStatus | null };
+  const life = new ClusterLife({
+    stored: undefined,
+    beganEmpty: true,
+    servingStatus: () => node.status,
+    reportOf: (peer) => (peer === 'n1' ? { term: 3, index: 9, state: 'whole', room: 'free', life: 'first' } : null),
+    createId: () => 'drawn',
+    save: () => {},
+  });
+  const read = (expected: string) =>
+    life.guard(new Map([['kv.get', () => 'value' as never]]), expected).get('kv.get')?.({}, {} as never);
+  return { node, read };
+}
+
+// The bug: for a moment after `refill` had succeeded, the node refused the clients that had used the cluster before.
+it("serves the clients of its leader's life as soon as it has been filled", () => {
+  const { node, read } = refilledNode();
+  expect(() => read('first')).toThrow('has started with an empty disk');
+  node.status = FOLLOWER as never;
+  expect(read('first')).toBe('value');
+  expect(() => read('other')).toThrow('has started again from empty disks');
+});
