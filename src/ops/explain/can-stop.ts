@@ -43,7 +43,7 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
     return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: ${why}, and ${needed}.` };
   }
   const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and the cluster then ${formatTolerated(countTolerated(after))}`;
-  const election = ids.includes(leader) ? ` ${leader} leads, so writes pause for an election.` : '';
+  const election = ids.includes(leader) ? ` ${leader} leads, so writes pause while another node takes over.` : '';
   return { ...verdict, canStop: true, text: `${list(ids)} can stop: ${stay}.${election}` };
 }
 
