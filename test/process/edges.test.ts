@@ -18,11 +18,16 @@ const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((method) =>
 /** Errors that follow from the state of the store. */
 const REFUSALS = ['INVALID_PARAMS', 'COMPACTED', 'LEASE_NOT_FOUND', 'SESSION_EXPIRED'];
 
+/** The write of its session that an ordered write usually follows. */
+const EARLIER_SEQUENCE = 2;
+
 type Params = Record<string, unknown>;
 
-function isExpected(error: unknown, method: string, { deadlineMs, forward }: Params): boolean {
+function isExpected(error: unknown, method: string, { after, deadlineMs, forward }: Params): boolean {
   if (!(error instanceof RpcError)) return false;
   if (error.kind === 'TOO_LARGE') return ['kv.txn', 'kv.cas', 'etcd.call'].includes(method);
+  // At an edge of `after` or `session`, the write that this one must follow was never sent.
+  if (error.kind === 'OVERLOADED') return Array.isArray(after) && after.length > 0;
   if (error.kind === 'NOT_LEADER') return forward === false;
   return REFUSALS.includes(error.kind) || (deadlineMs === 1 && ['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(error.kind));
 }
@@ -65,6 +70,7 @@ it.each(SEEDS)(
       lease: () => lease,
       session: () => newSession,
       sequence: () => (random.next() < 0.5 ? 1 : Number.MAX_SAFE_INTEGER),
+      after: () => EARLIER_SEQUENCE,
       deadlineMs: () => LIMITS.maxRequestDeadlineMs,
       forward: () => true,
     });
@@ -82,7 +88,11 @@ it.each(SEEDS)(
       const drawn = random.integer(0, 3);
       // This call is what a follower sends to the leader, so no node forwards it again.
       const node = method === 'etcd.call' ? cluster.leader : drawn;
-      if (params['session'] === newSession) params['session'] = (await cluster.call('session.open', {})).session;
+      if (params['session'] === newSession) {
+        const { session } = await cluster.call('session.open', {});
+        params['session'] = session;
+        if (params['after']) await cluster.call('kv.delete', { key: 'absent', session, sequence: EARLIER_SEQUENCE });
+      }
       try {
         const result: Params | null = await cluster.call(method, params, node);
         if (method === 'kv.watch') await cluster.call('kv.unwatch', { watch: result?.['watch'] }, node);

@@ -76,6 +76,9 @@ class Story {
 
   async #replaceTail(): Promise<void> {
     const { cluster } = this;
+    // A node that died before its first write must hear from every member, so it could not help to replace an isolated leader.
+    const hasEntries = ({ replica }: SimNode): boolean => (replica?.coreStatus().durableIndex ?? 0) > 0;
+    expect(await cluster.until(() => [...cluster.nodes.values()].every(hasEntries), 10_000), 'all have joined').toBe(true);
     const old = await this.#leader();
     cluster.setLinks(createNodeIsolationFaults(old.id, [...cluster.nodes.keys()]));
     for (let count = 0; count < 3; count += 1) this.#propose(old, 'lost', String(count), () => {});
