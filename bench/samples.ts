@@ -55,7 +55,8 @@ export function formatRatios(first: readonly number[], second: readonly number[]
 
 /** Whole numbers from 100, three digits below. */
 export function formatFigure(value: number): string {
-  return value.toLocaleString('en', { maximumFractionDigits: value >= 100 ? 0 : value >= 10 ? 1 : 2 });
+  if (value >= 100) return value.toLocaleString('en', { maximumFractionDigits: 0 });
+  return value.toLocaleString('en', { maximumFractionDigits: value >= 10 ? 1 : 2 });
 }
 
 /** The median, and the range in brackets if the samples differ. */

@@ -34,7 +34,8 @@ const STORES: Readonly<Record<string, { readonly name: string; start(home: strin
 };
 const wanted = values.only.split(',');
 const unknown = wanted.find((key) => !(key in STORES));
-const problem = unknown !== undefined ? `There is no store ${unknown}.` : wanted.includes('etcd') ? etcdMissing() : null;
+const etcdProblem = unknown === undefined && wanted.includes('etcd') ? etcdMissing() : null;
+const problem = unknown === undefined ? etcdProblem : `There is no store ${unknown}.`;
 if (problem !== null) {
   console.error(problem);
   process.exit(2);

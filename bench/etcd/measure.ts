@@ -69,7 +69,8 @@ export async function measureInTurn(trials: readonly Trial[], rounds: number, se
     for (let round = 0; round < rounds; round += 1) {
       for (const { trial, targets, measured } of round % 2 === 0 ? all : all.toReversed()) {
         const remove = await trial.surround?.();
-        const warmUpSeconds = WARM_UP_SECONDS[round === 0 ? 'first' : remove === undefined ? 'later' : 'afterSetUp'];
+        const laterRound = remove === undefined ? 'later' : 'afterSetUp';
+        const warmUpSeconds = WARM_UP_SECONDS[round === 0 ? 'first' : laterRound];
         measured.push(await measure(trial, targets, { ...defaultOptions(), ...trial, seconds, warmUpSeconds }).finally(remove));
       }
     }

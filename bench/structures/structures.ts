@@ -24,8 +24,13 @@ export const STRUCTURES: Readonly<Record<string, () => StructureAdapter>> = {
   'linked list, sorted': linkedListAdapter,
 };
 
+function compareKeys(a: string, b: string): number {
+  if (a < b) return -1;
+  return a > b ? 1 : 0;
+}
+
 function redBlackTree(): StructureAdapter {
-  const tree = new OrderedMap<string, object>([], (a, b) => (a < b ? -1 : a > b ? 1 : 0));
+  const tree = new OrderedMap<string, object>([], compareKeys);
   const end = tree.end();
   return {
     load: (sorted) => {

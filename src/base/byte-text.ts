@@ -127,12 +127,16 @@ function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0;
   if (first < 0x80) return 1;
   if (first < 0xc2 || first > 0xf4) return 0;
-  const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  const length = 2 + Number(first >= 0xe0) + Number(first >= 0xf0);
   const second = bytes[at + 1] ?? 0;
   // Lower and upper limit of a UTF-8 sequence's second byte. They exclude overlong forms, surrogates and code points above
   // U+10FFFF.
-  const least = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
-  const most = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
+  let least = 0x80;
+  let most = 0xbf;
+  if (first === 0xe0) least = 0xa0;
+  else if (first === 0xf0) least = 0x90;
+  else if (first === 0xed) most = 0x9f;
+  else if (first === 0xf4) most = 0x8f;
   if (second < least || second > most) return 0;
   for (let i = 2; i < length; i += 1) if (((bytes[at + i] ?? 0) & 0xc0) !== 0x80) return 0;
   return length;

@@ -42,7 +42,8 @@ function expectedAfter(expected: Expected, token: string, open: string[]): Expec
   const around = open.at(-1);
   switch (token) {
     case 'string':
-      return isName ? 'colon' : isValue ? 'comma' : null;
+      if (isName) return 'colon';
+      return isValue ? 'comma' : null;
     case 'plain':
       return isValue ? 'comma' : null;
     case '{':
@@ -58,7 +59,8 @@ function expectedAfter(expected: Expected, token: string, open: string[]): Expec
     case ':':
       return expected === 'colon' ? 'value' : null;
     default:
-      return expected !== 'comma' || around === undefined ? null : around === '{' ? 'name' : 'value';
+      if (expected !== 'comma' || around === undefined) return null;
+      return around === '{' ? 'name' : 'value';
   }
 }
 

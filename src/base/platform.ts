@@ -14,7 +14,12 @@ export const HAS_PROC = PLATFORM === 'linux';
 const WITH_FILE_LOCKS: readonly string[] = ['darwin', 'freebsd', 'openbsd', 'netbsd'];
 
 /** How store/storage/lock.ts locks a directory; null if no safe way is known. */
-export const LOCK_KIND = PLATFORM === 'linux' ? 'sockets' : WITH_FILE_LOCKS.includes(PLATFORM) ? 'file' : null;
+export const LOCK_KIND: 'sockets' | 'file' | null = chooseLockKind();
+
+function chooseLockKind(): 'sockets' | 'file' | null {
+  if (PLATFORM === 'linux') return 'sockets';
+  return WITH_FILE_LOCKS.includes(PLATFORM) ? 'file' : null;
+}
 
 /** O_NONBLOCK and O_EXLOCK of open(2), for the lock kind `file`. Node passes them on, but has no constant for O_EXLOCK. */
 export const FILE_LOCK_FLAGS = 0x04 | 0x20;

@@ -196,12 +196,8 @@ class Replay {
     }
     for (const [index, { key }] of possibleSteps(operation).entries()) {
       const deleted = operation.result?.results[index]?.deleted;
-      const problem =
-        deleted === undefined
-          ? null
-          : deleted
-            ? this.#expectOther(operation, key, null, at)
-            : this.#expect(operation, key, null, at);
+      if (deleted === undefined) continue;
+      const problem = deleted ? this.#expectOther(operation, key, null, at) : this.#expect(operation, key, null, at);
       if (problem !== null) return problem;
     }
     return null;

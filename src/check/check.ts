@@ -87,9 +87,9 @@ export class LinearizabilityChecker {
   /** Returns the result of the linearizability check. Call it only after `advance` has returned false. */
   report(): LinearizabilityReport {
     assert(this.#done, 'a report comes after the check');
-    const illegal = this.#violations.length > 0;
+    const withoutViolation = this.#undecided.length > 0 ? 'gave-up' : 'linearizable';
     return {
-      verdict: illegal ? 'not-linearizable' : this.#undecided.length > 0 ? 'gave-up' : 'linearizable',
+      verdict: this.#violations.length > 0 ? 'not-linearizable' : withoutViolation,
       violations: this.#violations,
       culprit: this.#culprit,
       groups: this.#groups.length,

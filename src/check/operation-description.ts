@@ -79,7 +79,8 @@ function describeResponse(operation: RecordedOperation): string {
       return ` → ${formatModelValue(operation.result?.value ?? null)}`;
     case 'delete': {
       const deleted = operation.result?.deleted ?? null;
-      return deleted === null ? '' : deleted ? ' → deleted' : ' → nothing there';
+      if (deleted === null) return '';
+      return deleted ? ' → deleted' : ' → nothing there';
     }
     case 'cas': {
       const { result } = operation;

@@ -160,7 +160,8 @@ function kindOf(operation: RecordedOperation): number {
       return RANGE;
     case 'delete': {
       const deleted = operation.result?.deleted ?? null;
-      return deleted === null ? DELETE : deleted ? DELETED : NOT_DELETED;
+      if (deleted === null) return DELETE;
+      return deleted ? DELETED : NOT_DELETED;
     }
     case 'cas': {
       const { result, value } = operation;

@@ -146,7 +146,9 @@ class ChangeFinder {
 /** Detects recorded responses that no state of the store allows, since they contradict themselves or their request. */
 function checkResponse(operation: RecordedOperation): ConsistencyViolation | null {
   if (operation.outcome !== 'ok') return null;
-  const text = operation.op === 'cas' ? casProblem(operation) : operation.op === 'range' ? rangeProblem(operation) : null;
+  let text: string | null = null;
+  if (operation.op === 'cas') text = casProblem(operation);
+  else if (operation.op === 'range') text = rangeProblem(operation);
   if (text === null) return null;
   const keys =
     operation.op === 'range' ? (operation.result?.kvs ?? []).map(({ key }) => key) : keysTouchedByOperation(operation, new Map());

@@ -85,7 +85,8 @@ function barShape(bar: TimelineBar, mark: string, width: number): string {
   const x = NAMES_PX + bar.from * COLUMN_PX;
   const end = bar.to === null ? width : NAMES_PX + bar.to * COLUMN_PX;
   const y = bar.lane * LANE_PX + LANE_PX;
-  const kind = bar.isViolating ? 'guilty' : bar.place === null ? 'left' : 'placed';
+  const placement = bar.place === null ? 'left' : 'placed';
+  const kind = bar.isViolating ? 'guilty' : placement;
   const words = `${mark}  ${describeCall(bar.operation)}`;
   const room = Math.max(mark.length, Math.floor((end - x - 8) / 8));
   const label = words.length > room ? words.slice(0, room).trimEnd() : words;

@@ -159,7 +159,7 @@ function lanesOf(operations: readonly RecordedOperation[]): {
     lane.busyUntil = latestEffectMicros(operation);
     lane.operations.push(operation);
   }
-  lanes.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
+  lanes.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
   const of = new Map(lanes.flatMap((lane, at) => lane.operations.map((operation) => [operation, at] as const)));
   return { names: lanes.map(({ name }) => name), of };
 }

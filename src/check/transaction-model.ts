@@ -277,7 +277,8 @@ function footprintOf(compiled: Program | Revocation | RangeConstraint): Footprin
 }
 
 function footprintOfProgram({ compares, failure, succeeded, success }: Program): Footprint {
-  const steps = succeeded === null ? [...success, ...failure] : succeeded ? success : failure;
+  const reportedBranch = succeeded ? success : failure;
+  const steps = succeeded === null ? [...success, ...failure] : reportedBranch;
   const observed = new Map<number, number>();
   // If the transaction requires an exact value of a key, this replaces a weaker requirement on the same key.
   const observe = (slot: number, value: number): void => {

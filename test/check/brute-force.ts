@@ -58,17 +58,11 @@ function transact({ compare, failure, result, success }: RecordedOperation & { o
   for (const [at, step] of (succeeded ? success : failure).entries()) {
     const told = result?.results[at] ?? {};
     const base = { process: '', call: 0, return: 0, revision: null, stale: false, outcome: 'ok' } as const;
-    const single: RecordedOperation =
-      step.op === 'put'
-        ? { ...base, ...step }
-        : step.op === 'delete'
-          ? { ...base, op: 'delete', key: step.key, result: { deleted: told.deleted ?? null } }
-          : {
-              ...base,
-              op: 'get',
-              key: step.key,
-              result: { value: told.value === undefined ? (next.data.get(step.key) ?? null) : told.value },
-            };
+    const value = told.value === undefined ? (next.data.get(step.key) ?? null) : told.value;
+    let single: RecordedOperation;
+    if (step.op === 'put') single = { ...base, ...step };
+    else if (step.op === 'delete') single = { ...base, op: 'delete', key: step.key, result: { deleted: told.deleted ?? null } };
+    else single = { ...base, op: 'get', key: step.key, result: { value } };
     const after = happen(single, next);
     if (after === null) return null;
     next = after;

@@ -163,7 +163,8 @@ class Copy {
       return { op: 'delete', key, result: { deleted: random.next() < 0.2 ? null : current !== null } };
     }
     if (choice < 0.6) {
-      const expect = random.next() < 0.7 ? current : random.next() < 0.5 ? null : 'v0';
+      const guess = (): string | null => (random.next() < 0.5 ? null : 'v0');
+      const expect = random.next() < 0.7 ? current : guess();
       const swapped = expect === current;
       if (swapped) this.#set(key, value);
       const after = this.#data.get(key) ?? null;

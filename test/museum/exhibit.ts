@@ -97,7 +97,9 @@ async function control(): Promise<Verdict> {
   if (slowness?.caught) failed.push(slowness.how);
   const ran = new Set<string>();
   for (const { caught } of BUGS) {
-    const scenario = caught.by === 'scenario' ? caught.name : caught.by === 'simulation' ? caught.scenario : undefined;
+    let scenario: string | undefined;
+    if (caught.by === 'scenario') scenario = caught.name;
+    else if (caught.by === 'simulation') scenario = caught.scenario;
     if (scenario !== undefined) failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
     if (caught.by === 'walks' && caught.seed !== null) failed.push(...[walk(caught.seed)].flatMap((how) => how ?? []));
     if (caught.by !== 'simulation' || caught.seed === null) continue;

@@ -21,7 +21,8 @@ async function play(screen: PtyScreen, moves: string): Promise<number> {
     const offer = new RegExp(` (\\S) ${move} `);
     if (move !== 'up' && move !== 'down') await screen.until((text) => offer.test(text));
     const before = position(screen.text);
-    const key = move === 'up' ? UP : move === 'down' ? DOWN : (offer.exec(screen.text)?.[1] ?? '');
+    const arrow = move === 'up' ? UP : DOWN;
+    const key = move === 'up' || move === 'down' ? arrow : (offer.exec(screen.text)?.[1] ?? '');
     await screen.press(key, (text) => position(text) !== before);
   }
   return all.length;

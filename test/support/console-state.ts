@@ -34,13 +34,11 @@ const NAMES = /^(?:ctrl-.|alt-.|up|down|left|right|home|end|page-up|page-down|en
 
 /** `j`, `enter`, `ctrl-c`; anything longer that is no key name is typed letter by letter. */
 export function keys(...names: readonly string[]): readonly LineEditorInputEvent[] {
-  return names.flatMap((name): readonly LineEditorInputEvent[] =>
-    name === 'space'
-      ? [{ type: 'text', text: ' ' }]
-      : NAMES.test(name)
-        ? [{ type: 'key', name }]
-        : [...name].map((text) => ({ type: 'text', text })),
-  );
+  return names.flatMap((name): readonly LineEditorInputEvent[] => {
+    if (name === 'space') return [{ type: 'text', text: ' ' }];
+    if (NAMES.test(name)) return [{ type: 'key', name }];
+    return [...name].map((text) => ({ type: 'text', text }));
+  });
 }
 
 export interface Played {

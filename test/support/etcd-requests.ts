@@ -52,15 +52,20 @@ export class EtcdRequests {
   }
 
   rangeEnd(): Buffer {
-    return this.is(0.4) ? NONE : this.is(0.25) ? Buffer.of(0) : this.pick(BOUNDS);
+    if (this.is(0.4)) return NONE;
+    return this.is(0.25) ? Buffer.of(0) : this.pick(BOUNDS);
   }
 
   #bounds(): { readonly key: Buffer; readonly range_end: Buffer } {
-    return { key: this.is(0.005) ? NONE : this.is(0.8) ? this.key() : this.pick(BOUNDS), range_end: this.rangeEnd() };
+    const someKey = (): Buffer => (this.is(0.8) ? this.key() : this.pick(BOUNDS));
+    return { key: this.is(0.005) ? NONE : someKey(), range_end: this.rangeEnd() };
   }
 
   range(): Init<etcd.RangeRequest> {
-    const filter = (): number => (this.is(0.1) ? this.someRevision() : this.is(0.01) ? -1 : 0);
+    const filter = (): number => {
+      if (this.is(0.1)) return this.someRevision();
+      return this.is(0.01) ? -1 : 0;
+    };
     const sort_target = this.is(0.5) ? 'KEY' : this.pick(['VERSION', 'CREATE', 'MOD', 'VALUE'] as const);
     const limit = this.pick([0, 0, 0, 1, 2, 5, -1]);
     const sort_order = this.pick(

@@ -4,7 +4,11 @@ import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeLog, fakePeer, fakeRows, withNode } from './fake-picture.ts';
 
-export const SCENE_TERMS: readonly number[] = Array.from({ length: 1286 }, (_, i) => (i < 1266 ? 5 : i < 1278 ? 7 : 8));
+export const SCENE_TERMS: readonly number[] = [
+  ...Array<number>(1266).fill(5),
+  ...Array<number>(12).fill(7),
+  ...Array<number>(8).fill(8),
+];
 
 export function sceneStatus(): ClusterStatus {
   let status = fakeClusterStatus(5, SCENE_TERMS, 1284);

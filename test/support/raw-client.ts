@@ -104,12 +104,9 @@ export class RawClient {
     while (at + 2 <= this.#received.length) {
       const opcode = (this.#received[at] ?? 0) & 0x0f;
       const short = (this.#received[at + 1] ?? 0) & 0x7f;
-      const [length, head] =
-        short === 127
-          ? [Number(this.#received.readBigUInt64BE(at + 2)), 10]
-          : short === 126
-            ? [this.#received.readUInt16BE(at + 2), 4]
-            : [short, 2];
+      let [length, head] = [short, 2];
+      if (short === 127) [length, head] = [Number(this.#received.readBigUInt64BE(at + 2)), 10];
+      else if (short === 126) [length, head] = [this.#received.readUInt16BE(at + 2), 4];
       if (opcode === OPCODE.close) return length >= 2 ? this.#received.readUInt16BE(at + head) : 1005;
       at += head + length;
     }

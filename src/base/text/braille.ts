@@ -26,7 +26,7 @@ export function drawAsciiChart(values: readonly (number | null)[], rows: number,
   const heights = values.map((value) => heightOf(value, rows * 2, top));
   return Array.from({ length: rows }, (_, y) => {
     const below = (rows - 1 - y) * 2;
-    return heights.map((height) => (height - below >= 2 ? '#' : height - below === 1 ? '.' : ' ')).join('');
+    return heights.map((height) => asciiCell(height - below)).join('');
   });
 }
 
@@ -45,4 +45,9 @@ export function chooseChartMaximum(values: readonly (number | null)[], min: numb
   const highest = Math.max(min, ...values.map((value) => value ?? 0));
   const power = 10 ** Math.floor(Math.log10(highest));
   return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= highest) ?? highest;
+}
+
+function asciiCell(filledHalves: number): string {
+  if (filledHalves >= 2) return '#';
+  return filledHalves === 1 ? '.' : ' ';
 }

@@ -8,7 +8,8 @@ const MAX_COMPARED_CHARACTERS = 64;
 export function suggestSimilarWords(typed: string, known: readonly string[], max = 3): readonly string[] {
   const wanted = typed.toLowerCase();
   if (wanted.length === 0 || wanted.length > MAX_COMPARED_CHARACTERS) return [];
-  const allowed = wanted.length <= 3 ? 1 : wanted.length <= 6 ? 2 : 3;
+  // One edit is allowed for every three characters, up to three edits.
+  const allowed = Math.min(3, Math.ceil(wanted.length / 3));
   return [...new Set(known)]
     .map((word) => ({ word, distance: word.startsWith(wanted) ? 0.5 : editDistance(wanted, word.toLowerCase()).steps }))
     .filter(({ word, distance }) => distance <= allowed && distance < word.length)

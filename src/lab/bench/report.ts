@@ -73,7 +73,11 @@ export function plotBenchmarkTimeline(
   const values = slices.map(of);
   const top = chooseChartMaximum(values, 0.1);
   const area = (ascii ? drawAsciiChart : drawBrailleChart)(values, PLOT_ROWS, top);
-  const label = (y: number): string => (y === 0 ? formatTop(top) : y === PLOT_ROWS - 1 ? '0' : '').padStart(LABEL_CELLS);
+  const labelText = (y: number): string => {
+    if (y === 0) return formatTop(top);
+    return y === PLOT_ROWS - 1 ? '0' : '';
+  };
+  const label = (y: number): string => labelText(y).padStart(LABEL_CELLS);
   const edge = ascii ? '|' : '│';
   return [`${title}, over time`, ...area.map((line, y) => `${label(y)} ${edge}${line}`.trimEnd())];
 }

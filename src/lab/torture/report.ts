@@ -54,8 +54,10 @@ export function createTortureReport(result: TortureResult): TortureReport {
           hit.map(({ kind }) => kind),
         )),
   ];
-  const verdict =
-    result.broken.length > 0 ? 'broken' : result.interrupted ? 'interrupted' : failed.length > 0 ? 'failed' : 'kept';
+  let verdict: 'broken' | 'interrupted' | 'failed' | 'kept' = 'kept';
+  if (result.broken.length > 0) verdict = 'broken';
+  else if (result.interrupted) verdict = 'interrupted';
+  else if (failed.length > 0) verdict = 'failed';
   const faults: Partial<Record<TortureFaultKind, number>> = {};
   for (const { kind } of hit) faults[kind] = (faults[kind] ?? 0) + 1;
   return {

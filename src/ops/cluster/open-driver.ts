@@ -46,7 +46,8 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
   const { watch = true, ownsNodes = false } = options;
   const { dir, file } = await findCluster({ name, home: options.home });
   const owner = options.owner ?? (watch ? createConsoleOwnerId() : 'cli');
-  const guard = options.guard !== undefined ? options.guard : owner === 'cli' ? null : await guardFor(dir, owner, ownsNodes);
+  let { guard } = options;
+  if (guard === undefined) guard = owner === 'cli' ? null : await guardFor(dir, owner, ownsNodes);
   const nodes = file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url }));
   const [asClient, asAdmin] = await Promise.all([loadClientOptions(dir, file, 'client'), loadClientOptions(dir, file, 'admin')]);
   const dial = asOperator(asClient.dial, asAdmin.token);

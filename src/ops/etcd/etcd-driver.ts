@@ -150,14 +150,7 @@ export class EtcdDriver implements ClusterDriver {
   };
 
   #refuseStrangers(action: ClusterAction): void {
-    const named: readonly NodeId[] =
-      'nodes' in action
-        ? action.nodes
-        : action.type === 'transfer'
-          ? [action.to]
-          : 'node' in action && action.type !== 'add-member' && action.node !== null
-            ? [action.node]
-            : [];
+    const named = listNamedMembers(action);
     const known = new Set(this.#observer.store.status.nodes.map(({ id }) => id));
     const stranger = named.find((node) => !known.has(node));
     if (stranger !== undefined) throw new ClusterError(`There is no member ${stranger} in this cluster.`);
@@ -173,4 +166,12 @@ export class EtcdDriver implements ClusterDriver {
       this.#options.caller.transport.close();
     }
   }
+}
+
+/** The nodes that an action expects to be members already. */
+function listNamedMembers(action: ClusterAction): readonly NodeId[] {
+  if ('nodes' in action) return action.nodes;
+  if (action.type === 'transfer') return [action.to];
+  if (action.type === 'add-member') return [];
+  return 'node' in action && action.node !== null ? [action.node] : [];
 }

@@ -105,12 +105,9 @@ export async function openLocalEtcdCluster(
   { guard, owner, ownsNodes = false, watch }: OpenLocalEtcdOptions,
 ): Promise<EtcdDriver> {
   const console = owner ?? (watch ? createConsoleOwnerId() : 'cli');
-  const kept =
-    guard !== undefined
-      ? guard
-      : console === 'cli'
-        ? null
-        : new LazyClusterCleanupGuard(() => spawnFaultCleanupGuard(dir, console, { stopNodes: ownsNodes }));
+  const spawnGuard = () => spawnFaultCleanupGuard(dir, console, { stopNodes: ownsNodes });
+  let kept = guard;
+  if (kept === undefined) kept = console === 'cli' ? null : new LazyClusterCleanupGuard(spawnGuard);
   const caller = new EtcdCaller(transportTo(file), listLocalMembers(file));
   const own = new Set(file.nodes.map(({ id }) => id));
   const local = new LocalEtcdMembers({ dir, file, own, caller, owner: console, guard: kept, ownsNodes });

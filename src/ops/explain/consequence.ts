@@ -239,8 +239,9 @@ function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'lin
   const before = computeConnectivity(status);
   const after = connectivityAfterAction(before, status, action);
   const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}${action.only === undefined ? '' : ` (${action.only} only)`}`;
+  const loss = action.drop >= 1 ? 'every message is lost' : `${percent(action.drop)} of messages are lost`;
   const effects = [
-    action.drop >= 1 ? 'every message is lost' : action.drop > 0 ? `${percent(action.drop)} of messages are lost` : '',
+    action.drop > 0 ? loss : '',
     action.delayMs[1] > 0 ? `${spanText(action.delayMs)} ms delay` : '',
     action.duplicate > 0 ? `${percent(action.duplicate)} arrive twice` : '',
   ].filter((part) => part !== '');
@@ -249,11 +250,9 @@ function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'lin
   const { leader } = status;
   const losesLeader =
     leader !== null && countReachableVotes(leader, before) >= quorum && countReachableVotes(leader, after) < quorum;
-  const end = stops
-    ? '; no quorum: writes stop'
-    : losesLeader
-      ? `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`
-      : '';
+  let end = '';
+  if (stops) end = '; no quorum: writes stop';
+  else if (losesLeader) end = `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`;
   return { level: stops ? 1 : 0, text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}` };
 }
 

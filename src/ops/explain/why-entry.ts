@@ -118,11 +118,8 @@ export function describeOtherEntries(
   const others = nodes.filter((node) => at(node).term !== 0 && at(node).term !== term);
   return [...Map.groupBy(others, (node) => at(node).term)].map(([other, holders]) => {
     const states = holders.map((node) => at(node).state);
-    const fate = states.includes('committed')
-      ? 'It is committed.'
-      : states.includes('doomed')
-        ? WILL_BE_DELETED
-        : 'It may still be committed, or be replaced.';
+    const uncommittedFate = states.includes('doomed') ? WILL_BE_DELETED : 'It may still be committed, or be replaced.';
+    const fate = states.includes('committed') ? 'It is committed.' : uncommittedFate;
     const names = joinWithConjunction(holders.map(({ id }) => id));
     return `${names} ${holders.length === 1 ? 'has' : 'have'} another entry here, of term ${other}. ${fate}`;
   });

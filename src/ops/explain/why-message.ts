@@ -188,11 +188,8 @@ function mainFields(kind: string, fields: TracedMessage['fields']): string {
 /** All fields, including the ones in figure 2 that are not sent because they can be derived. */
 export function listMessageFields({ kind, from, fields }: TracedMessage): readonly (readonly [name: string, value: string])[] {
   const { term, ...others } = fields;
-  const sender = kind.endsWith('vote')
-    ? { candidateId: from }
-    : /^(?:append|heartbeat|snapshot)$/.test(kind)
-      ? { leaderId: from }
-      : {};
+  const leader = /^(?:append|heartbeat|snapshot)$/.test(kind) ? { leaderId: from } : {};
+  const sender = kind.endsWith('vote') ? { candidateId: from } : leader;
   const success = kind === 'append-reply' ? { success: fields['matchIndex'] !== null } : {};
   return Object.entries({ term, ...sender, ...success, ...others }).map(([name, value]) => [name, String(value ?? 'none')]);
 }

@@ -116,8 +116,9 @@ const reasonOf = (reason: string | undefined, node: string): string =>
 
 function ordinal(count: number): string {
   const last = count % 10;
-  const teen = Math.floor(count / 10) % 10 === 1;
-  return `${count}${teen || last === 0 || last > 3 ? 'th' : last === 1 ? 'st' : last === 2 ? 'nd' : 'rd'}`;
+  const isTeen = Math.floor(count / 10) % 10 === 1;
+  const suffix = ['th', 'st', 'nd', 'rd'][last] ?? 'th';
+  return `${count}${isTeen ? 'th' : suffix}`;
 }
 
 function whyFollowing(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {

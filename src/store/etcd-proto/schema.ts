@@ -53,9 +53,11 @@ export function schemaOf(name: MessageName): Schema {
 function fieldOf(field: protobuf.Field): Field {
   const { name, type, resolvedType, repeated, partOf } = field.resolve() as protobuf.Field;
   const { values = {}, valuesById = {} } = resolvedType instanceof protobuf.Enum ? resolvedType : {};
-  const kind = resolvedType === null ? (type as Field['kind']) : resolvedType instanceof protobuf.Enum ? 'enum' : 'message';
+  const namedKind = resolvedType instanceof protobuf.Enum ? 'enum' : 'message';
+  const kind = resolvedType === null ? (type as Field['kind']) : namedKind;
   const single = kind === 'enum' ? valuesById[0] : ABSENT[kind];
-  const absent = repeated ? NO_ITEMS : partOf === null ? single : undefined;
+  const unlessInOneof = partOf === null ? single : undefined;
+  const absent = repeated ? NO_ITEMS : unlessInOneof;
   const oneof = partOf?.name ?? null;
   return {
     name,

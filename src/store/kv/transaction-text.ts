@@ -200,8 +200,10 @@ function readComparison(fields: KvCommandFieldReader): TransactionKeyComparison 
 
 function readOperation(fields: KvCommandFieldReader): TransactionOperation | null {
   const type = fields.oneOf(OPERATIONS);
-  const operation =
-    type === 'put' ? readPut(fields) : type === 'delete' ? readDelete(fields) : type === 'range' ? readRange(fields) : null;
+  let operation: TransactionOperation | null = null;
+  if (type === 'put') operation = readPut(fields);
+  else if (type === 'delete') operation = readDelete(fields);
+  else if (type === 'range') operation = readRange(fields);
   return fields.hasFailed ? null : operation;
 }
 

@@ -61,7 +61,8 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   } catch (error) {
     const { message } = toError(error);
     log('error', 'cannot start', { error: message });
-    return error instanceof NodeConfigError ? EXIT.config : isDiskError(error) ? EXIT.disk : EXIT.failed;
+    if (error instanceof NodeConfigError) return EXIT.config;
+    return isDiskError(error) ? EXIT.disk : EXIT.failed;
   }
   return stopped.promise;
 }

@@ -108,7 +108,8 @@ export class NodeEventPublisher {
     const { standing, positions } = this.#lastPrint;
     if (print.standing !== standing) this.#happened = now;
     const isActive = now - this.#happened < ACTIVE_MS;
-    const pause = print.positions === positions ? REPEAT_EVERY_MS : isActive ? 0 : RUNNING_EVERY_MS;
+    const pauseAfterProgress = isActive ? 0 : RUNNING_EVERY_MS;
+    const pause = print.positions === positions ? REPEAT_EVERY_MS : pauseAfterProgress;
     // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire early.
     if (print.standing === standing && now - this.#lastSent + STATUS_EVERY_MS / 2 < pause) return;
     const period = Math.floor(this.#clock.wallTime() / BUSY_EVERY_MS);

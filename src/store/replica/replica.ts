@@ -288,7 +288,9 @@ export class KvReplica {
     }
     const waitUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + FEATURE_REPORT_TIMEOUT_MS));
     // A member that has the later feature has the earlier one too.
-    const feature = needsEtcdFeature ? ETCD_RAFT_FEATURE : needsWideFeature ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE;
+    let feature: string = TRANSACTIONS_RAFT_FEATURE;
+    if (needsWideFeature) feature = WIDE_RAFT_FEATURE;
+    if (needsEtcdFeature) feature = ETCD_RAFT_FEATURE;
     const needs = needsWideFeature || needsTransactionFeature ? { feature, waitUntil } : null;
     this.#calls.proposals.push({ data, deadline, done, needs, request });
     this.#turns.schedule();

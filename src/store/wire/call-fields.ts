@@ -65,7 +65,7 @@ export const WRITE_CALL_ERROR_KINDS = [
 
 /** Schema of a key's value as base64. Its decoded bytes must be within the size limit of a value. */
 const base64ValueSchema = z.base64().check((context) => {
-  const padding = context.value.endsWith('==') ? 2 : context.value.endsWith('=') ? 1 : 0;
+  const padding = Number(context.value.endsWith('=')) + Number(context.value.endsWith('=='));
   if ((context.value.length / 4) * 3 - padding <= LIMITS.valueBytes) return;
   const message = `is over ${LIMITS.valueBytes} bytes`;
   context.issues.push({ code: 'custom', input: context.value, message, params: { kind: 'TOO_LARGE' } });

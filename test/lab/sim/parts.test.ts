@@ -281,16 +281,12 @@ describe('the model of the store', () => {
         const kind = random.integer(0, 12);
         const value = `v${index}`;
         const current = random.next() < 0.6 ? (machine.get(key)?.value.toString() ?? null) : 'other';
-        const data =
-          kind === 0
-            ? encodeKvCommand({ type: 'open-session' })
-            : kind < 4
-              ? encodeKvCommand({ type: 'put', key, value, request })
-              : kind < 6
-                ? encodeKvCommand({ type: 'cas', key, expect: current, value, request })
-                : kind < 8
-                  ? encodeKvCommand({ type: 'delete', key, request })
-                  : encodeKvCommand(extendedCommand({ random, index, key, current, request }));
+        let data: string;
+        if (kind === 0) data = encodeKvCommand({ type: 'open-session' });
+        else if (kind < 4) data = encodeKvCommand({ type: 'put', key, value, request });
+        else if (kind < 6) data = encodeKvCommand({ type: 'cas', key, expect: current, value, request });
+        else if (kind < 8) data = encodeKvCommand({ type: 'delete', key, request });
+        else data = encodeKvCommand(extendedCommand({ random, index, key, current, request }));
         model.apply(entry(index, 1, data));
         expect(model.replyAt(index)).toEqual(machine.apply(asLogIndex(index), data).reply);
         expect(model.at(key, model.revision)).toEqual(machine.get(key));

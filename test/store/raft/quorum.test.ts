@@ -47,7 +47,8 @@ describe('quorum', () => {
         const all = quorums(config);
         const won = all.some((members) => [...members].every((id) => granted.has(id)));
         const open = all.some((members) => [...members].every((id) => !refused.has(id)));
-        expect(tallyVotes(config, granted, refused)).toBe(won ? 'won' : open ? 'pending' : 'lost');
+        const unlessWon = open ? 'pending' : 'lost';
+        expect(tallyVotes(config, granted, refused)).toBe(won ? 'won' : unlessWon);
       }),
     );
   });

@@ -150,14 +150,14 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
   const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
   const { exitReason = old?.exitReason, gone = [] } = change;
   const unchanged = Object.fromEntries(Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)));
-  const merged = status === undefined ? (old?.status ?? null) : status === null ? null : { ...unchanged, ...status };
+  const parsed = status == null ? null : memberStatusSchema().parse({ ...unchanged, ...status });
   return {
     id,
     url: url ?? old?.url ?? '',
     pid: pid === undefined ? (old?.pid ?? null) : pid,
     state: state ?? old?.state ?? 'down',
     seenAt: seen === undefined ? (old?.seenAt ?? null) : seen,
-    status: status === undefined ? (old?.status ?? null) : merged === null ? null : memberStatusSchema().parse(merged),
+    status: status === undefined ? (old?.status ?? null) : parsed,
     ...(database == null ? {} : { database }),
     ...(alarms === undefined ? {} : { alarms }),
     ...(silence == null ? {} : { silence }),

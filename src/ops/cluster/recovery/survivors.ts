@@ -66,7 +66,8 @@ async function inspectNode(
     const found = await readStoppedNodeData(dir);
     const term = found.hardState?.term ?? found.last.term;
     const isEmpty = found.last.index === 0 && term === 0;
-    const state = isEmpty ? 'empty' : found.isWhole ? 'whole' : 'damaged';
+    const condition = found.isWhole ? 'whole' : 'damaged';
+    const state = isEmpty ? 'empty' : condition;
     return { remains: { id, state, last: found.last, term, problem: null }, found };
   } catch (error) {
     if (error instanceof NodeStillRunningError) throw error;

@@ -81,7 +81,8 @@ export class LiveInvariantMonitor {
   results(): readonly InvariantCheckResult[] {
     return CLUSTER_INVARIANTS.map((invariant) => {
       const { checked, lastAt, detail } = this.#verdicts.get(invariant.id) ?? { checked: 0, lastAt: null, detail: null };
-      return { ...invariant, state: detail !== null ? 'broken' : checked === 0 ? 'not-yet' : 'holds', checked, lastAt, detail };
+      const unbroken = checked === 0 ? 'not-yet' : 'holds';
+      return { ...invariant, state: detail === null ? unbroken : 'broken', checked, lastAt, detail };
     });
   }
 

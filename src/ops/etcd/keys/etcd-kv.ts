@@ -75,7 +75,8 @@ function writeCalls(caller: EtcdCaller): CallTable {
       });
       const response = await caller.call('Txn', request, forWrite(options));
       const found = response.responses[0]?.response_range?.kvs[0];
-      const current = response.succeeded ? value : found === undefined ? null : bytesToText(found.value);
+      const stored = found === undefined ? null : bytesToText(found.value);
+      const current = response.succeeded ? value : stored;
       return { swapped: response.succeeded, current, revision: revisionOf(response) };
     },
     'kv.txn': async (params, options) =>

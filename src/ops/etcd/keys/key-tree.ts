@@ -31,7 +31,8 @@ export async function readEtcdKeyTreeLevel(kv: Pick<KvClient, 'range'>, parent: 
       if (prefixOf(key) !== found.at(-1)?.prefix) found.push({ prefix: prefixOf(key), keysFrom: page.count - index });
     const last = found.at(-1)?.prefix ?? parent;
     const isBranch = last !== parent && SEPARATORS.includes(last.at(-1) ?? '');
-    start = !page.more ? null : isBranch ? prefixRangeEnd(last) : smallestKeyAfter(last);
+    if (!page.more) start = null;
+    else start = isBranch ? prefixRangeEnd(last) : smallestKeyAfter(last);
   }
   const rows = found
     .slice(0, MAX_PREFIXES + 1)

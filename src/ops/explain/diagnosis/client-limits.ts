@@ -21,7 +21,8 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
   const { hasRefusedLately, limit, refused, source, used } = usage;
   if (!hasRefusedLately && used < NEAR_SHARE * limit) return null;
   const isReached = used >= limit;
-  const state = isReached ? 'has reached' : hasRefusedLately ? 'was recently at' : 'is near';
+  const belowLimit = hasRefusedLately ? 'was recently at' : 'is near';
+  const state = isReached ? 'has reached' : belowLimit;
   const copy = cluster.operatorDir === undefined ? '' : ` (and in your copy, ${cluster.operatorDir}/${id}/node.json)`;
   const file = isLocal(cluster) ? `${cluster.dir}/${id}/node.json` : `the node.json of ${id}${copy}`;
   const raise = {

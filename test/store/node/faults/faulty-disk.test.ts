@@ -33,7 +33,8 @@ class Bench {
   outcome(start: (done: (error: Error | null) => void) => void): () => string {
     let word = 'waits';
     start((error) => {
-      word = error === null ? 'ok' : 'code' in error ? String(error.code) : error.message;
+      if (error === null) word = 'ok';
+      else word = 'code' in error ? String(error.code) : error.message;
     });
     return () => {
       this.memory.run();
