@@ -4,7 +4,7 @@
  */
 import { asLogIndex, asRevision } from '../src/base/brand.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../src/store/kv/machine.ts';
+import { KvMachine } from '../src/store/kv/machine.ts';
 import { StateHashSum } from '../src/store/kv/state-hash.ts';
 import { hashClientSession, hashKeyValue, hashSessionReply } from '../src/store/kv/state-parts.ts';
 import { argumentsOf } from './arguments.ts';
@@ -48,7 +48,7 @@ const kvs = texts.map((text, at) => ({
 
 console.log(
   `apply, the hash included: ${time('applying a put, with the state hash', () => {
-    const machine = new KvStateMachine();
+    const machine = new KvMachine();
     machine.apply(asLogIndex(1), 'o');
     return (at) => machine.apply(asLogIndex(at + 2), texts[at] ?? '');
   })}`,

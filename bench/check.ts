@@ -4,8 +4,8 @@
  */
 
 import { createSeededRandom, type RandomSource } from '../src/base/random.ts';
-import { checkLinearizability } from '../src/check/check.ts';
 import { encodeRecordedOperation, type RecordedOperation } from '../src/check/history.ts';
+import { checkLinearizability } from '../src/check/linearizability-checker.ts';
 import { parseOperationHistory } from '../test/support/parse-history.ts';
 import { argumentsOf } from './arguments.ts';
 

@@ -9,7 +9,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { LIMITS } from '../src/base/limits.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../src/store/kv/machine.ts';
+import { KvMachine } from '../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../src/store/kv/snapshot.ts';
 import type { StoredSnapshot } from '../src/store/raft/stored-state.ts';
 import { nodeFsDisk } from '../src/store/storage/node-disk.ts';
@@ -42,7 +42,7 @@ function watched(): ReturnType<typeof monitorEventLoopDelay> {
   return loop;
 }
 
-const machine = new KvStateMachine();
+const machine = new KvMachine();
 let writes = 0;
 function put(key: number): void {
   writes += 1;

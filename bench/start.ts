@@ -12,7 +12,7 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand
 import { LIMITS } from '../src/base/limits.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
 import { historyLimitsFor } from '../src/store/kv/history.ts';
-import { KvStateMachine } from '../src/store/kv/machine.ts';
+import { KvMachine } from '../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../src/store/kv/snapshot.ts';
 import type { LogEntry } from '../src/store/raft/stored-state.ts';
 import type { StorageOpenProgress } from '../src/store/storage/directory-context.ts';
@@ -56,7 +56,7 @@ function entryAt(at: number): LogEntry {
 
 async function prepare(dir: string): Promise<void> {
   const opened = await open(dir);
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   machine.limitHistory(HISTORY_LIMITS);
   const hardState = { term: TERM, votedFor: null, repairFrom: null };
   await new Promise<void>((resolve) => opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => resolve()));
@@ -107,7 +107,7 @@ async function measure(dir: string): Promise<void> {
     if (progress.reading === 'snapshot' && progress.file.endsWith('.snap')) atHistory = process.cpuUsage();
   });
   const atApply = process.cpuUsage();
-  const machine = opened.recovered.snapshot?.machine ?? new KvStateMachine();
+  const machine = opened.recovered.snapshot?.machine ?? new KvMachine();
   machine.limitHistory(HISTORY_LIMITS);
   const from = opened.recovered.snapshot?.snapshot.last.index ?? 0;
   let applied = 0;

@@ -68,7 +68,8 @@ const OUTSIDE_THE_SIMULATOR = new RegExp(
   [
     'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn)\\.ts)',
     'node/(?:real-|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
-    'node/(?:health|lazy-metrics|load-config|memory-limits|node-log|open-files|quiet-log|ready-descriptor|secret-file)\\.ts',
+    'node/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
+    'node/(?:lazy-metrics|load-config|node-log|quiet-log|ready-descriptor|secret-file)\\.ts',
   ].join('|'),
 );
 /** A file is split by idea, not by length. This bound only catches one that has several. */
@@ -309,7 +310,7 @@ describe('the source', () => {
       'cli/main.ts',
       'lab/commands/seed-thread.ts',
       'ops/cluster/watch/check-thread.ts',
-      'store/raft/invariants/invariants.ts',
+      'store/raft/invariants/invariant-checker.ts',
     ]);
     const imported = new Set(files.flatMap(importedFiles));
     expect(files.map(({ path }) => path).filter((path) => !entries.has(path) && !imported.has(path))).toEqual([]);

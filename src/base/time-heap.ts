@@ -6,7 +6,7 @@ export interface TimeOrderedHeapItem {
   readonly order: number;
 }
 
-export class TimeOrderedHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapItem> {
+export class TimeHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapItem> {
   readonly #items: Item[] = [];
 
   get first(): Item | undefined {

@@ -1,6 +1,6 @@
 /** Draws a linearizability violation as a standalone HTML page: no scripts, no external resources, all text escaped. */
 import { escapeForTerminal } from '../base/safe.ts';
-import type { LinearizabilityReport } from './check.ts';
+import type { LinearizabilityReport } from './linearizability-checker.ts';
 import { describeCall, describeOperation, formatModelState } from './operation-description.ts';
 import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 

@@ -2,9 +2,10 @@
  * Lays out the timeline of a linearizability violation: which operations appear, in which rows and columns. The
  * terminal and the HTML drawing use it.
  */
-import type { LinearizabilityReport } from './check.ts';
+
 import { latestEffectMicros, type RecordedOperation } from './history.ts';
 import { isKeyInRecordedRange } from './key-span.ts';
+import type { LinearizabilityReport } from './linearizability-checker.ts';
 import { isSingleKeyOperation, keysTouchedByOperation } from './transactions.ts';
 
 export interface TimelineBar {

@@ -6,7 +6,7 @@ import stringWidth from 'string-width';
 import { clamp } from '../base/numbers.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { truncateGraphemes } from '../base/text/graphemes.ts';
-import type { LinearizabilityReport } from './check.ts';
+import type { LinearizabilityReport } from './linearizability-checker.ts';
 import { describeCall, formatModelState } from './operation-description.ts';
 import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 

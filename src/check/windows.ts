@@ -9,9 +9,10 @@
  * Revisions only assign operations to windows; the check within a window does not use them. Whether revisions respect real time
  * is checked separately, for each response.
  */
-import { checkLinearizability, type LinearizabilityReport } from './check.ts';
+
 import { type RecordedOperation, writtenValue } from './history.ts';
 import { isKeyInRecordedRange } from './key-span.ts';
+import { checkLinearizability, type LinearizabilityReport } from './linearizability-checker.ts';
 import { isSingleKeyOperation, type SingleKeyOperation } from './transactions.ts';
 
 /** Client process name of the synthetic puts that set the initial state of a history window. */

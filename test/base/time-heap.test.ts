@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { TimeOrderedHeap, type TimeOrderedHeapItem } from '../../src/base/time-heap.ts';
+import { TimeHeap, type TimeOrderedHeapItem } from '../../src/base/time-heap.ts';
 
 describe('a heap of timed items', () => {
   it('gives the earliest first, and of those the lowest', () => {
     const steps = fc.array(fc.option(fc.record({ at: fc.nat(9), order: fc.nat(9) }), { freq: 3 }), { maxLength: 60 });
     fc.assert(
       fc.property(steps, (items) => {
-        const heap = new TimeOrderedHeap();
+        const heap = new TimeHeap();
         let sorted: readonly TimeOrderedHeapItem[] = [];
         for (const item of items) {
           if (item === null) heap.pop();

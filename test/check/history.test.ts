@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { encodeRecordedOperation, type RecordedOperation } from '../../src/check/history.ts';
+import { OperationRecorder } from '../../src/check/operation-recorder.ts';
 import { HistoryParseError, HistoryParser, MAX_LINE_LENGTH } from '../../src/check/parse-history.ts';
-import { OperationRecorder } from '../../src/check/recorder.ts';
 import { parseOperationHistory } from '../support/parse-history.ts';
 import { life } from './histories.ts';
 

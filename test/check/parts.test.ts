@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
-import { VisitedStates } from '../../src/check/configuration-cache.ts';
 import { compareByCodePoints } from '../../src/check/key-span.ts';
-import { LinearizedOperationSet } from '../../src/check/placed-set.ts';
+import { LinearizedOperationSet } from '../../src/check/linearized-operation-set.ts';
 import { UnclaimedRevisions } from '../../src/check/revision-gaps.ts';
+import { VisitedStates } from '../../src/check/visited-states.ts';
 
 /** A walk of a search: places and takes back, mostly at the front. */
 function walk(seed: number, visit: (placed: LinearizedOperationSet, model: ReadonlySet<number>) => void): void {

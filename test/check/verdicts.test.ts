@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkLinearizability } from '../../src/check/check.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
+import { checkLinearizability } from '../../src/check/linearizability-checker.ts';
 import { cas, del, get, put, range } from './histories.ts';
 
 const rulesOf = (history: readonly RecordedOperation[]): readonly string[] =>

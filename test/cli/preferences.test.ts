@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { LessonProgressStore } from '../../src/lab/commands/lesson-progress.ts';
+import { LessonProgressStore } from '../../src/lab/commands/lesson-progress-store.ts';
 import { findLesson } from '../../src/lab/lesson/lessons.ts';
 import { INITIAL_LESSON_PROGRESS } from '../../src/lab/lesson/progress.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';

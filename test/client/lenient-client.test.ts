@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { ClusterClient } from '../../src/client/client.ts';
-import { RaftEventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
+import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import type { RaftEvent } from '../../src/store/raft/messages.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';
 import { fakeCluster } from '../ops/cluster/fake-nodes.ts';
@@ -25,7 +25,7 @@ describe('an answer of a later release', () => {
     const event = { type: 'joined', member: 'n4' };
     const notice = { topic: 'raft', seq: 1, node: 'n1', time: 5, event };
     expect(parseNotificationParams('node.event', notice)).toMatchObject({ event });
-    expect(new RaftEventFormatter().describe(asNodeId('n1'), 5, event as unknown as RaftEvent, 3)).toBeNull();
+    expect(new EventFormatter().describe(asNodeId('n1'), 5, event as unknown as RaftEvent, 3)).toBeNull();
   });
 });
 

@@ -4,13 +4,13 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { checkLinearizability } from '../../src/check/check.ts';
+import { checkLinearizability } from '../../src/check/linearizability-checker.ts';
 import { dispatch } from '../../src/client/call.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { startTortureCluster } from '../../src/lab/torture/own-cluster.ts';
-import { TortureResultWriter } from '../../src/lab/torture/records.ts';
 import { createTortureReport } from '../../src/lab/torture/report.ts';
-import { TortureRunner } from '../../src/lab/torture/run.ts';
+import { TortureResultWriter } from '../../src/lab/torture/result-writer.ts';
+import { TortureRun } from '../../src/lab/torture/run.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { parseOperationHistory } from '../support/parse-history.ts';
@@ -100,7 +100,7 @@ describe('torture', () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     const records = await TortureResultWriter.open(folder);
     try {
-      const result = await new TortureRunner({
+      const result = await new TortureRun({
         driver: cluster.driver,
         connect: cluster.connect,
         clients: cluster.clients.map(forgetful),
@@ -126,7 +126,7 @@ describe('torture', () => {
       await startRotten(dir, 'n3');
       // No client of the run reads it: only the hashes of the states can tell.
       await cluster.driver.kv.put('canary', 'sings');
-      const result = await new TortureRunner({
+      const result = await new TortureRun({
         driver: cluster.driver,
         connect: cluster.connect,
         clients: cluster.clients,

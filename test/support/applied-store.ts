@@ -3,7 +3,7 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
 import type { KvCommand, KvCommandReply, RangeQuery, TransactionCommand } from '../../src/store/kv/commands.ts';
 import { HistoryRestorer } from '../../src/store/kv/history-records.ts';
-import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import { KvMachine } from '../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../src/store/kv/snapshot.ts';
 
 export const ALL_KEYS: RangeQuery = {
@@ -18,7 +18,7 @@ export const ALL_KEYS: RangeQuery = {
 
 /** A state machine that numbers its own log. */
 export class AppliedStore {
-  machine = new KvStateMachine();
+  machine = new KvMachine();
   index = 0;
 
   apply(command: KvCommand): KvCommandReply {

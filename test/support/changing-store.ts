@@ -2,7 +2,7 @@
 import { asLogIndex, asRevision, asWallClockTime } from '../../src/base/brand.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import { KvMachine } from '../../src/store/kv/machine.ts';
 import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
 import { withMethods } from './fake-kv.ts';
 
@@ -11,13 +11,13 @@ export type WriteKey = (key: string, value: string | null) => void;
 
 export interface ChangingStore {
   readonly cluster: FakeCluster;
-  readonly machine: KvStateMachine;
+  readonly machine: KvMachine;
   readonly write: WriteKey;
 }
 
 /** The store remembers `changes` revisions. `between` writes after each page that is read. */
 export function changingStore(changes: number, between: (write: WriteKey, page: number) => void): ChangingStore {
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   machine.limitHistory({ changes, units: 1e9 });
   let index = 0;
   const write: WriteKey = (key, value) => {

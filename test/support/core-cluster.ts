@@ -16,7 +16,7 @@ import {
 } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
 import { RaftCore, type RaftCoreLimits } from '../../src/store/raft/core.ts';
-import { ClusterInvariantChecker } from '../../src/store/raft/invariants/invariants.ts';
+import { InvariantChecker } from '../../src/store/raft/invariants/invariant-checker.ts';
 import type { MembershipChange, MembershipChangeStartResult } from '../../src/store/raft/members/change.ts';
 import type {
   LinearizableReadMode,
@@ -121,7 +121,7 @@ export const ELECTION_MS = 500;
 export class CoreCluster {
   readonly nodes = new Map<NodeId, CoreNode>();
   readonly configuration: MembershipConfiguration;
-  readonly checker = new ClusterInvariantChecker();
+  readonly checker = new InvariantChecker();
   /** In flight, oldest first. */
   wire: RaftMessage[] = [];
   /** Called for every message that leaves a node, before it gets on the wire; false drops it. */

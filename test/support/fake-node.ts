@@ -1,11 +1,11 @@
 import type { WebSocket } from 'ws';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
-import { type ForwardedCallFaultDecision, LeaderForwarder } from '../../src/store/net/api/forwarder.ts';
+import { type ForwardedCallFaultDecision, Forwarder } from '../../src/store/net/api/forwarder.ts';
 import { connectRpcSocket } from '../../src/store/net/connect.ts';
 import type { ConnectionTable } from '../../src/store/net/connection-table.ts';
-import type { AuthenticatedCaller } from '../../src/store/net/handshake.ts';
-import type { CallAdmissionController } from '../../src/store/net/rpc/call-admission.ts';
+import type { AuthenticatedCaller } from '../../src/store/net/handshake-authenticator.ts';
+import type { CallAdmission } from '../../src/store/net/rpc/call-admission.ts';
 import type { RpcHandler } from '../../src/store/net/rpc/rpc-handler.ts';
 import type { RpcConnectionLimits } from '../../src/store/net/rpc/rpc-limits.ts';
 import { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
@@ -25,7 +25,7 @@ export interface FakeNodeOptions {
   readonly connections?: ConnectionTable;
   readonly handshakeMs?: number;
   readonly rpcLimits?: Partial<RpcConnectionLimits>;
-  readonly admission?: CallAdmissionController;
+  readonly admission?: CallAdmission;
   readonly fate?: (from: NodeId, to: NodeId) => ForwardedCallFaultDecision;
   readonly onPeer?: (node: NodeId, socket: WebSocket) => void;
   readonly handlers?: ReadonlyMap<string, RpcHandler>;
@@ -40,7 +40,7 @@ export class FakeNode {
   readonly server: NodeWebSocketServer;
   readonly accepted: RpcSocket[];
   readonly bugs: unknown[];
-  readonly #forwarder: LeaderForwarder;
+  readonly #forwarder: Forwarder;
   readonly #clients: RpcSocket[] = [];
 
   private constructor(
@@ -48,7 +48,7 @@ export class FakeNode {
     server: NodeWebSocketServer,
     accepted: RpcSocket[],
     bugs: unknown[],
-    forwarder: LeaderForwarder,
+    forwarder: Forwarder,
   ) {
     this.service = service;
     this.server = server;
@@ -62,7 +62,7 @@ export class FakeNode {
     const service = options.service ?? new FakeService(self);
     const { log = () => {} } = options;
     const fate = options.fate ?? (() => ({ delaysMs: [0] }));
-    const forwarder = new LeaderForwarder({ self, token: TOKENS.client, peerToken: TOKENS.peer, tls: null, fate, log });
+    const forwarder = new Forwarder({ self, token: TOKENS.client, peerToken: TOKENS.peer, tls: null, fate, log });
     const handlers = options.handlers ?? createPublicRpcHandlers({ self, clusterId: 'c', service, admin: service, forwarder });
     const accepted: RpcSocket[] = [];
     const bugs: unknown[] = [];

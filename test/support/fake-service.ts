@@ -19,7 +19,7 @@ import {
   type RangeResult,
   type TransactionCommand,
 } from '../../src/store/kv/commands.ts';
-import { type KeyChange, type ReadonlyRevisionHistory, RevisionHistory } from '../../src/store/kv/history.ts';
+import { type KeyChange, KvHistory, type ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
 import type { HistoryResult, KeyHistoryQuery } from '../../src/store/kv/key-history.ts';
 import type { StoredValue } from '../../src/store/kv/memory/value-bytes.ts';
 import type {
@@ -49,7 +49,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
   /** Runs instead of applying; for failures and for calls that hang. */
   intercept: ((command: KvCommand) => Promise<AppliedCommandReply>) | null = null;
   readonly changeListeners = new Set<() => void>();
-  readonly past = new RevisionHistory(asRevision(0));
+  readonly past = new KvHistory(asRevision(0));
   readonly granted = new Map<number, GrantedLeaseStatus>();
   unfit: RpcError | null = null;
   readonly #rows = new Map<string, KeyValue>();

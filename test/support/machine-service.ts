@@ -3,13 +3,13 @@ import { asLogIndex, asTerm } from '../../src/base/brand.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../src/store/kv/commands.ts';
 import type { ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
-import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import { KvMachine } from '../../src/store/kv/machine.ts';
 import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';
 import type { LeaseRenewalResult } from '../../src/store/replica/lease-keeper.ts';
 import { FakeService } from './fake-service.ts';
 
 export class MachineService extends FakeService {
-  readonly machine = new KvStateMachine();
+  readonly machine = new KvMachine();
   #index = 0;
 
   override async propose(command: KvCommand): Promise<AppliedCommandReply> {
@@ -27,7 +27,7 @@ export class MachineService extends FakeService {
     }));
   }
 
-  override store(): KvStateMachine {
+  override store(): KvMachine {
     return this.machine;
   }
 

@@ -3,7 +3,7 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../../src/store/kv/machine.ts';
+import { KvMachine } from '../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../src/store/kv/snapshot.ts';
 import { nodeFsDisk } from '../../src/store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/store/storage/open-log-store.ts';
@@ -12,7 +12,7 @@ import { type OpenedRaftLogStore, openRaftLogStore } from '../../src/store/stora
 export async function writeOtherData(dir: string, file: ClusterConfig, id: string, key: string, value: string): Promise<void> {
   const { store, snapshots, recovered } = await open(dir, file, id);
   const { commitHint, entries, snapshot } = recovered;
-  const machine = snapshot?.machine ?? new KvStateMachine();
+  const machine = snapshot?.machine ?? new KvMachine();
   const applied = [...entries].filter(({ index }) => index > (snapshot?.snapshot.last.index ?? 0) && index <= commitHint);
   for (const entry of applied) {
     if (entry.kind !== 'command') continue;

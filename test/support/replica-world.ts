@@ -13,8 +13,8 @@ import { createSeededRandom, type RandomSource } from '../../src/base/random.ts'
 import { BEFORE_FIRST_LOG_ENTRY } from '../../src/store/raft/log/log.ts';
 import type { RaftEvent, RaftMessage, RaftPersistBatch } from '../../src/store/raft/messages.ts';
 import type { HardState, LogEntry } from '../../src/store/raft/stored-state.ts';
-import type { StateDivergence } from '../../src/store/replica/divergence.ts';
 import type { ProposalAdmissionTraits } from '../../src/store/replica/options.ts';
+import type { LinearizableReadOutcome, ProposalOutcome } from '../../src/store/replica/pending-replies.ts';
 import type {
   CancelFunction,
   ErrorFirstCallback,
@@ -23,9 +23,9 @@ import type {
   ReplicaClock,
   SnapshotStore,
 } from '../../src/store/replica/ports.ts';
-import { KvReplica } from '../../src/store/replica/replica.ts';
+import { Replica } from '../../src/store/replica/replica.ts';
 import type { SnapshotPolicy } from '../../src/store/replica/snapshotter.ts';
-import type { LinearizableReadOutcome, ProposalOutcome } from '../../src/store/replica/waiting.ts';
+import type { StateDivergence } from '../../src/store/replica/state-comparison.ts';
 
 interface Scheduled {
   readonly at: number;
@@ -50,7 +50,7 @@ class Disk {
 class Member {
   readonly id: NodeId;
   readonly disk = new Disk();
-  replica: KvReplica | null = null;
+  replica: Replica | null = null;
   /** Callbacks of an earlier life are void. */
   life = 0;
   readonly events: RaftEvent[] = [];
@@ -116,7 +116,7 @@ export class ReplicaWorld {
     return member;
   }
 
-  replica(id: NodeId): KvReplica {
+  replica(id: NodeId): Replica {
     const { replica } = this.member(id);
     if (replica === null) throw new Error(`${id} is down`);
     return replica;
@@ -127,7 +127,7 @@ export class ReplicaWorld {
     member.life += 1;
     const { disk, life } = member;
     const alive = (): boolean => member.life === life;
-    member.replica = new KvReplica({
+    member.replica = new Replica({
       id,
       configuration: { voters: this.members.map((each) => each.id), outgoing: [], learners: [] },
       recovered: {

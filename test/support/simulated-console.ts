@@ -4,7 +4,7 @@ import type { Size } from '../../src/console/drawing/layout.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import { MEAN_ROUND_TRIP_MS, VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
-import { RaftEventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
+import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import { ConsoleSession } from './console-session.ts';
 import { fakeChecks } from './fake-checks.ts';
 
@@ -21,7 +21,7 @@ export class SimulatedConsole {
 
   private constructor(size: Size, nodes: number, seed: number) {
     const env = new VirtualEnvironment({ nodes, snapshotEntries: null }, seed);
-    const words = new RaftEventFormatter();
+    const words = new EventFormatter();
     env.onRecord = (record) => {
       if (record.type === 'role' && record.role === 'down') words.forget(record.node);
     };

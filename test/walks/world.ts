@@ -2,7 +2,7 @@
 import { assert } from '../../src/base/assert.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { initialMembership } from '../../src/store/node/config.ts';
-import { decodeConfiguration, MembershipHistory } from '../../src/store/raft/log/membership.ts';
+import { decodeConfiguration, MembershipHistory } from '../../src/store/raft/log/membership-history.ts';
 import type { RaftMessage } from '../../src/store/raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../src/store/raft/quorum.ts';
 import { type ClusterOptions, CoreCluster, type CoreNode } from '../support/core-cluster.ts';

@@ -10,7 +10,7 @@ import {
   lessonListJson,
   suggestNextLesson,
 } from '../../lab/commands/lesson-list.ts';
-import { LessonProgressStore } from '../../lab/commands/lesson-progress.ts';
+import { LessonProgressStore } from '../../lab/commands/lesson-progress-store.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { findLesson } from '../../lab/lesson/lessons.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';

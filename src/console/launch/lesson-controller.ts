@@ -100,7 +100,7 @@ export class ConsoleLessonController implements LessonController {
 
   readonly open = async (name: string): Promise<string> => {
     const { findLesson } = await import('../../lab/lesson/lessons.ts');
-    const { LessonProgressStore } = await import('../../lab/commands/lesson-progress.ts');
+    const { LessonProgressStore } = await import('../../lab/commands/lesson-progress-store.ts');
     const progress = new LessonProgressStore(this.#invocation.io.env);
     const language = resolveLessonLanguage(this.#invocation);
     if (name === 'ls') return (await import('../../lab/commands/lesson-list.ts')).formatLessonList(progress, language).join('\n');
@@ -148,7 +148,7 @@ export class ConsoleLessonController implements LessonController {
 }
 
 type LessonInvocation = CliCommandInvocation & { readonly flags: Partial<ProgramFlags['learn']> };
-type ProgressStore = typeof import('../../lab/commands/lesson-progress.ts').LessonProgressStore;
+type ProgressStore = typeof import('../../lab/commands/lesson-progress-store.ts').LessonProgressStore;
 
 export function resolveLessonLanguage({ io, flags }: LessonInvocation): LessonLanguage {
   return detectUserLanguage(flags.lang ?? readUserSettings(io.env).lang, io.env);

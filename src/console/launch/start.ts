@@ -21,7 +21,7 @@ import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
-import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
+import { StatusLine } from '../../ops/terminal/status-line.ts';
 import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/write-access.ts';
 
 const EXIT_INTERRUPTED = 130;
@@ -36,7 +36,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
     });
   if (flags.traffic) assertClusterNotReadOnly(io.env, globals.cluster);
   const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
-  const line = new StderrStatusLine(io.err, globals.quiet);
+  const line = new StatusLine(io.err, globals.quiet);
   const detach = flags.detach;
   const interrupt = installInterruptHandler();
   let started: StartedCluster;
@@ -106,7 +106,7 @@ function homeOption(globals: CliCommandInvocation['globals']): { readonly home?:
 }
 
 /** Returns a callback that prints the progress of a cluster start. It calls `onSpawned` once all nodes are launched. */
-function progressReporter(line: StderrStatusLine, onSpawned: () => void): (progress: ClusterStartProgress) => void {
+function progressReporter(line: StatusLine, onSpawned: () => void): (progress: ClusterStartProgress) => void {
   let total = 0;
   let spawned = 0;
   const loading = new Map<string, string>();

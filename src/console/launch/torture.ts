@@ -18,16 +18,16 @@ import {
 import { runOperatorCommand } from '../../lab/torture/operator/command.ts';
 import { startTortureCluster, type TortureCluster } from '../../lab/torture/own-cluster.ts';
 import type { TortureProgress } from '../../lab/torture/progress.ts';
-import { TortureResultWriter } from '../../lab/torture/records.ts';
 import { createTortureReport, type TortureReport, tortureReportRows } from '../../lab/torture/report.ts';
 import type { TortureOptions, TortureResult } from '../../lab/torture/result.ts';
+import { TortureResultWriter } from '../../lab/torture/result-writer.ts';
 import type { TortureRunContext } from '../../lab/torture/run.ts';
-import { TortureRunner } from '../../lab/torture/run.ts';
+import { TortureRun } from '../../lab/torture/run.ts';
 import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { StderrStatusLine } from '../../ops/terminal/status-line.ts';
+import { StatusLine } from '../../ops/terminal/status-line.ts';
 import { hasInteractiveTerminal } from './open-console.ts';
 import { type CompletedTortureRun, type RunTortureTestFunction, runTortureInConsole } from './torture-console.ts';
 
@@ -59,7 +59,7 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
       next: 'run it without --console: progress is printed in lines',
     });
   const interrupt = installInterruptHandler();
-  const line = new StderrStatusLine(io.err, globals.quiet);
+  const line = new StatusLine(io.err, globals.quiet);
   try {
     const folder = settings.out ?? (await mkdtemp(join(tmpdir(), 'raftkv-torture-')));
     line.show(`seed ${settings.seed}: starting ${formatCountWithNoun(settings.nodes, 'node')}`);
@@ -101,7 +101,7 @@ async function runRecorded(
 ): Promise<CompletedTortureRun> {
   const records = await TortureResultWriter.open(folder);
   const onOperation = (operation: RecordedOperation): void => records.add(operation);
-  const result = await new TortureRunner({ driver, clients, connect, options: settings, onOperation, ...observer }).run();
+  const result = await new TortureRun({ driver, clients, connect, options: settings, onOperation, ...observer }).run();
   const report = createTortureReport(result);
   const lines = reportLines(report, result, settings, folder);
   await records.finish(result, report, lines);
@@ -147,7 +147,7 @@ function parseEtcdKinds(text: string | null): readonly TortureFaultKind[] {
   );
 }
 
-function progressReporter(line: StderrStatusLine): (progress: TortureProgress) => void {
+function progressReporter(line: StatusLine): (progress: TortureProgress) => void {
   let reportedAt = 0;
   return (progress) => {
     const now = performance.now();

@@ -5,8 +5,8 @@ import { pause } from '../../base/wait.ts';
 import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions, WriteOptions } from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
 import type { BENCH_MIXES } from '../../ops/commands/program-commands.ts';
+import { type BenchmarkMeasurements, BenchmarkRecorder } from './benchmark-recorder.ts';
 import { createClosedLoopPacer, createOpenLoopPacer } from './pace.ts';
-import { type BenchmarkMeasurements, BenchmarkRecorder } from './tally.ts';
 
 /** Kinds of benchmark load. `lease` reads under a leader lease; `keep-alive` renews leases of keys. */
 export type BenchmarkOperationMix = (typeof BENCH_MIXES)[number];

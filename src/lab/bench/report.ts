@@ -4,8 +4,8 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
 import { alignTextColumns, renderProgressBar } from '../../base/text/columns.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import type { BenchmarkMeasurements, BenchmarkTimeSlice } from './benchmark-recorder.ts';
 import { type BenchmarkResult, LATENCY_PERCENTILES } from './result.ts';
-import type { BenchmarkMeasurements, BenchmarkTimeSlice } from './tally.ts';
 
 const PLOT_ROWS = 4;
 const HISTOGRAM_ROWS = 12;

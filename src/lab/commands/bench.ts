@@ -10,7 +10,8 @@ import { stringifyTerminalSafeJson } from '../../ops/commands/render-result.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { ProgressBar } from '../../ops/terminal/progress.ts';
+import { ProgressBar } from '../../ops/terminal/progress-bar.ts';
+import type { BenchmarkMeasurements } from '../bench/benchmark-recorder.ts';
 import {
   assertSameBenchmarkLoad,
   computeBenchmarkRatios,
@@ -19,9 +20,8 @@ import {
 } from '../bench/compare.ts';
 import { type BenchmarkOptions, prefillBenchmarkKeys, runBenchmarkLoad } from '../bench/load.ts';
 import { formatBenchmarkReport } from '../bench/report.ts';
-import { ResourceUsageMeter, type ResourceUsageReport } from '../bench/resource-usage.ts';
+import { ResourceUsageMeter, type ResourceUsageReport } from '../bench/resource-usage-meter.ts';
 import { type BenchmarkLoadSettings, type BenchmarkResult, describeLocalMachine, LATENCY_PERCENTILES } from '../bench/result.ts';
-import type { BenchmarkMeasurements } from '../bench/tally.ts';
 
 export async function runBenchmarkCommand(invocation: CliCommandInvocation<'bench'>): Promise<number> {
   const { io, globals, flags } = invocation;

@@ -7,15 +7,15 @@ import { isUtf8Locale } from '../../base/platform.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { LinearizabilityChecker, type LinearizabilityReport, MAX_SEARCH_STATES } from '../../check/check.ts';
 import type { RecordedOperation } from '../../check/history.ts';
+import { LinearizabilityChecker, type LinearizabilityReport, MAX_SEARCH_STATES } from '../../check/linearizability-checker.ts';
 import { HistoryParser } from '../../check/parse-history.ts';
 import { renderTimelineText } from '../../check/timeline.ts';
 import { renderTimelineHtml } from '../../check/timeline-html.ts';
 import { keysTouchedByOperation } from '../../check/transactions.ts';
 import type { CliCommandInvocation, CliIo } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { ProgressBar } from '../../ops/terminal/progress.ts';
+import { ProgressBar } from '../../ops/terminal/progress-bar.ts';
 
 const PLAIN_WIDTH = 100;
 const MAX_NAMED = 5;

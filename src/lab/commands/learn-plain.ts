@@ -9,8 +9,8 @@ import { LessonRun } from '../lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../lesson/shown.ts';
 import type { LessonLanguage } from '../lesson/text.ts';
 import type { ScenarioEnvironment } from '../scenario/environment.ts';
-import { LessonPagePrinter, lessonTranscriptJson } from './lesson-print.ts';
-import type { LessonProgressStore } from './lesson-progress.ts';
+import { LessonPagePrinter, lessonTranscriptJson } from './lesson-page-printer.ts';
+import type { LessonProgressStore } from './lesson-progress-store.ts';
 
 const EXIT_INTERRUPTED = 130;
 const EXIT_STEP_FAILED = 5;

@@ -7,7 +7,7 @@ import type { Lesson } from '../lesson/lesson.ts';
 import { LESSONS } from '../lesson/lessons.ts';
 import { isLessonStarted } from '../lesson/progress.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from '../lesson/text.ts';
-import type { LessonProgressStore } from './lesson-progress.ts';
+import type { LessonProgressStore } from './lesson-progress-store.ts';
 import { EXERCISES } from './scenario-files.ts';
 
 const DONE = bilingual('done', '已完成');

@@ -7,7 +7,7 @@ import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { ProgressBar } from '../../ops/terminal/progress.ts';
+import { ProgressBar } from '../../ops/terminal/progress-bar.ts';
 import { generateSimOptions, type SimOptionOverrides } from '../sim/options.ts';
 import { type SimResult, type SimRunOptions, simulateCluster } from '../sim/run.ts';
 import { shrinkFaultSchedule } from '../sim/shrink.ts';

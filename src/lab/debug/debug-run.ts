@@ -7,7 +7,7 @@ import { clamp } from '../../base/numbers.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { MessageLog } from '../../ops/cluster/trace/message-log.ts';
-import { RaftEventFormatter } from '../../ops/cluster/watch/event-formatter.ts';
+import { EventFormatter } from '../../ops/cluster/watch/event-formatter.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
 import { injectedFaultId } from '../../ops/commands/command.ts';
 import type { ScenarioCondition } from '../scenario/condition.ts';
@@ -23,7 +23,7 @@ import { type Move, STEP } from './moves.ts';
 export class DebugRun {
   readonly env: VirtualEnvironment;
   log = new MessageLog();
-  readonly #words = new RaftEventFormatter();
+  readonly #words = new EventFormatter();
   #begun: { readonly interpreter: ScenarioInterpreter; readonly context: ScenarioContext } | null = null;
   readonly events: ClusterEvent[] = [];
   #seq = 0;

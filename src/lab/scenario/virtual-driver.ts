@@ -27,7 +27,7 @@ import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
-import type { KvReplica } from '../../store/replica/replica.ts';
+import type { Replica } from '../../store/replica/replica.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { RpcMethodParamsInput } from '../../store/wire/methods.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
@@ -70,7 +70,7 @@ export class SimulatedClusterDriver implements ClusterDriver {
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #onChange: () => void;
   /** The newest process of each node. After its end it still shows what is on the node's disk. */
-  readonly #replicas = new Map<NodeId, KvReplica>();
+  readonly #replicas = new Map<NodeId, Replica>();
   /** For each term, the virtual times at which its leader appended entries, by index. */
   readonly #appendedAt = new Map<number, Map<number, number>>();
   #seq = 0;

@@ -14,7 +14,7 @@ import { type Call, isReadOnly, isStale, routeOf } from '../../client/call.ts';
 import type { ClusterClient } from '../../client/client.ts';
 import { type FlightVerb, isAuxiliary } from '../../ops/cluster/trace/debugger.ts';
 import { StateHasher } from '../../store/kv/state-hash.ts';
-import type { KvReplica } from '../../store/replica/replica.ts';
+import type { Replica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../store/replica/trace.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
@@ -63,7 +63,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   readonly #client: ClusterClient;
   /** Counts the events that a command may be waiting for. After each, virtual time pauses so that it can continue. */
   #changes = 0;
-  readonly #servers = new WeakMap<KvReplica, VirtualServer>();
+  readonly #servers = new WeakMap<Replica, VirtualServer>();
 
   constructor({ nodes, snapshotEntries, isBare = false }: ScenarioClusterSpec, seed = SEED) {
     this.hasSessions = !isBare;
@@ -325,7 +325,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return leader ?? (isAnyNode ? (nodes.find(({ state }) => state === 'up')?.id ?? null) : null);
   }
 
-  #serverOf(node: SimNode, replica: KvReplica): VirtualServer {
+  #serverOf(node: SimNode, replica: Replica): VirtualServer {
     const server = this.#servers.get(replica) ?? new VirtualServer(node, replica);
     this.#servers.set(replica, server);
     return server;

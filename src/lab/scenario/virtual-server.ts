@@ -3,9 +3,9 @@ import { asMillis } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { createPublicRpcHandlers } from '../../store/net/api/client-api.ts';
 import type { NotificationChannel, RpcHandler } from '../../store/net/rpc/rpc-handler.ts';
-import { NodeEventPublisher } from '../../store/node/publisher.ts';
-import { ReplicaService, replicaStatus } from '../../store/node/service.ts';
-import type { KvReplica } from '../../store/replica/replica.ts';
+import { NodePublisher } from '../../store/node/publisher.ts';
+import { ReplicaService, replicaStatus } from '../../store/node/replica-service.ts';
+import type { Replica } from '../../store/replica/replica.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
@@ -22,14 +22,14 @@ const NO_CONNECTION: NotificationChannel = {
 export class VirtualServer {
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
 
-  constructor(node: SimNode, replica: KvReplica) {
+  constructor(node: SimNode, replica: Replica) {
     const { id, clock } = node;
     const status = (): MemberStatus => virtualStatus(node, replica);
     // The driver injects the faults of simulated machines.
     const forbid = (): never => {
       throw new RpcError('FORBIDDEN');
     };
-    const publisher = new NodeEventPublisher(id, status);
+    const publisher = new NodePublisher(id, status);
     const parts = { id, clock, replica, status, dataDir: '/data', logStore: { isFull: false }, growth: { shortage: () => null } };
     const service = new ReplicaService(parts, publisher, { set: forbid, stall: forbid });
     this.#handlers = createPublicRpcHandlers({ self: id, clusterId: VIRTUAL_CLUSTER, service, admin: service, forwarder: null });
@@ -43,7 +43,7 @@ export class VirtualServer {
 }
 
 /** Values that need a real machine (memory, sync times) are 0. */
-export function virtualStatus({ clock }: SimNode, replica: KvReplica): MemberStatus {
+export function virtualStatus({ clock }: SimNode, replica: Replica): MemberStatus {
   return {
     ...replicaStatus(replica),
     cluster: VIRTUAL_CLUSTER,

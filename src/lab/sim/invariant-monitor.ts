@@ -4,15 +4,15 @@ import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply, SessionRequestId, StoredKeyValue } from '../../store/kv/commands.ts';
-import { createEmptyParts, KvStateMachine } from '../../store/kv/machine.ts';
+import { createEmptyParts, KvMachine } from '../../store/kv/machine.ts';
 import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
+import { InvariantChecker } from '../../store/raft/invariants/invariant-checker.ts';
 import type { ClusterInvariantId } from '../../store/raft/invariants/invariant-list.ts';
-import { ClusterInvariantChecker } from '../../store/raft/invariants/invariants.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
 import type { ReplicaOptions } from '../../store/replica/options.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
-import type { KvReplica } from '../../store/replica/replica.ts';
+import type { Replica } from '../../store/replica/replica.ts';
 import { SIM_ALL_KEYS_QUERY } from './clients/history.ts';
 import { StoreModel } from './clients/model.ts';
 import { FeatureMonitor } from './feature-monitor.ts';
@@ -26,11 +26,11 @@ const REFERENCE = 'one machine that applies the log once';
 export class SimInvariantMonitor {
   readonly model: StoreModel;
   readonly leases: SimLeaseLifetimeChecker;
-  readonly #checker = new ClusterInvariantChecker();
+  readonly #checker = new InvariantChecker();
   readonly features = new FeatureMonitor();
   readonly membership = new MembershipMonitor((id) => this.#checker.isCommitted(id));
   /** Applies every committed entry once, in order. Each node's state must have the same hash. */
-  readonly #reference: KvStateMachine;
+  readonly #reference: KvMachine;
   /** The last vote that each simulated node gave to another node. It must survive a restart. */
   readonly #votes = new Map<NodeId, { readonly term: Term; readonly candidate: NodeId }>();
   readonly #acknowledgements = new Map<NodeId, { readonly term: Term; readonly matched: LogIndex }>();
@@ -47,7 +47,7 @@ export class SimInvariantMonitor {
     const { historyLimits, sessionLimits = LIMITS } = limits;
     this.leases = new SimLeaseLifetimeChecker(now);
     this.model = new StoreModel(valuesRepeat, sessionLimits);
-    this.#reference = new KvStateMachine(createEmptyParts(sessionLimits));
+    this.#reference = new KvMachine(createEmptyParts(sessionLimits));
     this.#reference.limitHistory(historyLimits);
     const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;
     this.#mayForget =
@@ -163,7 +163,7 @@ export class SimInvariantMonitor {
    * Checks that a node's history is as long as that of a machine which never restarted, and checks one of its changes. Watches
    * and reads of old revisions use this history.
    */
-  #checkPast(id: NodeId, { appliedIndex, machine: { history } }: KvReplica): void {
+  #checkPast(id: NodeId, { appliedIndex, machine: { history } }: Replica): void {
     const { compactedBelow, newest } = history;
     const expected = Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo);
     assert(compactedBelow <= expected, 'the history survives restarts and refills', () => ({ id, compactedBelow, expected }));

@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Millis, NodeId, Term } from '../../base/brand.ts';
 import type { KvCommandReply } from '../../store/kv/commands.ts';
-import type { KvReplica } from '../../store/replica/replica.ts';
+import type { Replica } from '../../store/replica/replica.ts';
 import type { SimClock } from './machine/clock.ts';
 import type { SimNode } from './machine/node.ts';
 
@@ -80,7 +80,7 @@ export class SimLeaseLifetimeChecker {
   }
 
   /** Checks the leases on a simulated node after each turn of its event loop: a leader must end expired leases in time. */
-  observe({ clock, id }: SimNode, { leases, machine }: KvReplica, term: Term): void {
+  observe({ clock, id }: SimNode, { leases, machine }: Replica, term: Term): void {
     if (!leases.isCounting) {
       this.#leaderships.delete(id);
       return;

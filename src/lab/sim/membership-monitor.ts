@@ -6,7 +6,7 @@ import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration } from '../../store/raft/stored-state.ts';
-import type { KvReplica } from '../../store/replica/replica.ts';
+import type { Replica } from '../../store/replica/replica.ts';
 
 export interface ConfigEntry extends LogEntryId {
   readonly configuration: MembershipConfiguration;
@@ -14,7 +14,7 @@ export interface ConfigEntry extends LogEntryId {
 
 const ROLES = ['voters', 'outgoing', 'learners'] as const;
 
-type Log = Pick<KvReplica, 'entries'>;
+type Log = Pick<Replica, 'entries'>;
 
 interface TermRecord {
   /** Last index of this term that was searched for configurations. */

@@ -7,7 +7,7 @@ import { assert, InvariantViolation } from '../../base/assert.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
-import { LinearizabilityChecker } from '../../check/check.ts';
+import { LinearizabilityChecker } from '../../check/linearizability-checker.ts';
 import type { RaftMessage } from '../../store/raft/messages.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
 import { ProgramLoad } from './clients/programs/program-load.ts';

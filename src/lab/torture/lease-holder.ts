@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
-import type { OperationRecorder } from '../../check/recorder.ts';
+import type { OperationRecorder } from '../../check/operation-recorder.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { historyClockUs } from './recorded-kv.ts';
 

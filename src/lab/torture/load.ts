@@ -4,11 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '../../base/random.ts';
-import type { OperationRecorder } from '../../check/recorder.ts';
+import type { OperationRecorder } from '../../check/operation-recorder.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
 import { type CallLog, record } from '../../ops/cluster/watch/record-calls.ts';
 import { LeaseHolder } from './lease-holder.ts';
-import type { OperationRateMeter } from './meter.ts';
+import type { OperationRateMeter } from './operation-rate-meter.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
 
 /** Range reads and transactions stay within one group of keys, which keeps the linearizability check small. */

@@ -6,7 +6,7 @@ const MAX_EVENTS = 4_096;
 /** A node reports its longest stall for this long, so a stall that a fault caused is ignored for as long. */
 const STALL_WINDOW_MS = 21_000;
 
-export class TortureClusterObserver {
+export class TortureObserver {
   readonly events: ClusterEvent[] = [];
   /** Descriptions of nodes whose process ended although no fault of the torture test could have caused it. */
   readonly unexpectedExits: string[] = [];

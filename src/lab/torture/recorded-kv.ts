@@ -1,7 +1,7 @@
-import type { OperationRecorder } from '../../check/recorder.ts';
+import type { OperationRecorder } from '../../check/operation-recorder.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { type CallLog, recordCalls } from '../../ops/cluster/watch/record-calls.ts';
-import type { OperationRateMeter } from './meter.ts';
+import type { OperationRateMeter } from './operation-rate-meter.ts';
 
 /** Time for the history of operations: microseconds on the clock of this machine, the same for all its programs. */
 export const historyClockUs = (): number => Number(process.hrtime.bigint() / 1_000n);

@@ -1,7 +1,7 @@
 /** Builds the report of a torture run: requirements, measurements and verdict. */
 import type { InvariantCheckResult } from '../../ops/cluster/driver.ts';
 import { DEPOSING_FAULTS, type TortureFaultKind } from './kinds.ts';
-import type { LongLivedCounts } from './long-lived.ts';
+import type { LongLivedCounts } from './long-lived-clients.ts';
 import type { TortureEpochReport, TortureVerdict } from './progress.ts';
 import type { TortureResult } from './result.ts';
 

@@ -2,7 +2,7 @@
 import type { ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
 import type { HistoryVerdict } from '../../ops/cluster/watch/check-thread.ts';
 import type { TortureFaultKind } from './kinds.ts';
-import type { LongLivedCounts } from './long-lived.ts';
+import type { LongLivedCounts } from './long-lived-clients.ts';
 import type { TortureEpochReport } from './progress.ts';
 
 export interface TortureOptions {

@@ -4,7 +4,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { pause, poll } from '../../base/wait.ts';
 import type { RecordedOperation } from '../../check/history.ts';
-import { OperationRecorder } from '../../check/recorder.ts';
+import { OperationRecorder } from '../../check/operation-recorder.ts';
 import type { ClusterClient } from '../../client/client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -23,9 +23,9 @@ import { resolvePlannedFault } from './fault-actions.ts';
 import { type AllowedValues, allowedFinalValues, describeUnexpectedValues } from './final-values.ts';
 import { MAX_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
-import { LongLivedClients } from './long-lived.ts';
-import { OperationRateMeter } from './meter.ts';
-import { TortureClusterObserver } from './observer.ts';
+import { LongLivedClients } from './long-lived-clients.ts';
+import { TortureObserver } from './observer.ts';
+import { OperationRateMeter } from './operation-rate-meter.ts';
 import type { TortureEpochReport, TortureFaultResult, TorturePhase, TortureProgress } from './progress.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
 import type { TortureOptions, TortureResult } from './result.ts';
@@ -58,11 +58,11 @@ const ETCD_ELECTION_MS = 2_000;
 const FINAL_READ_MS = 10_000;
 const PREFIX = 'torture/';
 
-export class TortureRunner {
+export class TortureRun {
   readonly #parts: TortureRunContext;
   readonly #checker = new CheckWorker();
   readonly #meter = new OperationRateMeter();
-  readonly #observer: TortureClusterObserver;
+  readonly #observer: TortureObserver;
   readonly #diagnosis: DiagnosisCheck;
   readonly #recorder: OperationRecorder;
   readonly #longLived: LongLivedClients | null;
@@ -87,7 +87,7 @@ export class TortureRunner {
     this.#parts = parts;
     this.#longLived = parts.connect && new LongLivedClients(parts.connect);
     this.#firstMembers = this.#members;
-    this.#observer = new TortureClusterObserver(parts.driver);
+    this.#observer = new TortureObserver(parts.driver);
     this.#diagnosis = new DiagnosisCheck(parts.driver);
     this.#recorder = new OperationRecorder((operation) => {
       this.#operations.push(operation);

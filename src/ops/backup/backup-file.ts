@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { KvStateMachine } from '../../store/kv/machine.ts';
+import type { KvMachine } from '../../store/kv/machine.ts';
 import { SnapshotRestorer } from '../../store/kv/snapshot.ts';
 import { type BackupDescription, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
 import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
@@ -21,7 +21,7 @@ export function verifyBackupFile(path: string, input: NodeJS.ReadableStream): Pr
 export function loadBackupFile(
   path: string,
   input: NodeJS.ReadableStream,
-): Promise<{ readonly machine: KvStateMachine; readonly description: BackupDescription }> {
+): Promise<{ readonly machine: KvMachine; readonly description: BackupDescription }> {
   const restorer = new SnapshotRestorer();
   const verifier: BackupVerifier = new BackupVerifier((chunk) => {
     if (!verifier.hasBinaryKeys) restorer.add(chunk);

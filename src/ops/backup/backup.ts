@@ -17,7 +17,7 @@ import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
-import { ProgressBar } from '../terminal/progress.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';

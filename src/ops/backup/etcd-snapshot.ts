@@ -7,7 +7,7 @@ import type { SnapshotPart } from '../cluster/driver.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { ProgressBar } from '../terminal/progress.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 
 export async function runSnapshotCommand(invocation: CliCommandInvocation<'snapshot'>): Promise<number> {

@@ -5,7 +5,7 @@
 
 import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
-import type { LinearizabilityReport } from '../../check/check.ts';
+import type { LinearizabilityReport } from '../../check/linearizability-checker.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
 import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';

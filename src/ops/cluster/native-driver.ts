@@ -34,8 +34,8 @@ import { refillNodeFromLeader } from './launch/refill.ts';
 import { changeLocalClusterMembers } from './members/local-members.ts';
 import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
-import { ClusterMonitor } from './watch/cluster-watch.ts';
-import { LiveClusterChecks } from './watch/live-checks.ts';
+import { ClusterWatch } from './watch/cluster-watch.ts';
+import { LiveChecks } from './watch/live-checks.ts';
 import { MemberTracker } from './watch/member-tracker.ts';
 import { NO_ANSWER } from './watch/silent-nodes.ts';
 import { type ClusterNameAndNodes, ClusterStatusStore } from './watch/status-store.ts';
@@ -80,9 +80,9 @@ export class NativeDriver implements ClusterDriver {
   readonly detach: (() => void) | undefined;
   readonly #handlers: ActionHandlers;
   readonly #client: ClusterClient;
-  readonly #checks: LiveClusterChecks;
+  readonly #checks: LiveChecks;
   readonly #statuses: ClusterStatusStore;
-  readonly #watch: ClusterMonitor;
+  readonly #watch: ClusterWatch;
   readonly #local: LocalDriverOptions | null;
   readonly #remote: RemoteDriverOptions | null;
   readonly #members: MemberTracker;
@@ -93,7 +93,7 @@ export class NativeDriver implements ClusterDriver {
 
   constructor({ start, client, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
     this.#client = client;
-    this.#checks = new LiveClusterChecks({
+    this.#checks = new LiveChecks({
       logRows: this.logRows,
       onBreach: (text) => this.#watch.breach(text),
     });
@@ -111,7 +111,7 @@ export class NativeDriver implements ClusterDriver {
     const clients = admin === undefined ? [client] : [client, admin];
     this.#members = new MemberTracker({ clients, statuses: this.#statuses, local });
     const options = { client, statuses: this.#statuses, members: this.#members, dir: start.dir, checks: this.#checks };
-    this.#watch = new ClusterMonitor({ ...options, onPoll: () => void this.#endDueFaults() });
+    this.#watch = new ClusterWatch({ ...options, onPoll: () => void this.#endDueFaults() });
     if (watch) this.#watch.start();
   }
 

@@ -6,7 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
-import { RaftEventFormatter } from '../cluster/watch/event-formatter.ts';
+import { EventFormatter } from '../cluster/watch/event-formatter.ts';
 
 export type UnnumberedClusterEvent = Omit<ClusterEvent, 'seq' | 'time'>;
 
@@ -26,8 +26,8 @@ interface PendingElection {
   readonly since: number;
 }
 
-export class EtcdClusterEventDetector {
-  readonly #words = new RaftEventFormatter();
+export class EtcdClusterEvents {
+  readonly #words = new EventFormatter();
   #leader: NodeId | null = null;
   #pending: PendingElection | null = null;
   #transferredTo: NodeId | null = null;

@@ -9,7 +9,7 @@ import type { ClusterEvent, ClusterStatus, EtcdAlarm, NodeProcessState, Observed
 import { ClusterStatusStore } from '../cluster/watch/status-store.ts';
 import { alarmsInStatus, listAlarms } from './alarms.ts';
 import type { EtcdCaller } from './caller.ts';
-import { EtcdClusterEventDetector } from './cluster-events.ts';
+import { EtcdClusterEvents } from './cluster-events.ts';
 import {
   ETCD_MONITOR_SYSTEM_TIMERS,
   EtcdMemberMonitor,
@@ -63,7 +63,7 @@ export function describeListedMembers(transport: EtcdTransport, listed: readonly
 
 export class EtcdClusterObserver {
   readonly store: ClusterStatusStore;
-  readonly events: EtcdClusterEventDetector = new EtcdClusterEventDetector();
+  readonly events: EtcdClusterEvents = new EtcdClusterEvents();
   readonly #options: EtcdClusterObserverOptions;
   readonly #timers: EtcdMonitorTimers;
   readonly #monitors = new Map<NodeId, EtcdMemberMonitor>();

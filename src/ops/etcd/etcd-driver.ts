@@ -19,7 +19,7 @@ import type {
   KeyStorageUsageByPrefix,
   UsageOptions,
 } from '../cluster/driver.ts';
-import { LiveClusterChecks } from '../cluster/watch/live-checks.ts';
+import { LiveChecks } from '../cluster/watch/live-checks.ts';
 import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-observer.ts';
 import { compareMembers } from './compare-members.ts';
 import { etcdClient } from './keys/etcd-kv.ts';
@@ -62,7 +62,7 @@ export class EtcdDriver implements ClusterDriver {
   readonly #handlers: ActionHandlers;
   readonly #options: EtcdDriverOptions;
   readonly #observer: EtcdClusterObserver;
-  readonly #checks: LiveClusterChecks | undefined;
+  readonly #checks: LiveChecks | undefined;
   #polling: NodeJS.Timeout | undefined;
   #closing: Promise<void> | null = null;
 
@@ -78,7 +78,7 @@ export class EtcdDriver implements ClusterDriver {
     const onBreach = (text: string): void =>
       this.#observer.emit({ node: null, kind: 'note', severity: 'error', text, fault: null });
     // etcd shows no log, so only the linearizability of this program's calls is checked.
-    const checks = watch ? new LiveClusterChecks({ logRows: async () => [], onBreach }) : undefined;
+    const checks = watch ? new LiveChecks({ logRows: async () => [], onBreach }) : undefined;
     this.#checks = checks;
     this.checks = checks && {
       status: () => ({ ...checks.status(), promises: [] }),

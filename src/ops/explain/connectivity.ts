@@ -10,7 +10,7 @@ import {
   listNodesAffectedByFault,
 } from '../../store/fault/cluster-faults.ts';
 import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
-import { isFork } from '../../store/replica/divergence.ts';
+import { isFork } from '../../store/replica/state-comparison.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
 /** Which nodes run, and which directed links (`from>to`) lose every message. */

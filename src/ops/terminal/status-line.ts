@@ -2,7 +2,7 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import type { TextSink } from './io.ts';
 
 /** A command's progress line on standard error: updated in place on a terminal, one line per update elsewhere. */
-export class StderrStatusLine {
+export class StatusLine {
   readonly #sink: TextSink;
   readonly #quiet: boolean;
   #open = false;

@@ -10,7 +10,7 @@ import { encodeWireValue } from '../../client/values.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { ProgressBar } from '../terminal/progress.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
 import type { ImportPosition } from './checkpoint.ts';
 import { excerpt, type ImportRecord } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';

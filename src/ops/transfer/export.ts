@@ -12,7 +12,7 @@ import { EXPORT_FORMATS } from '../commands/program-commands.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { ProgressBar } from '../terminal/progress.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
 import { type ExportFormat, needsAllKeysBeforeExport, needsEscaping, selectExportLayout } from './export-formats.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';

@@ -3,7 +3,7 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
-import { ProgressBar } from '../terminal/progress.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
 import { userStateDir } from '../terminal/settings-file.ts';
 import { checkpointPath, removeImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { dryRun } from './dry-run.ts';

@@ -16,7 +16,7 @@ const SPACE = 0x20;
 const LONGEST_NUMBER = String(Number.MAX_SAFE_INTEGER).length;
 
 /** Reads the fields of a command from its third character on. After an invalid field, all others are invalid too. */
-export class KvCommandFieldReader {
+export class CommandFields {
   readonly #text: string;
   #at = 2;
   #failed = false;

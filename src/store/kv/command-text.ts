@@ -17,7 +17,7 @@
  * read the last six commands, nor 0.2.0 the last two; each of their numbers ends with a space.
  */
 import { asRevision } from '../../base/brand.ts';
-import { createFlatKeyString, KvCommandFieldReader } from './command-fields.ts';
+import { CommandFields, createFlatKeyString } from './command-fields.ts';
 import type { KvCommand, SessionRequestId } from './commands.ts';
 import { decodeEtcdTransactionBody, decodeTransactionBody, encodeTransactionBody } from './transaction-text.ts';
 
@@ -59,7 +59,7 @@ function requestText(request: SessionRequestId | null): string {
 export function decodeKvCommand(text: string): KvCommand | null {
   if (text === 'o') return { type: 'open-session' };
   if (text[1] !== ' ') return null;
-  const fields = new KvCommandFieldReader(text);
+  const fields = new CommandFields(text);
   const session = fields.number();
   const sequence = fields.number();
   const acknowledged = fields.number();
@@ -95,18 +95,18 @@ function requestOf(session: number, sequence: number, acknowledged: number): Ses
   return session >= 1 && sequence >= 1 && acknowledged >= 0 ? { session, sequence, acknowledged } : undefined;
 }
 
-function bodyOfPut(fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+function bodyOfPut(fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
   const key = fields.take(fields.number());
   const value = fields.rest();
   return key === null || key === '' || value === null ? null : { type: 'put', key: createFlatKeyString(key), value, request };
 }
 
-function bodyOfDelete(fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+function bodyOfDelete(fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
   const key = fields.rest();
   return key === null || key === '' ? null : { type: 'delete', key: createFlatKeyString(key), request };
 }
 
-function bodyOfCas(fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+function bodyOfCas(fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
   const keyLength = fields.number();
   const absent = fields.dash();
   const expectLength = absent ? 0 : fields.number();
@@ -117,7 +117,7 @@ function bodyOfCas(fields: KvCommandFieldReader, request: SessionRequestId | nul
   return { type: 'cas', key: createFlatKeyString(key), expect: absent ? null : expect, value, request };
 }
 
-function bodyOfNumber(kind: 'g' | 'r' | 'k', fields: KvCommandFieldReader, request: SessionRequestId | null): KvCommand | null {
+function bodyOfNumber(kind: 'g' | 'r' | 'k', fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
   const number = fields.number();
   if (!fields.isComplete) return null;
   if (kind === 'g') return { type: 'grant-lease', ttlMs: number, request };

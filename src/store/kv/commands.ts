@@ -63,7 +63,7 @@ export type KvCommand =
   | EtcdTransactionCommand
   /**
    * Command that grants a lease. The lease's id is the index of this log entry, or the next free id if a restored lease has that
-   * one. `alias` is the id that a client of etcd's API has chosen (leases.ts).
+   * one. `alias` is the id that a client of etcd's API has chosen (lease-table.ts).
    */
   | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly alias?: string; readonly request: SessionRequestId | null }
   | { readonly type: 'revoke-lease'; readonly lease: number; readonly request: SessionRequestId | null }
@@ -92,7 +92,7 @@ export interface RowSelection {
 }
 
 export type EtcdPut = Extract<TransactionOperation, { type: 'put' }> & {
-  /** Replaces `lease`: the id by which etcd's API knows the lease (leases.ts). */
+  /** Replaces `lease`: the id by which etcd's API knows the lease (lease-table.ts). */
   readonly publicLease?: string;
   /** With either, the key must exist. */
   readonly keepsValue?: boolean;

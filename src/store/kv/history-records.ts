@@ -11,9 +11,9 @@
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { isUtf8 } from '../../base/byte-text.ts';
-import { type ReadonlyRevisionHistory, RevisionHistory } from './history.ts';
-import type { EndedLease } from './leases.ts';
-import type { KvStateMachine } from './machine.ts';
+import { KvHistory, type ReadonlyRevisionHistory } from './history.ts';
+import type { EndedLease } from './lease-table.ts';
+import type { KvMachine } from './machine.ts';
 import type { PackedChange } from './memory/packed-changes.ts';
 import { bytesOf, MAX_COPIED_BYTES, type StoredValue, ValueBytes } from './memory/value-bytes.ts';
 
@@ -38,7 +38,7 @@ export class HistoryEncoder {
   #bytes = Buffer.alloc(0);
   #end = 0;
 
-  constructor(machine: KvStateMachine, chunkBytes: number) {
+  constructor(machine: KvMachine, chunkBytes: number) {
     this.#history = machine.history;
     this.#last = machine.revision;
     this.#endedLeases = machine.leaseIds.ended().reverse();
@@ -104,7 +104,7 @@ export class HistoryEncoder {
 }
 
 export class HistoryRestorer {
-  #history: RevisionHistory | null = null;
+  #history: KvHistory | null = null;
   readonly #endedLeases: EndedLease[] = [];
 
   /** Throws a RangeError for a chunk that `HistoryEncoder` did not write. */
@@ -130,14 +130,14 @@ export class HistoryRestorer {
   }
 
   /** Gives the history to the machine that was restored from the same snapshot. Throws a RangeError if it is of another one. */
-  finish(machine: KvStateMachine): void {
+  finish(machine: KvMachine): void {
     if (this.#history?.newest !== machine.revision)
       throw new RangeError('the history does not end at the revision of the snapshot');
     machine.restoreHistory(this.#history, this.#endedLeases);
   }
 
   #start(chunk: Buffer, at: number): void {
-    this.#history = new RevisionHistory(asRevision(chunk.readDoubleLE(at + 1)));
+    this.#history = new KvHistory(asRevision(chunk.readDoubleLE(at + 1)));
     if (chunk[at + 9] === 1) this.#history.addEmptyFirst();
   }
 }

@@ -11,8 +11,8 @@ import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { countKeyChangeUtf16Units, getChangedKey, type KeyChange, type KeyChangeOrigin } from './change.ts';
 import type { KeyValue, StoredKeyValue } from './commands.ts';
-import { MultiChangeRevisionIndex } from './memory/multi-change-revisions.ts';
-import { type PackedChange, PackedKeyChanges } from './memory/packed-changes.ts';
+import { MultiChangeRevisions } from './memory/multi-change-revisions.ts';
+import { type PackedChange, PackedChanges } from './memory/packed-changes.ts';
 
 export type { KeyChange, KeyChangeOrigin } from './change.ts';
 
@@ -43,7 +43,7 @@ export function historyLimitsFor(changes: number): RevisionHistoryLimits {
 const HISTORY_LIMITS: RevisionHistoryLimits = { changes: LIMITS.historyChanges, units: LIMITS.historyUnits };
 
 export type ReadonlyRevisionHistory = Omit<
-  RevisionHistory,
+  KvHistory,
   'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'limit' | 'restore' | 'shared'
 >;
 
@@ -83,16 +83,16 @@ type LooseRevision = KeyChange | readonly KeyChange[];
 
 const isSeveral = (loose: LooseRevision): loose is readonly KeyChange[] => Array.isArray(loose);
 
-export class RevisionHistory {
+export class KvHistory {
   #limits = HISTORY_LIMITS;
   /** The older changes, as bytes. `#loose` has the newer ones as objects, with one element for each revision. */
-  readonly #packed = new PackedKeyChanges();
+  readonly #packed = new PackedChanges();
   readonly #loose: LooseRevision[] = [];
   #looseChanges = 0;
   /** Changes of the oldest loose revision that are at the end of `#packed` already. They are read from there once all are. */
   #partlyPacked = 0;
   /** Those packed revisions of the history that have more than one key change. */
-  readonly #packedMulti = new MultiChangeRevisionIndex();
+  readonly #packedMulti = new MultiChangeRevisions();
   /** The history has all key changes after this revision in memory. */
   #base: Revision;
   /** Revision up to which the history is compacted. Some of these changes may still be in memory. */
@@ -169,7 +169,7 @@ export class RevisionHistory {
   /** Like `changeOf`, in packed form. The result is valid until the history changes. */
   packedChangeOf(at: number, which: number): PackedChange {
     if (this.#looseAt(at) === undefined) return this.#packed.packedAt(this.#packedPlaceOf(at) + which);
-    const packed = new PackedKeyChanges();
+    const packed = new PackedChanges();
     packed.push(this.changeOf(at, which));
     return packed.packedAt(0);
   }

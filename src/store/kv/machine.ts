@@ -23,18 +23,18 @@ import {
 import {
   type KeyChange,
   type KeyChangeOrigin,
+  KvHistory,
   type ReadonlyRevisionHistory,
-  RevisionHistory,
   type RevisionHistoryLimits,
 } from './history.ts';
 import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
-import { type EndedLease, type Lease, LeaseTable, type ReadonlyLeaseTable } from './leases.ts';
+import { type EndedLease, type Lease, LeaseTable, type ReadonlyLeaseTable } from './lease-table.ts';
 import { type StoredValue, unitsOf } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport, type WriterLookup } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
 import { RevisionView } from './revision-view.ts';
-import { type ClientSessionLimits, ClientSessionTable } from './sessions.ts';
+import { type ClientSessionLimits, SessionTable } from './session-table.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
   hashClientSession,
@@ -60,7 +60,7 @@ export interface AppliedCommandResult {
 
 export interface KvStateMachineParts {
   readonly versions: VersionedKeyStore;
-  readonly sessions: ClientSessionTable;
+  readonly sessions: SessionTable;
   /** Hash of the store's whole state, which replicas compare. `versions`, `sessions` and `leases` add their parts to it. */
   readonly sum: StateHashSum;
   readonly revision: Revision;
@@ -73,7 +73,7 @@ export interface KvStateMachineParts {
 export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvStateMachineParts {
   const sum = new StateHashSum();
   const versions = new VersionedKeyStore(LIMITS.pinnedVersions, sum);
-  const sessions = new ClientSessionTable(limits, sum);
+  const sessions = new SessionTable(limits, sum);
   return {
     versions,
     sessions,
@@ -88,16 +88,16 @@ export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvStateM
 const NO_CHANGES: readonly KeyChange[] = [];
 const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
 
-export class KvStateMachine {
+export class KvMachine {
   readonly #versions: VersionedKeyStore;
-  readonly #sessions: ClientSessionTable;
+  readonly #sessions: SessionTable;
   /** Sum of the hashes of all keys, sessions, replies and leases, from which the hash of the store's state is computed. */
   readonly #sum: StateHashSum;
   readonly #leases: LeaseTable;
   #userCompactedBelow: Revision | null;
   #usesEtcd: boolean;
   #revision: Revision;
-  #history: RevisionHistory;
+  #history: KvHistory;
 
   /** Creates the key-value state machine: empty, or with the state that was restored from a snapshot (snapshot.ts). */
   constructor(restored: KvStateMachineParts = createEmptyParts()) {
@@ -109,7 +109,7 @@ export class KvStateMachine {
     this.#revision = restored.revision;
     this.#usesEtcd = restored.usesEtcd;
     const isFirstEmpty = this.#revision === 1 && this.size === 0;
-    this.#history = new RevisionHistory(isFirstEmpty ? asRevision(0) : this.#revision);
+    this.#history = new KvHistory(isFirstEmpty ? asRevision(0) : this.#revision);
     if (isFirstEmpty) this.#history.addEmptyFirst();
   }
 
@@ -235,7 +235,7 @@ export class KvStateMachine {
   }
 
   /** Gives a machine that was just restored from a snapshot the history of that snapshot. */
-  restoreHistory(history: RevisionHistory, endedLeases: readonly EndedLease[]): void {
+  restoreHistory(history: KvHistory, endedLeases: readonly EndedLease[]): void {
     this.#history = history;
     this.#leases.restoreEnded(endedLeases);
   }

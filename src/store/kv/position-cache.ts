@@ -17,7 +17,7 @@ const MOVES_PER_INSERT = 4;
 const BATCH_SIZE = 256;
 const NOWHERE: SkipListPosition = 0;
 
-export class KeyPositionCache {
+export class PositionCache {
   readonly #keyAt: (position: SkipListPosition) => string;
   #table = new Int32Array(2 * FIRST_ENTRIES);
   #former: Int32Array | null = null;

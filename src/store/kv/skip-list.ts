@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts';
 import type { RandomSource } from '../../base/random.ts';
 import { canCompareAsUtf16, compareKeys } from './key-order.ts';
-import { JsHeapSkipListPayloadStore, type SkipListPayloadStore } from './memory/payloads.ts';
+import { HeapPayloads, type SkipListPayloadStore } from './memory/heap-payloads.ts';
 import { MAX_SKIP_LIST_HEIGHT, SKIP_LIST_HEAD, type SkipListPosition, SkipListRecords } from './memory/skip-list-records.ts';
 
 /** Called with each key that a search compares, and the level of the comparison. The interactive lessons use it. */
@@ -39,7 +39,7 @@ export class SkipList<T extends object> {
   constructor(
     random: RandomSource,
     onComparison: SkipListComparisonListener | null = null,
-    payloads: SkipListPayloadStore<T> = new JsHeapSkipListPayloadStore<T>(),
+    payloads: SkipListPayloadStore<T> = new HeapPayloads<T>(),
   ) {
     this.#random = random;
     this.#onComparison = onComparison;

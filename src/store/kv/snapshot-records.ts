@@ -26,10 +26,10 @@ import { isAscii } from '../../base/ascii.ts';
 import { bytesToText, isUtf8, maxJsonBytesOf, textToBytes, writeBytesAsJson } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply } from './commands.ts';
-import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/blocks.ts';
+import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/block-allocator.ts';
 import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-value.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
-import type { ClientSessionRecord } from './sessions.ts';
+import type { ClientSessionRecord } from './session-table.ts';
 
 /** Metadata of a key in a snapshot. The object is reused, so it is valid only until the next key is read. */
 export interface SnapshotKeyRecord extends PackedValueMetadata {

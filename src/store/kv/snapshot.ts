@@ -7,9 +7,9 @@ import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { HistoryEncoder } from './history-records.ts';
 import { smallestKeyAfter } from './key-order.ts';
-import type { Lease } from './leases.ts';
-import { createEmptyParts, KvStateMachine, type KvStateMachineParts } from './machine.ts';
-import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './sessions.ts';
+import type { Lease } from './lease-table.ts';
+import { createEmptyParts, KvMachine, type KvStateMachineParts } from './machine.ts';
+import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './session-table.ts';
 import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
 import { hashEtcdMarker, hashTransactionMarker, hashWithRevision } from './state-parts.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
@@ -38,7 +38,7 @@ export interface SnapshotChunkSource extends Disposable {
   next(): Buffer | null;
 }
 
-export function createSnapshotChunkSource(machine: KvStateMachine, chunkBytes: number): SnapshotChunkSource {
+export function createSnapshotChunkSource(machine: KvMachine, chunkBytes: number): SnapshotChunkSource {
   return new PinnedCut(machine, chunkBytes);
 }
 
@@ -65,7 +65,7 @@ class PinnedCut implements SnapshotChunkSource {
   /** Number of leases written to the snapshot; -1 until the `transactions` record, which precedes them, is written. */
   #leasesDone = -1;
 
-  constructor(machine: KvStateMachine, chunkBytes: number) {
+  constructor(machine: KvMachine, chunkBytes: number) {
     const parts = machine.parts();
     const { versions, sessions, sum, revision: at, leases, userCompactedBelow } = parts;
     this.#versions = versions;
@@ -197,14 +197,14 @@ export class SnapshotRestorer {
   }
 
   /** Returns the restored state machine. Throws if its state does not match the summary in the snapshot's footer. */
-  finish({ keys, sessions, hash }: SnapshotCountsAndHash): KvStateMachine {
+  finish({ keys, sessions, hash }: SnapshotCountsAndHash): KvMachine {
     if (this.#revision === null) throw new RangeError('the snapshot has no state');
     this.#parts.versions.restored();
     const lost = this.#parts.leases.findUnrestored();
     if (lost !== null) throw new RangeError(`a key is attached to lease ${lost}, which is missing`);
     if (this.#hasOtherKeys && this.#userCompactedBelow === null) throw new RangeError('the transactions record is missing');
     const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd };
-    const machine = new KvStateMachine({ ...this.#parts, ...state });
+    const machine = new KvMachine({ ...this.#parts, ...state });
     if (machine.size !== keys || machine.sessionCount !== sessions) {
       throw new RangeError(`the snapshot does not contain the ${keys} keys and ${sessions} sessions that it declares`);
     }

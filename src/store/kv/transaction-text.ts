@@ -18,7 +18,7 @@
  *                  S <sort by: k n c m v> <least created> <most created> <least modified> <most modified> <range>
  *                  T <transaction>
  */
-import { createFlatKeyString, encodeKvCommandValueField, type KvCommandFieldReader } from './command-fields.ts';
+import { type CommandFields, createFlatKeyString, encodeKvCommandValueField } from './command-fields.ts';
 import type {
   EtcdComparison,
   EtcdStep,
@@ -111,7 +111,7 @@ function signOf<Meaning>(signs: ReadonlyMap<string, Meaning>, wanted: Meaning): 
 }
 
 /** Decodes a transaction from the text of a log entry. Returns null for text that `encodeTransactionBody` does not write. */
-export function decodeTransactionBody(fields: KvCommandFieldReader, request: SessionRequestId | null): TransactionCommand | null {
+export function decodeTransactionBody(fields: CommandFields, request: SessionRequestId | null): TransactionCommand | null {
   const counts = [fields.number(), fields.number(), fields.number()];
   const compares = readAll(fields, counts[0] ?? 0, readComparison);
   const success = readAll(fields, counts[1] ?? 0, readOperation);
@@ -120,14 +120,14 @@ export function decodeTransactionBody(fields: KvCommandFieldReader, request: Ses
 }
 
 export function decodeEtcdTransactionBody(
-  fields: KvCommandFieldReader,
+  fields: CommandFields,
   request: SessionRequestId | null,
 ): EtcdTransactionCommand | null {
   const transaction = readEtcdTransaction(fields, 0);
   return transaction !== null && fields.isComplete ? { type: 'etcd-transaction', ...transaction, request } : null;
 }
 
-function readEtcdTransaction(fields: KvCommandFieldReader, depth: number): EtcdTransaction | null {
+function readEtcdTransaction(fields: CommandFields, depth: number): EtcdTransaction | null {
   if (depth > MAX_DEPTH) return null;
   const counts = [fields.number(), fields.number(), fields.number()] as const;
   const compares = readAll(fields, counts[0], readEtcdComparison);
@@ -137,20 +137,20 @@ function readEtcdTransaction(fields: KvCommandFieldReader, depth: number): EtcdT
   return isComplete ? { compares, success, failure } : null;
 }
 
-function readEtcdComparison(fields: KvCommandFieldReader): EtcdComparison | null {
+function readEtcdComparison(fields: CommandFields): EtcdComparison | null {
   const endLength = fields.skips('R ') ? fields.numberOrDash() : undefined;
   const range = endLength === undefined ? {} : { end: endLength === null ? null : fields.take(endLength) };
   const comparison = fields.skips('L ') ? readLeaseComparison(fields) : readComparison(fields);
   return comparison && Object.assign(comparison, range);
 }
 
-function readLeaseComparison(fields: KvCommandFieldReader): EtcdComparison | null {
+function readLeaseComparison(fields: CommandFields): EtcdComparison | null {
   const result = fields.oneOf(RESULTS);
   const key = fields.key(fields.number());
   return result === null || key === null ? null : { key, result, target: 'public-lease', operand: fields.int64() };
 }
 
-function readStep(fields: KvCommandFieldReader, depth: number): EtcdStep | null {
+function readStep(fields: CommandFields, depth: number): EtcdStep | null {
   if (fields.skips('T ')) {
     const nested = readEtcdTransaction(fields, depth + 1);
     return nested && { type: 'nested', ...nested };
@@ -174,11 +174,7 @@ function readStep(fields: KvCommandFieldReader, depth: number): EtcdStep | null 
   });
 }
 
-function readAll<Item>(
-  fields: KvCommandFieldReader,
-  count: number,
-  read: (fields: KvCommandFieldReader) => Item | null,
-): readonly Item[] {
+function readAll<Item>(fields: CommandFields, count: number, read: (fields: CommandFields) => Item | null): readonly Item[] {
   const items: Item[] = [];
   while (items.length < count) {
     const item = read(fields);
@@ -188,7 +184,7 @@ function readAll<Item>(
   return items;
 }
 
-function readComparison(fields: KvCommandFieldReader): TransactionKeyComparison | null {
+function readComparison(fields: CommandFields): TransactionKeyComparison | null {
   const target = fields.oneOf(TARGETS);
   const result = fields.oneOf(RESULTS);
   const key = fields.key(fields.number());
@@ -198,7 +194,7 @@ function readComparison(fields: KvCommandFieldReader): TransactionKeyComparison 
   return fields.hasFailed ? null : comparison;
 }
 
-function readOperation(fields: KvCommandFieldReader): TransactionOperation | null {
+function readOperation(fields: CommandFields): TransactionOperation | null {
   const type = fields.oneOf(OPERATIONS);
   let operation: TransactionOperation | null = null;
   if (type === 'put') operation = readPut(fields);
@@ -207,14 +203,14 @@ function readOperation(fields: KvCommandFieldReader): TransactionOperation | nul
   return fields.hasFailed ? null : operation;
 }
 
-function readPut(fields: KvCommandFieldReader): TransactionOperation | null {
+function readPut(fields: CommandFields): TransactionOperation | null {
   const lease = fields.numberOrDash();
   const key = fields.key(fields.number());
   const value = fields.value();
   return key === null ? null : { type: 'put', key: createFlatKeyString(key), lease, value };
 }
 
-function readDelete(fields: KvCommandFieldReader): TransactionOperation | null {
+function readDelete(fields: CommandFields): TransactionOperation | null {
   const startLength = fields.number();
   const endLength = fields.numberOrDash();
   const start = fields.take(startLength);
@@ -222,7 +218,7 @@ function readDelete(fields: KvCommandFieldReader): TransactionOperation | null {
   return start === null ? null : { type: 'delete', start, end };
 }
 
-function readRange(fields: KvCommandFieldReader): TransactionOperation | null {
+function readRange(fields: CommandFields): TransactionOperation | null {
   const limit = fields.number();
   const flags = fields.flags(FLAGS);
   const lengths = [fields.number(), fields.numberOrDash(), fields.numberOrDash()] as const;

@@ -18,7 +18,7 @@ import type {
   TransactionOperationResult,
 } from './commands.ts';
 import { compareKeys, singleKeyRange } from './key-order.ts';
-import type { ReadonlyLeaseTable } from './leases.ts';
+import type { ReadonlyLeaseTable } from './lease-table.ts';
 import { bytesOf, type StoredValue } from './memory/value-bytes.ts';
 import {
   isInRange,

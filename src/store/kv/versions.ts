@@ -11,11 +11,11 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { createKeyValue, type RangeQuery, type StoredKeyValue } from './commands.ts';
 import { compareKeys, minBound, smallestKeyAfter, sortKeys } from './key-order.ts';
-import type { OffHeapMemoryPage } from './memory/blocks.ts';
+import type { OffHeapMemoryPage } from './memory/block-allocator.ts';
 import { type PackedKeyValue, packKeyValue } from './memory/packed-key-value.ts';
-import { PackedValueStore } from './memory/packed-values.ts';
+import { PackedValues } from './memory/packed-values.ts';
 import { type StoredValue, toStoredValue } from './memory/value-bytes.ts';
-import { KeyPositionCache } from './position-cache.ts';
+import { PositionCache } from './position-cache.ts';
 import { type ReadonlySkipList, SkipList } from './skip-list.ts';
 import type { SnapshotKeyRecord } from './snapshot-records.ts';
 import { StateHashSum } from './state-hash.ts';
@@ -83,10 +83,10 @@ export function createKeyValueAfterPut(
 }
 
 export class VersionedKeyStore {
-  readonly #values: PackedValueStore;
+  readonly #values: PackedValues;
   readonly #newest: SkipList<StoredKeyValue>;
   /** Cache from a key to its slot in the skip list, plus 1. A slot takes one memory access less than a position in the list. */
-  readonly #places = new KeyPositionCache((place) => this.#newest.keyInSlot(place - 1));
+  readonly #places = new PositionCache((place) => this.#newest.keyInSlot(place - 1));
   #past = new SkipList<PastVersion[]>(createSeededRandom(SEED));
   #pastVersions = 0;
   /** Pins of readers, which keep old key versions, in ascending order of revision. */
@@ -102,7 +102,7 @@ export class VersionedKeyStore {
    * readers need more than `maxPastVersions` old versions, the oldest pin that is not `lasting` is cancelled.
    */
   constructor(maxPastVersions: number = LIMITS.pinnedVersions, sum: StateHashSum = new StateHashSum()) {
-    this.#values = new PackedValueStore(sum);
+    this.#values = new PackedValues(sum);
     this.#newest = new SkipList<StoredKeyValue>(createSeededRandom(SEED), null, this.#values);
     this.#maxPastVersions = maxPastVersions;
   }

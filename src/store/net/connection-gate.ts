@@ -13,7 +13,7 @@ import {
   type HandshakeRequest,
   PEER_HANDSHAKE_HEADERS,
   type PeerRoute,
-} from './handshake.ts';
+} from './handshake-authenticator.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { CLUSTER_HEADER, LIMIT_HEADER, SERVER_FEATURE_HEADERS } from './rpc/connection-features.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import type { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { ClientLimit } from './client-limit.ts';
-import type { AccessToken } from './handshake.ts';
+import type { AccessToken } from './handshake-authenticator.ts';
 import { noteClientWork } from './long-turn.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';
 

@@ -1,6 +1,6 @@
 /** Plain HTTP on the port of a node: pages for load balancers and monitoring. */
 import type { ServerResponse } from 'node:http';
-import type { AuthenticatedCaller } from './handshake.ts';
+import type { AuthenticatedCaller } from './handshake-authenticator.ts';
 
 export interface HttpPage {
   readonly status: number;

@@ -13,7 +13,7 @@ import { realClock } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { ConnectionGate, type ConnectionGateOptions } from './connection-gate.ts';
 import { ConnectionTable } from './connection-table.ts';
-import type { AccessToken, AuthenticatedCaller, HandshakeAuthenticator } from './handshake.ts';
+import type { AccessToken, AuthenticatedCaller, HandshakeAuthenticator } from './handshake-authenticator.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
 import { noteClientWork } from './long-turn.ts';
 import { rememberConnectionFeatures } from './rpc/connection-features.ts';

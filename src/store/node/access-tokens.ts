@@ -3,7 +3,7 @@
  * that the node itself uses.
  */
 import { CLIENT_NAME } from '../net/clients/client-name.ts';
-import type { AccessToken } from '../net/handshake.ts';
+import type { AccessToken } from '../net/handshake-authenticator.ts';
 
 /** Syntax of an access token: at least 32 characters, so that it cannot be guessed, all of them valid in an HTTP header. */
 const TOKEN = /^[A-Za-z0-9._~+/=-]{32,256}$/;

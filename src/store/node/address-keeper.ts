@@ -6,20 +6,18 @@ import { asMillis, type NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import type { CancelFunction, ReplicaClock } from '../replica/ports.ts';
-import type { KvReplica } from '../replica/replica.ts';
+import type { Replica } from '../replica/replica.ts';
 
 const RETRY_MS = asMillis(250);
 
-type Replica = Pick<KvReplica, 'members'>;
-
 export class AddressKeeper {
-  readonly #replica: Replica;
+  readonly #replica: Pick<Replica, 'members'>;
   readonly #clock: ReplicaClock;
   /** Members that were found at `url` while the log said `recorded`. Followers keep them too, since they may come to lead. */
   readonly #moved = new Map<NodeId, { readonly url: string; readonly recorded: string }>();
   #cancel: CancelFunction | null = null;
 
-  constructor(replica: Replica, clock: ReplicaClock) {
+  constructor(replica: Pick<Replica, 'members'>, clock: ReplicaClock) {
     this.#replica = replica;
     this.#clock = clock;
   }

@@ -3,9 +3,9 @@ import { LIMITS } from '../../base/limits.ts';
 import { ClientLimit, type LimitSize } from '../net/client-limit.ts';
 import { ConnectionTable } from '../net/connection-table.ts';
 import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
-import { StorageGrowthGuard } from '../replica/growth-guard.ts';
+import { GrowthGuard } from '../replica/growth-guard.ts';
 import type { NodeConfig } from './config.ts';
-import type { MemoryLimitMonitor } from './memory-limits.ts';
+import type { MemoryLimitMonitor } from './memory-limit-monitor.ts';
 import type { NodeLogger } from './node-log.ts';
 
 /** File descriptors reserved for Node itself, the disk and the other members. */
@@ -77,8 +77,8 @@ export function createGrowthGuard(
   memory: Pick<MemoryLimitMonitor, 'uses'>,
   log: NodeLogger,
   clock: Clock,
-): StorageGrowthGuard {
-  return new StorageGrowthGuard({
+): GrowthGuard {
+  return new GrowthGuard({
     id: config.id,
     get quotaBytes() {
       return config.quotaBytes ?? null;

@@ -9,7 +9,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { CancelTimer } from '../../base/clock.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import type { PeerRefusal } from '../net/connection-gate.ts';
-import type { PeerRoute } from '../net/handshake.ts';
+import type { PeerRoute } from '../net/handshake-authenticator.ts';
 import type { Applicant } from '../net/peers/disk-judge.ts';
 import {
   DISK_HEADERS,
@@ -23,7 +23,7 @@ import { type DiskVerdict, PeerDisks } from '../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../net/peers/peer-transport.ts';
 import type { RaftStatus } from '../raft/messages.ts';
 import { describeHalt, type Halt, isVerdict } from '../replica/halt.ts';
-import type { KvReplica } from '../replica/replica.ts';
+import type { Replica } from '../replica/replica.ts';
 import { ClusterLife } from './cluster-life.ts';
 import { createId, type DataPlace, encodeOwnDisk, encodePeerDisks, readPeerDisks } from './data/disk-files.ts';
 import { FileWatch } from './data/file-watch.ts';
@@ -44,7 +44,7 @@ export interface DiskGuardOptions {
   readonly opened: NodeStorageHandles;
   readonly log: NodeLogger;
   readonly isFirstStart: boolean;
-  readonly replica: () => KvReplica;
+  readonly replica: () => Replica;
   readonly transport: () => PeerTransport;
   /** Called when the node's status has changed. */
   readonly onChange: () => void;
@@ -97,7 +97,7 @@ export class DiskGuard implements DiskGate {
     });
   }
 
-  get #replica(): KvReplica {
+  get #replica(): Replica {
     return this.#options.replica();
   }
 

@@ -1,7 +1,7 @@
 /** Describes tokens and authorities so that they can be compared without revealing a token. */
 import { createHash, X509Certificate } from 'node:crypto';
 import type { CredentialFingerprint } from '../net/api/service.ts';
-import type { AccessToken } from '../net/handshake.ts';
+import type { AccessToken } from '../net/handshake-authenticator.ts';
 
 const FINGERPRINT_DIGITS = 12;
 const MAX_NAME_LENGTH = 128;

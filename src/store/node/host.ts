@@ -8,7 +8,7 @@ import type { RandomSource } from '../../base/random.ts';
 import type { FaultyRaftTransport } from '../fault/faulty-transport.ts';
 import type { KvCommand } from '../kv/commands.ts';
 import type { AppliedCommandReply } from '../net/api/service.ts';
-import type { AuthenticatedCaller } from '../net/handshake.ts';
+import type { AuthenticatedCaller } from '../net/handshake-authenticator.ts';
 import type { PeerHost } from '../net/peers/peer-socket.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import type { NodeWebSocketServer, NodeWebSocketServerOptions } from '../net/server.ts';
@@ -17,7 +17,7 @@ import type { RaftMessage } from '../raft/messages.ts';
 import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import type { ReplicaOptions } from '../replica/options.ts';
 import type { ReplicaClock } from '../replica/ports.ts';
-import type { KvReplica } from '../replica/replica.ts';
+import type { Replica } from '../replica/replica.ts';
 import type { MemberStatus } from '../replica/status.ts';
 import type { DropReason } from '../replica/trace.ts';
 import type { Disk } from '../storage/disk.ts';
@@ -25,9 +25,9 @@ import type { RaftLogStoreOptions } from '../storage/open-log-store.ts';
 import type { Resources } from './capacity.ts';
 import type { NodeConfig } from './config.ts';
 import type { FileReader } from './data/file-reader.ts';
-import type { NodeFaultInjector } from './faults/node-faults.ts';
+import type { NodeFaultInjector } from './faults/fault-injector.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
-import type { MemoryLimitMonitor } from './memory-limits.ts';
+import type { MemoryLimitMonitor } from './memory-limit-monitor.ts';
 import type { NodeLogger } from './node-log.ts';
 import type { TraceClock } from './trace/trace-publisher.ts';
 
@@ -102,7 +102,7 @@ export interface NodeProbe {
 }
 
 export interface ProbedParts {
-  readonly replica: KvReplica;
+  readonly replica: Replica;
   readonly faults: NodeFaultInjector;
   readonly transport: FaultyRaftTransport;
   readonly handlers: ReadonlyMap<string, RpcHandler>;

@@ -1,20 +1,20 @@
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import type { MemberStatus } from '../replica/status.ts';
-import type { NodePrometheusMetrics } from './metrics.ts';
+import type { NodeMetrics } from './metrics.ts';
 
 /** Loads the metrics library only after the node has started, so that it does not delay the start. */
 export class LazyMetrics {
-  loaded: NodePrometheusMetrics | null = null;
+  loaded: NodeMetrics | null = null;
   readonly #readStatus: () => MemberStatus;
-  #loading: Promise<NodePrometheusMetrics> | null = null;
+  #loading: Promise<NodeMetrics> | null = null;
 
   constructor(readStatus: () => MemberStatus) {
     this.#readStatus = readStatus;
   }
 
-  load(): Promise<NodePrometheusMetrics> {
-    this.#loading ??= import('./metrics.ts').then(({ NodePrometheusMetrics }) => {
-      this.loaded = new NodePrometheusMetrics(this.#readStatus);
+  load(): Promise<NodeMetrics> {
+    this.#loading ??= import('./metrics.ts').then(({ NodeMetrics }) => {
+      this.loaded = new NodeMetrics(this.#readStatus);
       return this.loaded;
     });
     return this.#loading;

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
 import { editedText } from '../../base/text/edited-text.ts';
-import type { AccessToken } from '../net/handshake.ts';
+import type { AccessToken } from '../net/handshake-authenticator.ts';
 import { parseAccessTokens } from './access-tokens.ts';
 import { NodeConfig } from './config.ts';
 import { describeNodeConfigErrors } from './config-errors.ts';

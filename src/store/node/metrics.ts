@@ -121,7 +121,7 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   },
 ];
 
-export class NodePrometheusMetrics {
+export class NodeMetrics {
   readonly #registry = new Registry();
   readonly #readStatus: () => MemberStatus;
   readonly #gauges: readonly (readonly [Gauge, StatusGauge])[];

@@ -9,27 +9,27 @@ import type { RandomSource } from '../../base/random.ts';
 import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
 import { historyLimitsFor } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
-import { LeaderForwarder } from '../net/api/forwarder.ts';
+import { Forwarder } from '../net/api/forwarder.ts';
 import { ReadPacer } from '../net/api/read-pacer.ts';
-import { KeyWatchRegistry } from '../net/api/watches.ts';
+import { WatchRegistry } from '../net/api/watch-registry.ts';
 import { NO_LIFE } from '../net/clients/client-name.ts';
 import { ClientTable } from '../net/clients/client-table.ts';
 import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
-import type { ClientIdentity } from '../net/handshake.ts';
+import type { ClientIdentity } from '../net/handshake-authenticator.ts';
 import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
-import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
+import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../net/rpc/rpc-socket.ts';
 import { ServedSockets } from '../net/rpc/served-sockets.ts';
 import type { FrameSocket } from '../net/socket.ts';
 import type { RaftMessage } from '../raft/messages.ts';
-import { describeStateDivergence } from '../replica/divergence.ts';
-import type { StorageGrowthGuard } from '../replica/growth-guard.ts';
+import type { GrowthGuard } from '../replica/growth-guard.ts';
 import type { ReplicaOptions } from '../replica/options.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
-import { KvReplica } from '../replica/replica.ts';
+import { Replica } from '../replica/replica.ts';
 import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
+import { describeStateDivergence } from '../replica/state-comparison.ts';
 import type { MemberStatus } from '../replica/status.ts';
 import type { DropReason } from '../replica/trace.ts';
 import { StorageError } from '../storage/storage-error.ts';
@@ -50,10 +50,10 @@ import type { LoadedNodeConfig } from './load-config.ts';
 import type { NodeLogger } from './node-log.ts';
 import { stopInOrder } from './orderly-stop.ts';
 import { PeerMembership } from './peer-membership.ts';
-import { NodeEventPublisher } from './publisher.ts';
+import { NodePublisher } from './publisher.ts';
 import { createRaftTransport } from './raft-transport.ts';
 import { MAX_ERROR_LENGTH, ReplicaReporter } from './replica-reporter.ts';
-import { collectMemberStatus, type NodeFailures, ReplicaService, type ReplicaServiceOptions } from './service.ts';
+import { collectMemberStatus, type NodeFailures, ReplicaService, type ReplicaServiceOptions } from './replica-service.ts';
 import { createNodeHttpStatusPages } from './status-pages.ts';
 import { TracePublisher } from './trace/trace-publisher.ts';
 
@@ -96,22 +96,22 @@ export class NodeParts {
   readonly #isFirstStart: boolean;
   readonly #peers: PeerTransport;
   readonly #transport: HeartbeatRepeater;
-  readonly #replica: KvReplica;
-  readonly #growth: StorageGrowthGuard;
-  readonly #publisher: NodeEventPublisher;
+  readonly #replica: Replica;
+  readonly #growth: GrowthGuard;
+  readonly #publisher: NodePublisher;
   readonly #trace: TracePublisher;
   readonly #process: ProcessMonitor;
   readonly #limits: ClientLimits;
   readonly #clients: ClientTable;
   readonly #faults: PublishedFaults;
-  readonly #forwarder: LeaderForwarder;
+  readonly #forwarder: Forwarder;
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
   readonly #membership: PeerMembership;
   readonly #addresses: AddressKeeper;
   /** The parts that both protocols share. */
   readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder'> & {
     readonly admin: ReplicaService;
-    readonly watches: KeyWatchRegistry;
+    readonly watches: WatchRegistry;
   };
   readonly #served: ServedSockets;
   #server: NodeListener | null = null;
@@ -157,7 +157,7 @@ export class NodeParts {
     this.#addresses = new AddressKeeper(this.#replica, opened.faults.clock);
     const parts = this.#serviceOptions(startedAt);
     this.#readStatus = this.#createStatusReader(parts);
-    this.#publisher = new NodeEventPublisher(this.id, this.#readStatus, clock);
+    this.#publisher = new NodePublisher(this.id, this.#readStatus, clock);
     this.#forwarder = this.#createForwarder();
     const enabled = config.faults?.enabled === true;
     this.#faults = new PublishedFaults({ enabled, injector: opened.faults, publisher: this.#publisher, log });
@@ -169,7 +169,7 @@ export class NodeParts {
       this.#publisher,
       this.#faults,
     );
-    const watches = new KeyWatchRegistry(service, this.#limits.watches, clock);
+    const watches = new WatchRegistry(service, this.#limits.watches, clock);
     const shared = { pace: new ReadPacer(clock).run, watches, forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
     this.#handlers = this.#createHandlers();
@@ -192,7 +192,7 @@ export class NodeParts {
     const { clock } = this.#host;
     this.readFaultPlan();
     await this.#guard.start();
-    const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, clock);
+    const admission = new CallAdmission(DEFAULT_ADMISSION_LIMITS, clock);
     const pages = createNodeHttpStatusPages({
       version: this.#host.version,
       status: this.#readStatus,
@@ -230,7 +230,7 @@ export class NodeParts {
     this.#reportServing();
   }
 
-  #serveClient(socket: FrameSocket, identity: ClientIdentity, isInternal: boolean, admission: CallAdmissionController): void {
+  #serveClient(socket: FrameSocket, identity: ClientIdentity, isInternal: boolean, admission: CallAdmission): void {
     const { life, name, role } = identity;
     const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
     // Faults are healed with the admin token, so they never affect it here.
@@ -404,9 +404,9 @@ export class NodeParts {
     });
   }
 
-  #createForwarder(): LeaderForwarder {
+  #createForwarder(): Forwarder {
     const credentials = this.#credentials;
-    return new LeaderForwarder(
+    return new Forwarder(
       {
         self: this.id,
         get token() {
@@ -497,7 +497,7 @@ export class NodeParts {
     this.#host.probe?.onDrop(message, reason);
   }
 
-  #createReplica(random: RandomSource, recovered: RecoveredNodeState): KvReplica {
+  #createReplica(random: RandomSource, recovered: RecoveredNodeState): Replica {
     const { config } = this.#loaded;
     const { files, probe, randomHex } = this.#host;
     const divergence = readDivergenceFile(files, this.#loaded.dataDir);
@@ -543,7 +543,7 @@ export class NodeParts {
       onHalt: (halt) => this.#guard.halted(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),
     };
-    return new KvReplica(probe?.adjustReplica(options) ?? options);
+    return new Replica(probe?.adjustReplica(options) ?? options);
   }
 
   /** The replica has stopped. If its files are gone, the process stays, since it has the only copy of the data. */

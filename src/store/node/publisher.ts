@@ -27,7 +27,7 @@ const ELECTION_IS_NEAR_MS = 160;
 type Listener = (event: NodeEvent) => void;
 
 /** Sends events to watchers immediately, and the status at every change of role and up to ten times a second. */
-export class NodeEventPublisher {
+export class NodePublisher {
   readonly #node: NodeId;
   readonly #status: () => MemberStatus;
   readonly #watchers = new Map<Listener, ReadonlySet<NodeEventTopic>>();

@@ -2,13 +2,13 @@
 import { LIMITS } from '../../base/limits.ts';
 import { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import type { RaftTransport, ReplicaClock } from '../replica/ports.ts';
-import type { KvReplica } from '../replica/replica.ts';
+import type { Replica } from '../replica/replica.ts';
 import type { NodeConfig } from './config.ts';
 
 interface Parts {
   readonly config: NodeConfig;
   readonly clock: ReplicaClock;
-  readonly replica: () => KvReplica;
+  readonly replica: () => Replica;
 }
 
 export function createRaftTransport(faulty: RaftTransport, { config, clock, replica }: Parts): HeartbeatRepeater {

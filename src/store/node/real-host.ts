@@ -16,14 +16,14 @@ import { countNodesHere } from './capacity.ts';
 import type { NodeConfig } from './config.ts';
 import { acquireDataDirLock } from './data/data-lock.ts';
 import { realFiles } from './data/file-reader.ts';
-import { DiskOperationLog } from './faults/operation-log.ts';
-import { OperationRecordingDisk } from './faults/recorded-disk.ts';
-import { EventLoopDelayMonitor } from './health.ts';
+import { EventLoopDelayMonitor } from './event-loop-delay-monitor.ts';
+import { OperationLog } from './faults/operation-log.ts';
+import { RecordedDisk } from './faults/recorded-disk.ts';
 import type { ClaimedFolder, NodeHost, ProcessMonitor } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
-import { MemoryLimitMonitor } from './memory-limits.ts';
+import { MemoryLimitMonitor } from './memory-limit-monitor.ts';
 import { createNodeLogger, type NodeLogger } from './node-log.ts';
-import { OpenFileMonitor } from './open-files.ts';
+import { OpenFileMonitor } from './open-file-monitor.ts';
 import { systemClock } from './real-clock.ts';
 import { createTraceClock } from './trace/trace-clock.ts';
 
@@ -55,7 +55,7 @@ async function claimFolder({ dataDir, operationLog }: LoadedNodeConfig, log: Nod
   const release = (): Promise<void> => lock.release();
   if (operationLog === null) return { disk: nodeFsDisk, stopRecording: async () => nodeFsDisk, release };
   return {
-    disk: new OperationRecordingDisk(nodeFsDisk, DiskOperationLog.open(operationLog, dataDir), dataDir),
+    disk: new RecordedDisk(nodeFsDisk, OperationLog.open(operationLog, dataDir), dataDir),
     stopRecording: () => rm(operationLog, { force: true }).then(() => nodeFsDisk),
     release,
   };

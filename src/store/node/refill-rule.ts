@@ -5,10 +5,10 @@ import { isEarlierImage } from '../net/peers/disk-judge.ts';
 import type { DiskClaim } from '../net/peers/disk-messages.ts';
 import type { PeerDisks } from '../net/peers/peer-disks.ts';
 import { listMemberIds } from '../raft/quorum.ts';
-import type { KvReplica } from '../replica/replica.ts';
+import type { Replica } from '../replica/replica.ts';
 
 /** Whether this node can vouch for everything that was committed on the disk of `claim`, which belongs to `peer`. */
-export function maySetAside(replica: KvReplica, peers: PeerDisks, peer: NodeId, claim: DiskClaim): boolean {
+export function maySetAside(replica: Replica, peers: PeerDisks, peer: NodeId, claim: DiskClaim): boolean {
   const { commitIndex, configuration, id, role, term } = replica.coreStatus();
   if (replica.halted !== null || replica.states.isStopped || replica.disk.state !== 'whole') return false;
   if (peers.holderOf(peer) !== null) return false;
@@ -20,7 +20,7 @@ export function maySetAside(replica: KvReplica, peers: PeerDisks, peer: NodeId, 
 }
 
 /** The claim's commit index is no evidence: it lags, so the disk may have acknowledged writes beyond it. */
-function hasLastEntry(replica: KvReplica, { lastEntry }: DiskClaim): boolean {
+function hasLastEntry(replica: Replica, { lastEntry }: DiskClaim): boolean {
   if (lastEntry === undefined) return false;
   const { compactedIndex, lastIndex } = replica.coreStatus();
   if (lastEntry.index <= compactedIndex || lastEntry.index > lastIndex) return false;

@@ -1,13 +1,13 @@
 /** Reports what happens in the replica: to the log, to the metrics, and as failures in the node's status. */
 import type { NodeId } from '../../base/brand.ts';
 import type { RaftEvent } from '../raft/messages.ts';
-import { describeStateDivergence, type StateDivergence } from '../replica/divergence.ts';
+import { describeStateDivergence, type StateDivergence } from '../replica/state-comparison.ts';
 import { StorageError } from '../storage/storage-error.ts';
 import { writeDivergenceFile } from './data/divergence-file.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';
 import type { LazyMetrics } from './lazy-metrics.ts';
 import type { NodeLogger } from './node-log.ts';
-import type { NodeFailures } from './service.ts';
+import type { NodeFailures } from './replica-service.ts';
 
 export const MAX_ERROR_LENGTH = 400;
 

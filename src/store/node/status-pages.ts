@@ -1,8 +1,8 @@
 /** The pages that a node answers in plain HTTP: `/livez`, `/readyz`, `/health`, `/version` and `/metrics`. */
 import { createJsonHttpPage, createTextHttpPage, type HttpPage, type HttpPageHandler } from '../net/http-pages.ts';
-import { describeStateDivergence } from '../replica/divergence.ts';
+import { describeStateDivergence } from '../replica/state-comparison.ts';
 import type { MemberStatus } from '../replica/status.ts';
-import type { NodePrometheusMetrics } from './metrics.ts';
+import type { NodeMetrics } from './metrics.ts';
 
 /** Maximum number of committed but unapplied entries with which a node still counts as ready. */
 const MAX_APPLY_BACKLOG = 5_000;
@@ -10,7 +10,7 @@ const MAX_APPLY_BACKLOG = 5_000;
 export interface StatusPageOptions {
   readonly version: string;
   readonly status: () => MemberStatus;
-  readonly metrics: () => Promise<NodePrometheusMetrics>;
+  readonly metrics: () => Promise<NodeMetrics>;
   readonly openMetrics: boolean;
 }
 

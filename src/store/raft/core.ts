@@ -24,10 +24,10 @@ import type {
   ReadIndexTicket,
 } from './messages.ts';
 import type { RaftCoreOptions } from './options.ts';
-import { RaftReadyAssembler } from './ready.ts';
-import { type ElectionStage, RaftCandidateRoleHandler } from './roles/candidate.ts';
-import { RaftFollowerRoleHandler } from './roles/follower.ts';
-import { RaftLeaderRoleHandler } from './roles/leader.ts';
+import { ReadyAssembler } from './ready-assembler.ts';
+import { type ElectionStage, RaftCandidate } from './roles/candidate.ts';
+import { RaftFollower } from './roles/follower.ts';
+import { RaftLeader } from './roles/leader.ts';
 import type { RaftRoleHandler } from './roles/role-handler.ts';
 import { answerVoteRequest } from './roles/voting.ts';
 import { RaftState } from './state.ts';
@@ -38,7 +38,7 @@ import { isWellFormedRaftMessage } from './well-formed.ts';
 export class RaftCore {
   readonly #state: RaftState;
   #role: RaftRoleHandler;
-  readonly #ready: RaftReadyAssembler;
+  readonly #ready: ReadyAssembler;
   /** Whether the combined effects of all inputs so far have been processed, as they must be before a Ready. */
   #isSettled = false;
   #lastTicket: ReadIndexTicket = 0;
@@ -49,8 +49,8 @@ export class RaftCore {
       campaign: (stage, reason) => this.#campaign(stage, reason),
       lead: (reason) => this.#lead(reason),
     });
-    this.#role = new RaftFollowerRoleHandler(this.#state);
-    this.#ready = new RaftReadyAssembler(this.#state);
+    this.#role = new RaftFollower(this.#state);
+    this.#ready = new ReadyAssembler(this.#state);
     // A node that is the only voter has no leader to wait for, so it campaigns at the first tick.
     if (!this.#state.isAlone) this.#state.timer.restart(options.now);
   }
@@ -168,7 +168,7 @@ export class RaftCore {
         this.#stepAside();
         break;
       case 'transfer-leadership':
-        if (this.#role instanceof RaftLeaderRoleHandler) this.#role.handOver(input.to);
+        if (this.#role instanceof RaftLeader) this.#role.handOver(input.to);
         break;
       case 'campaign':
         if (this.#mayCampaign()) this.#campaign('pre-vote', 'asked to');
@@ -197,16 +197,14 @@ export class RaftCore {
   /** Appends a command to the leader's log. Its client gets no response before the entry is committed. */
   propose(now: Millis, time: WallClockTime, data: string): ProposalAppendResult {
     this.#advanceTo(now);
-    if (this.#role instanceof RaftLeaderRoleHandler) return this.#role.propose(time, data);
+    if (this.#role instanceof RaftLeader) return this.#role.propose(time, data);
     return { ok: false, reason: 'not-leader', leader: this.#state.leaderHint };
   }
 
   /** Begins a change of the cluster's members. `isForced`: permits also a change after which writes may stop for a while. */
   changeMembers(now: Millis, change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
     this.#advanceTo(now);
-    return this.#role instanceof RaftLeaderRoleHandler
-      ? this.#role.changeMembers(change, isForced)
-      : { ok: false, reason: 'not-leader' };
+    return this.#role instanceof RaftLeader ? this.#role.changeMembers(change, isForced) : { ok: false, reason: 'not-leader' };
   }
 
   /** Notes that the replicated state needs this feature. From then on, no member without it is given a vote. */
@@ -216,7 +214,7 @@ export class RaftCore {
 
   /** On a leader: a member that is not known to support `feature`, so entries must not use it yet; null if none. */
   memberWithout(feature: string): MemberWithoutFeature | null {
-    return this.#role instanceof RaftLeaderRoleHandler ? this.#role.memberWithout(feature) : null;
+    return this.#role instanceof RaftLeader ? this.#role.memberWithout(feature) : null;
   }
 
   /** The URL of each member in the newest configuration of this node's log, and of each of its `contacts`. */
@@ -238,7 +236,7 @@ export class RaftCore {
   }
 
   get isLeader(): boolean {
-    return this.#role instanceof RaftLeaderRoleHandler;
+    return this.#role instanceof RaftLeader;
   }
 
   get term(): Term {
@@ -254,12 +252,10 @@ export class RaftCore {
   readIndex(now: Millis, path: LinearizableReadMode = 'leader'): ReadIndexResult {
     this.#advanceTo(now);
     const role = this.#role;
-    const mayAnswer =
-      role instanceof RaftLeaderRoleHandler ||
-      (path === 'here' && role instanceof RaftFollowerRoleHandler && role.canForwardReads);
+    const mayAnswer = role instanceof RaftLeader || (path === 'here' && role instanceof RaftFollower && role.canForwardReads);
     if (!mayAnswer) return { ok: false, leader: this.#state.leaderHint };
     this.#lastTicket += 1;
-    if (path === 'lease' && role instanceof RaftLeaderRoleHandler && role.holdsLease) role.grantByLease(this.#lastTicket);
+    if (path === 'lease' && role instanceof RaftLeader && role.holdsLease) role.grantByLease(this.#lastTicket);
     else role.readIndex(this.#lastTicket);
     return { ok: true, ticket: this.#lastTicket };
   }
@@ -349,7 +345,7 @@ export class RaftCore {
     }
     // A message from a leader of the current term tells a candidate that another node won this election (Raft §5.2).
     const isFromLeader = message.type === 'append-request' || message.type === 'install-snapshot';
-    if (isFromLeader && this.#role instanceof RaftCandidateRoleHandler) this.#follow(state.term, `${message.from} leads`);
+    if (isFromLeader && this.#role instanceof RaftCandidate) this.#follow(state.term, `${message.from} leads`);
     state.verdict = 'other-role';
     dispatchRaftMessage(message, this.#role);
   }
@@ -370,7 +366,7 @@ export class RaftCore {
   #install(snapshot: StoredSnapshot): void {
     const state = this.#state;
     const { last } = snapshot;
-    if (!(this.#role instanceof RaftFollowerRoleHandler) || last.index <= state.commitIndex) return;
+    if (!(this.#role instanceof RaftFollower) || last.index <= state.commitIndex) return;
     if (state.log.holds(last)) {
       state.commitTo(last.index);
       return;
@@ -390,11 +386,11 @@ export class RaftCore {
     this.#state.hasDiverged = true;
     if (input.type === 'halted') this.#state.suspectLeader();
     if (input.type === 'halted' && input.appliesAll) this.#state.commitTo(this.lastIndex);
-    if (!(this.#role instanceof RaftFollowerRoleHandler)) this.#follow(this.#state.term, reason);
+    if (!(this.#role instanceof RaftFollower)) this.#follow(this.#state.term, reason);
   }
 
   #stepAside(): void {
-    if (!(this.#role instanceof RaftLeaderRoleHandler)) return;
+    if (!(this.#role instanceof RaftLeader)) return;
     const { durability, electionMs, now, term, timer } = this.#state;
     this.#follow(term, 'the disks of a majority are full');
     // A node that has stored the blocked write would win with its longer log, so it lets the others campaign first.
@@ -402,15 +398,15 @@ export class RaftCore {
   }
 
   #mayCampaign(): boolean {
-    return mayStandForElection(this.#state) && !(this.#role instanceof RaftLeaderRoleHandler);
+    return mayStandForElection(this.#state) && !(this.#role instanceof RaftLeader);
   }
 
   #follow(term: Term, reason: string): void {
     const state = this.#state;
-    const changes = !(this.#role instanceof RaftFollowerRoleHandler);
+    const changes = !(this.#role instanceof RaftFollower);
     if (changes) {
       this.#role.leave();
-      this.#role = new RaftFollowerRoleHandler(state);
+      this.#role = new RaftFollower(state);
     }
     if (term > state.term) state.adoptTerm(term);
     if (changes) state.emitRole('follower', reason);
@@ -427,7 +423,7 @@ export class RaftCore {
     }
     this.#role.leave();
     state.suspectLeader();
-    const candidate = new RaftCandidateRoleHandler(state, stage);
+    const candidate = new RaftCandidate(state, stage);
     this.#role = candidate;
     candidate.start(reason);
   }
@@ -435,7 +431,7 @@ export class RaftCore {
   #lead(reason: string): void {
     const state = this.#state;
     assert(state.votedFor === state.id, 'a leader has voted for itself', () => [state.term, state.votedFor]);
-    const leader = new RaftLeaderRoleHandler(state);
+    const leader = new RaftLeader(state);
     this.#role.leave();
     this.#role = leader;
     leader.start();

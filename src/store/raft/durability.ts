@@ -18,7 +18,7 @@ interface PendingWrite {
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
-export class RaftDiskDurabilityTracker {
+export class Durability {
   readonly #stallMs: number;
   readonly #outstanding: PendingWrite[] = [];
   #hardState: HardState;

@@ -4,11 +4,11 @@
  */
 import { asLogIndex, asTerm, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
 import { coveredBy, listLeaving, meetsEveryMajority, newestConfiguration, sortByLog } from './answers.ts';
-import type { RaftDiskDurabilityTracker } from './durability.ts';
+import type { Durability } from './durability.ts';
 import type { ElectionTimer } from './election-timer.ts';
-import type { MemberHelloExchange } from './hello.ts';
+import type { HelloExchange } from './hello-exchange.ts';
 import type { RaftLog } from './log/log.ts';
-import type { MembershipHistory } from './log/membership.ts';
+import type { MembershipHistory } from './log/membership-history.ts';
 import type { MemberHello } from './messages.ts';
 import { containsVoterMajority, isVoter, listMemberIds } from './quorum.ts';
 import type { LogEntryId, MembershipConfiguration } from './stored-state.ts';
@@ -20,8 +20,8 @@ export interface EmptyDiskMemberState {
   readonly commitIndex: LogIndex;
   readonly repairing: boolean;
   readonly repairFrom: Term | null;
-  readonly durability: RaftDiskDurabilityTracker;
-  readonly hellos: MemberHelloExchange;
+  readonly durability: Durability;
+  readonly hellos: HelloExchange;
   readonly log: RaftLog;
   readonly origin: LogEntryId;
   readonly membership: MembershipHistory;
@@ -40,7 +40,7 @@ export interface Contacts {
 
 export const NO_CONTACTS: Contacts = { ids: [], addresses: {} };
 
-export class EmptyDiskVoteRecovery {
+export class EmptyDisk {
   readonly #state: EmptyDiskMemberState;
   /** Whether the node knows why its disk is empty: it is new, or has lost its data. Always true for a disk with data. */
   #isConfirmed: boolean;

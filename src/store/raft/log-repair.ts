@@ -1,11 +1,11 @@
 /** Decides when a member that lost log entries has recovered them (docs/decisions/0005-repair.md). */
 import { asLogIndex, type LogIndex, type Term } from '../../base/brand.ts';
-import type { RaftDiskDurabilityTracker } from './durability.ts';
+import type { Durability } from './durability.ts';
 import type { RaftLog } from './log/log.ts';
 
 export interface DamagedLogRepairState {
   readonly commitIndex: LogIndex;
-  readonly durability: RaftDiskDurabilityTracker;
+  readonly durability: Durability;
   readonly emptyDisk: { readonly wholeFrom: LogIndex | null };
   readonly log: RaftLog;
 }

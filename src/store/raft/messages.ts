@@ -101,7 +101,7 @@ export interface ReadIndexReply extends Routed {
 }
 /**
  * The hash of the sender's state after the log entry at `index`, whose term is `term`. Replicas compare these hashes
- * (store/replica/divergence.ts); the Raft core ignores them. `asks`: the receiver answers with its own hash.
+ * (store/replica/state-comparison.ts); the Raft core ignores them. `asks`: the receiver answers with its own hash.
  */
 export interface StateHashMessage extends Routed {
   readonly type: 'state-hash';

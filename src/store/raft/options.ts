@@ -54,7 +54,7 @@ export interface RaftCoreOptions {
    */
   readonly leaseMs?: number;
   readonly limits?: Partial<RaftCoreLimits>;
-  /** A number that no other process of this member has had. Absent: no hellos (hello.ts), as in release 0.1.0. */
+  /** A number that no other process of this member has had. Absent: no hellos (hello-exchange.ts), as in release 0.1.0. */
   readonly incarnation?: number;
   /** Release of this program, which hellos announce to the other members. */
   readonly version?: string;

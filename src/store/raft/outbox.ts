@@ -25,7 +25,7 @@ const emptyContents = (): Contents => ({
   events: [],
 });
 
-export class RaftOutputBuffer {
+export class Outbox {
   #contents = emptyContents();
 
   /** Sends a message that promises nothing. It may leave before the Raft state is durable on disk. */

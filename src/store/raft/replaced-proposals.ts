@@ -6,7 +6,7 @@ import { asTerm, type LogIndex, type Term } from '../../base/brand.ts';
 import type { RaftLog } from './log/log.ts';
 import type { LogEntryId } from './stored-state.ts';
 
-export class ReplacedProposalTracker {
+export class ReplacedProposals {
   readonly #log: RaftLog;
   readonly #onProposalDropped: (id: LogEntryId) => void;
   /** Terms in which this node was leader and whose log entries may still be undecided. */

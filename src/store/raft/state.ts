@@ -13,20 +13,20 @@ import {
 } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { newestConfiguration } from './answers.ts';
-import { RaftDiskDurabilityTracker } from './durability.ts';
+import { Durability } from './durability.ts';
 import { ElectionTimer } from './election-timer.ts';
-import { EmptyDiskVoteRecovery } from './empty-disk.ts';
-import { MemberHelloExchange } from './hello.ts';
+import { EmptyDisk } from './empty-disk.ts';
+import { HelloExchange } from './hello-exchange.ts';
 import { LeaderContact } from './leader-contact.ts';
 import { BEFORE_FIRST_LOG_ENTRY, RaftLog } from './log/log.ts';
-import { MembershipHistory } from './log/membership.ts';
+import { MembershipHistory } from './log/membership-history.ts';
 import { hasRecoveredCommittedEntries } from './log-repair.ts';
 import { PeerVoterLists, type VoterList } from './member-list.ts';
 import type { RaftDiskDataState, RaftRole } from './messages.ts';
 import type { RaftCoreLimits, RaftCoreOptions } from './options.ts';
-import { RaftOutputBuffer } from './outbox.ts';
+import { Outbox } from './outbox.ts';
 import { isVoter } from './quorum.ts';
-import { ReplacedProposalTracker } from './replaced-proposals.ts';
+import { ReplacedProposals } from './replaced-proposals.ts';
 import { LeaderLeaseVoteRestriction } from './roles/lease.ts';
 import type { HardState, LogEntry, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
 import type { MessageVerdict } from './verdict.ts';
@@ -50,11 +50,11 @@ export class RaftState {
   readonly log: RaftLog;
   readonly origin: LogEntryId;
   readonly membership: MembershipHistory;
-  readonly durability: RaftDiskDurabilityTracker;
+  readonly durability: Durability;
   readonly timer: ElectionTimer;
-  readonly outbox = new RaftOutputBuffer();
-  readonly hellos: MemberHelloExchange;
-  readonly emptyDisk: EmptyDiskVoteRecovery;
+  readonly outbox = new Outbox();
+  readonly hellos: HelloExchange;
+  readonly emptyDisk: EmptyDisk;
   readonly peerLists: PeerVoterLists;
   readonly become: RaftRoleTransitionCallbacks;
 
@@ -72,7 +72,7 @@ export class RaftState {
   #commitIndex: LogIndex;
   readonly #leaderContact: LeaderContact;
   readonly #binding: LeaderLeaseVoteRestriction;
-  readonly #replaced: ReplacedProposalTracker;
+  readonly #replaced: ReplacedProposals;
   /** The members' URLs in this node's own configuration file. They are used as long as the log has none. */
   readonly configuredAddresses: MembershipConfiguration['addresses'];
   /** Number of this node's latest read-index request to a leader. */
@@ -92,7 +92,7 @@ export class RaftState {
     this.limits = { ...LIMITS, ...options.limits };
     this.#snapshot = options.snapshot ?? null;
     this.log = new RaftLog(entries, options.offset, this.#snapshot?.time);
-    this.#replaced = new ReplacedProposalTracker(this.log, (id) => this.outbox.proposalDropped(id));
+    this.#replaced = new ReplacedProposals(this.log, (id) => this.outbox.proposalDropped(id));
     this.origin = options.origin ?? BEFORE_FIRST_LOG_ENTRY;
     const last = this.#snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
     // The members in a snapshot of `restore` may be older than those of node.json.
@@ -102,11 +102,11 @@ export class RaftState {
         : new MembershipHistory(this.#snapshot.configuration, entries, last.index, this.#snapshot.configuredAt);
     this.configuredAddresses = options.configuration.addresses;
     // The disk counts as stuck if a write takes two election timeouts: other members have elected a new leader by then.
-    this.durability = new RaftDiskDurabilityTracker(hardState, this.log.lastIndex, 2 * electionMs);
+    this.durability = new Durability(hardState, this.log.lastIndex, 2 * electionMs);
     this.timer = new ElectionTimer(options.random, now, electionMs, this.limits.leaderGoneMaxMs);
     this.become = become;
     this.now = now;
-    this.hellos = new MemberHelloExchange(this, options);
+    this.hellos = new HelloExchange(this, options);
     this.peerLists = new PeerVoterLists(options.id);
     this.#term = hardState.term;
     this.#votedFor = hardState.votedFor;
@@ -120,7 +120,7 @@ export class RaftState {
     this.#lastRead = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
     this.#repairFrom = hardState.repairFrom;
     if (this.#repairFrom !== null) this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
-    this.emptyDisk = new EmptyDiskVoteRecovery(this, isConfirmed);
+    this.emptyDisk = new EmptyDisk(this, isConfirmed);
     assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [hardState, this.log.last]);
     assert(this.log.offset.index <= last.index, 'the log goes on where the snapshot ends, or before', () => [
       this.log.offset,

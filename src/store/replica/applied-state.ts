@@ -3,11 +3,11 @@ import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
-import { createEmptyParts, KvStateMachine } from '../kv/machine.ts';
+import { createEmptyParts, KvMachine } from '../kv/machine.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
-import { UnappliedEntryQueue } from './backlog.ts';
-import { ReplicaCatchUpProgress } from './catch-up.ts';
-import { type StateHashCheckpoint, StateHashCheckpoints } from './checkpoints.ts';
+import { Backlog } from './backlog.ts';
+import { CatchUp } from './catch-up.ts';
+import { Checkpoints, type StateHashCheckpoint } from './checkpoints.ts';
 import type { ReplicaOptions } from './options.ts';
 
 /** Maximum number of committed entries that the replica applies in one turn of its loop, which takes about a millisecond. */
@@ -16,10 +16,10 @@ const ENTRIES_PER_TURN = 512;
 export class ReplicaAppliedState {
   readonly #options: Pick<ReplicaOptions, 'clock' | 'historyLimits'>;
   readonly #entriesPerTurn: number;
-  readonly #backlog = new UnappliedEntryQueue();
-  readonly #checkpoints = new StateHashCheckpoints();
-  readonly progress: ReplicaCatchUpProgress;
-  #machine: KvStateMachine;
+  readonly #backlog = new Backlog();
+  readonly #checkpoints = new Checkpoints();
+  readonly progress: CatchUp;
+  #machine: KvMachine;
   #index: LogIndex;
 
   constructor(options: Pick<ReplicaOptions, 'applySlice' | 'clock' | 'historyLimits' | 'recovered' | 'sessionLimits'>) {
@@ -28,13 +28,13 @@ export class ReplicaAppliedState {
     // The recovered log and state (`recovered`) are not kept in the options: they would stay in memory.
     this.#options = { clock, ...(historyLimits === undefined ? {} : { historyLimits }) };
     this.#entriesPerTurn = applySlice;
-    this.#machine = this.#withHistory(snapshot?.machine ?? new KvStateMachine(createEmptyParts(sessionLimits)));
+    this.#machine = this.#withHistory(snapshot?.machine ?? new KvMachine(createEmptyParts(sessionLimits)));
     this.#index = snapshot?.snapshot.last.index ?? asLogIndex(0);
-    this.progress = new ReplicaCatchUpProgress(commitHint, this.#index);
+    this.progress = new CatchUp(commitHint, this.#index);
   }
 
   /** The state machine of this replica, with all applied entries. Installing a snapshot replaces the object. */
-  get machine(): KvStateMachine {
+  get machine(): KvMachine {
     return this.#machine;
   }
 
@@ -79,14 +79,14 @@ export class ReplicaAppliedState {
   }
 
   /** Replaces this replica's whole state at once with a snapshot, so that no reader sees parts of both. */
-  install({ last }: StoredSnapshot, machine: KvStateMachine): void {
+  install({ last }: StoredSnapshot, machine: KvMachine): void {
     assert(last.index > this.#index, 'a state never goes back in time', () => [this.#index, last]);
     this.#machine = this.#withHistory(machine);
     this.#index = last.index;
     this.#backlog.clear();
   }
 
-  #withHistory(machine: KvStateMachine): KvStateMachine {
+  #withHistory(machine: KvMachine): KvMachine {
     machine.limitHistory(this.#options.historyLimits);
     return machine;
   }

@@ -8,7 +8,7 @@ import type { ReplicaClock } from './ports.ts';
  */
 const SLICE_MS = 10;
 
-export class UnappliedEntryQueue {
+export class Backlog {
   #entries: LogEntry[] = [];
   /** Position in `#entries` of the oldest committed entry that is not applied yet. */
   #next = 0;

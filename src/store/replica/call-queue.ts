@@ -3,17 +3,17 @@
 import type { Millis } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KvStateMachine } from '../kv/machine.ts';
+import type { KvMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import { explainMemberBlockingFeatures } from '../raft/members/features.ts';
 import type { ReplicaOptions, ReplicaQueueLimits } from './options.ts';
+import type { PendingReplies, QueuedLinearizableRead, QueuedProposal } from './pending-replies.ts';
 import type { ReplicaClock } from './ports.ts';
-import type { PendingClientReplies, QueuedLinearizableRead, QueuedProposal } from './waiting.ts';
 
-export class ProposalAndReadQueue {
+export class CallQueue {
   readonly #core: RaftCore;
-  readonly #waiting: PendingClientReplies;
-  readonly #machine: () => Pick<KvStateMachine, 'hasUsedSequence'>;
+  readonly #waiting: PendingReplies;
+  readonly #machine: () => Pick<KvMachine, 'hasUsedSequence'>;
   readonly #clock: ReplicaClock;
   readonly #limits: ReplicaQueueLimits;
   proposals: QueuedProposal[] = [];
@@ -21,8 +21,8 @@ export class ProposalAndReadQueue {
 
   constructor(
     core: RaftCore,
-    waiting: PendingClientReplies,
-    machine: () => Pick<KvStateMachine, 'hasUsedSequence'>,
+    waiting: PendingReplies,
+    machine: () => Pick<KvMachine, 'hasUsedSequence'>,
     { clock, queueLimits = LIMITS }: Pick<ReplicaOptions, 'clock' | 'queueLimits'>,
   ) {
     this.#core = core;

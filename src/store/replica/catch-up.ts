@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 /** With fewer entries left to apply, a member counts as caught up, as for its leader (store/raft/roles/send-window.ts). */
 const CAUGHT_UP_ENTRIES = LIMITS.uncommittedEntries;
 
-export class ReplicaCatchUpProgress {
+export class CatchUp {
   readonly #committedAtStart: LogIndex;
   #committed: LogIndex;
   #applied: LogIndex;

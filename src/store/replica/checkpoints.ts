@@ -12,7 +12,7 @@ export interface StateHashCheckpoint {
 export const STATE_HASH_INTERVAL_ENTRIES = 256;
 const MAX_HASHES = 8;
 
-export class StateHashCheckpoints {
+export class Checkpoints {
   #recent: readonly StateHashCheckpoint[] = [];
 
   /** Called after the entry at `index` was applied. Keeps a hash of the state at each multiple of STATE_HASH_INTERVAL_ENTRIES. */

@@ -32,7 +32,7 @@ export interface StorageGrowthGuardOptions {
   readonly onChange: (shortage: StorageLimitWarning | null) => void;
 }
 
-export class StorageGrowthGuard {
+export class GrowthGuard {
   readonly #options: StorageGrowthGuardOptions;
   #readAt = Number.NEGATIVE_INFINITY;
   #memory: StorageLimitWarning | null = null;

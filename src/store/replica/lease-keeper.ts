@@ -4,9 +4,9 @@
  */
 import { asMillis, type Millis, type Term } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
-import { TimeOrderedHeap } from '../../base/time-heap.ts';
+import { TimeHeap } from '../../base/time-heap.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
-import type { LinearizableReadOutcome } from './waiting.ts';
+import type { LinearizableReadOutcome } from './pending-replies.ts';
 
 /** `ttlMs` counts from the call. It is null if the lease is gone or about to expire. */
 export interface LeaseRenewalResult {
@@ -49,7 +49,7 @@ export class LeaseKeeper {
    * When to check next whether each lease has expired; `order` is the lease id. A keep-alive changes only `#expiresAt`, so a
    * check may find that the lease lives longer.
    */
-  readonly #checks = new TimeOrderedHeap();
+  readonly #checks = new TimeHeap();
   /** Leases that had expired when last checked and must be revoked. A keep-alive may have extended them since. */
   #due: number[] = [];
   /** Expired leases whose revocation was proposed. A keep-alive cannot extend them. */

@@ -1,6 +1,6 @@
 import { describeKvCommand } from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
-import { decodeConfiguration } from '../raft/log/membership.ts';
+import { decodeConfiguration } from '../raft/log/membership-history.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
 import type { LogRow } from './status.ts';
 

@@ -4,7 +4,7 @@
 import type { Millis, NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { RaftCore } from '../raft/core.ts';
-import { decodeConfiguration } from '../raft/log/membership.ts';
+import { decodeConfiguration } from '../raft/log/membership-history.ts';
 import type { MembershipChange, MembershipRefusal } from '../raft/members/change.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 
@@ -34,7 +34,7 @@ export interface MembershipOptions {
   readonly onMembers: (members: ReadonlyMap<NodeId, string>, isCommitted: boolean) => void;
 }
 
-export class ReplicaMembershipChanger {
+export class ReplicaMembership {
   readonly #core: RaftCore;
   readonly #ports: MembershipOptions;
   /** What the last call of `onMembers` was based on. */

@@ -3,14 +3,14 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { SessionRequestId } from '../kv/commands.ts';
 import type { RevisionHistoryLimits } from '../kv/history.ts';
-import type { ClientSessionLimits } from '../kv/sessions.ts';
+import type { ClientSessionLimits } from '../kv/session-table.ts';
 import type { KnownFeatures } from '../raft/members/features.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import type { RaftCoreOptions } from '../raft/options.ts';
-import type { StateDivergence } from './divergence.ts';
 import type { Halt } from './halt.ts';
 import type { RaftLogStore, RaftTransport, RecoveredNodeState, ReplicaClock, SnapshotStore } from './ports.ts';
 import type { SnapshotPolicy } from './snapshotter.ts';
+import type { StateDivergence } from './state-comparison.ts';
 import type { MessageObserver } from './trace.ts';
 
 /** Maximum numbers of client writes and reads that wait for the replica's next turn. Further calls fail with OVERLOADED. */

@@ -4,15 +4,15 @@
  */
 import type { Millis } from '../../base/brand.ts';
 import type { RaftReady } from '../raft/messages.ts';
-import type { FullDiskHandler } from './full-disk.ts';
+import type { FullDiskHandler } from './full-disk-handler.ts';
 import type { RaftLogStore, RaftTransport } from './ports.ts';
-import type { SnapshotManager } from './snapshotter.ts';
+import type { Snapshotter } from './snapshotter.ts';
 
 export interface PersisterOptions {
   readonly logStore: Pick<RaftLogStore, 'append'>;
   readonly transport: RaftTransport;
   readonly fullDisk: Pick<FullDiskHandler, 'foundNoRoom' | 'stored'>;
-  readonly snapshotter: Pick<SnapshotManager, 'receivePiece'>;
+  readonly snapshotter: Pick<Snapshotter, 'receivePiece'>;
   /** Called when Ready number `seq` is durable. The Raft core learns it in its next turn. */
   readonly onPersisted: (seq: number) => void;
   readonly onFatal: (error: Error) => void;

@@ -3,7 +3,7 @@
  * steps of the hot path need no allocation.
  */
 import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
-import type { KvStateMachine } from '../kv/machine.ts';
+import type { KvMachine } from '../kv/machine.ts';
 import type { SnapshotChunkSource } from '../kv/snapshot.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
 import type { RaftMessage, RaftPersistBatch } from '../raft/messages.ts';
@@ -44,7 +44,7 @@ export interface SentSnapshot extends SnapshotContentId {
 export interface RecoveredNodeState {
   readonly hardState: HardState;
   /** The newest snapshot on the disk and its state; null if the store starts empty. */
-  readonly snapshot: { readonly snapshot: SnapshotWithHistory; readonly machine: KvStateMachine } | null;
+  readonly snapshot: { readonly snapshot: SnapshotWithHistory; readonly machine: KvMachine } | null;
   /** Index and term of the log entry before the first of `entries`. It is not after the last entry of the snapshot. */
   readonly offset: LogEntryId;
   /** All recovered log entries after `offset`, without gaps. */
@@ -89,7 +89,7 @@ export interface SnapshotReceiveResult {
   /** Byte offset at which the next piece of the snapshot must begin; 0 after the last piece, and if the snapshot is damaged. */
   readonly next: number;
   /** Null until the last piece is stored, the file is durable and its checksums are valid. */
-  readonly loaded: { readonly snapshot: SnapshotWithHistory; readonly machine: KvStateMachine } | null;
+  readonly loaded: { readonly snapshot: SnapshotWithHistory; readonly machine: KvMachine } | null;
 }
 
 /** The snapshots in a member's directory. The process survives errors of these methods, since the log still has all entries. */

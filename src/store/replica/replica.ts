@@ -9,7 +9,7 @@ import { toError } from '../../base/cluster-error.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { encodeKvCommand } from '../kv/command-text.ts';
-import type { KvStateMachine } from '../kv/machine.ts';
+import type { KvMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
@@ -18,23 +18,23 @@ import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftR
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
-import { ProposalAndReadQueue } from './call-queue.ts';
+import { CallQueue } from './call-queue.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import { CommitWait } from './commit-wait.ts';
 import { createReplicaRaftCore } from './create-core.ts';
 import { HISTORY_FEATURE, REPLICA_FEATURES } from './features.ts';
-import { FullDiskHandler } from './full-disk.ts';
+import { FullDiskHandler } from './full-disk-handler.ts';
 import type { Halt } from './halt.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
-import { ReplicaMembershipChanger } from './membership.ts';
+import { ReplicaMembership } from './membership.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
+import { type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
 import { Persister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
-import { SnapshotManager } from './snapshotter.ts';
-import { StateHashExchange } from './state-exchange.ts';
+import { Snapshotter } from './snapshotter.ts';
+import { StateExchange } from './state-exchange.ts';
 import { tracedTransport } from './trace.ts';
 import { TurnScheduler } from './turn-scheduler.ts';
-import { type LinearizableReadOutcome, PendingClientReplies, type ProposalOutcome } from './waiting.ts';
 
 /** Interval in milliseconds at which client calls whose deadline has passed are failed. */
 const EXPIRY_INTERVAL_MS = asMillis(100);
@@ -45,20 +45,20 @@ const EXPIRY_INTERVAL_MS = asMillis(100);
  */
 const FEATURE_REPORT_TIMEOUT_MS = 3_000;
 
-export class KvReplica {
+export class Replica {
   readonly #options: Omit<ReplicaOptions, 'recovered'>;
   readonly #core: RaftCore;
   readonly #state: ReplicaAppliedState;
   readonly #turns: TurnScheduler;
   readonly #persister: Persister;
-  readonly #snapshotter: SnapshotManager;
+  readonly #snapshotter: Snapshotter;
   readonly fullDisk: FullDiskHandler;
-  readonly #calls: ProposalAndReadQueue;
-  readonly #waiting = new PendingClientReplies();
+  readonly #calls: CallQueue;
+  readonly #waiting = new PendingReplies();
   readonly #commitWait = new CommitWait();
-  readonly members: ReplicaMembershipChanger;
+  readonly members: ReplicaMembership;
   /** Compares this member's state with that of the other members, to detect a damaged one. */
-  readonly states: StateHashExchange;
+  readonly states: StateExchange;
   readonly leases: LeaseKeeper;
   readonly #status = (): RaftStatus => this.coreStatus();
   #inbox: RaftCoreInput[] = [];
@@ -78,13 +78,13 @@ export class KvReplica {
     this.#state = new ReplicaAppliedState({ ...options, recovered });
     this.#turns = new TurnScheduler(clock, () => this.#guarded(() => this.#turn()));
     this.#core = createReplicaRaftCore({ ...options, recovered });
-    this.members = new ReplicaMembershipChanger(this.#core, {
+    this.members = new ReplicaMembership(this.#core, {
       refusal: () => this.#refused(false),
       schedule: () => this.#turns.schedule(),
       onMembers: options.onMembers ?? (() => {}),
     });
-    this.#calls = new ProposalAndReadQueue(this.#core, this.#waiting, () => this.machine, options);
-    this.#snapshotter = new SnapshotManager({
+    this.#calls = new CallQueue(this.#core, this.#waiting, () => this.machine, options);
+    this.#snapshotter = new Snapshotter({
       id: options.id,
       store: options.snapshots,
       logStore,
@@ -97,7 +97,7 @@ export class KvReplica {
       onSnapshotError: options.onSnapshotError ?? (() => {}),
       onHistoryLost: options.onHistoryLost ?? (() => {}),
     });
-    this.states = new StateHashExchange(options, this, this.#core, () => {
+    this.states = new StateExchange(options, this, this.#core, () => {
       accept({ type: 'state-diverged' });
       this.#failPendingCalls('NOT_LEADER');
     });
@@ -311,7 +311,7 @@ export class KvReplica {
   }
 
   /** The state machine with all applied entries, for reading. Installing a snapshot replaces the object. */
-  get machine(): Omit<KvStateMachine, 'apply' | 'parts' | 'limitHistory' | 'restoreHistory'> {
+  get machine(): Omit<KvMachine, 'apply' | 'parts' | 'limitHistory' | 'restoreHistory'> {
     return this.#state.machine;
   }
 

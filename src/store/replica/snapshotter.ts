@@ -4,9 +4,9 @@
  */
 import { asLogIndex, type LogIndex, logIndexBefore, type NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KvStateMachine } from '../kv/machine.ts';
+import type { KvMachine } from '../kv/machine.ts';
 import { createSnapshotChunkSource } from '../kv/snapshot.ts';
-import { PackedLogEntrySequence } from '../raft/log/packed-row.ts';
+import { PackedRow } from '../raft/log/packed-row.ts';
 import type { InstallSnapshot, RaftCoreInput, RaftMessage, SnapshotPieceToSend } from '../raft/messages.ts';
 import type { LogEntry, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
 import type { CancelFunction, RaftLogStore, RecoveredNodeState, SnapshotStore, SnapshotWithHistory } from './ports.ts';
@@ -56,7 +56,7 @@ export function trimLogToSnapshot(
   const tail = policy.tailEntries ?? POLICY.tailEntries;
   const dropped = (snapshot?.snapshot.last.index ?? 0) - tail - offset.index;
   if (dropped <= 0 || dropped > entries.length) return { entries, offset };
-  if (entries instanceof PackedLogEntrySequence) return entries.without(dropped);
+  if (entries instanceof PackedRow) return entries.without(dropped);
   const { index, term } = [...entries][dropped - 1] ?? offset;
   return { offset: { index, term }, entries: [...entries].slice(dropped) };
 }
@@ -83,7 +83,7 @@ export interface SnapshotManagerOptions {
   readonly onHistoryLost: (error: Error) => void;
 }
 
-export class SnapshotManager {
+export class Snapshotter {
   readonly #options: SnapshotManagerOptions;
   readonly #policy: SnapshotPolicy;
   /** Number of log bytes applied since the newest snapshot. `#triedAt` is the log index of the last attempt to take one. */
@@ -91,7 +91,7 @@ export class SnapshotManager {
   #triedAt: LogIndex;
   #taking: CancelFunction | null = null;
   /** States of snapshots received from a leader, until the Raft core installs or drops them. */
-  readonly #received = new Map<LogIndex, KvStateMachine>();
+  readonly #received = new Map<LogIndex, KvMachine>();
   readonly #sender: SnapshotSender;
   #isRequested = false;
   /** Whether the newest snapshot is damaged. It is replaced even if the log has not grown. */
@@ -128,7 +128,7 @@ export class SnapshotManager {
   }
 
   /** Takes a snapshot of this member's state if one is due. It contains only entries that are durable on this member's disk. */
-  consider(machine: KvStateMachine, appliedIndex: LogIndex): void {
+  consider(machine: KvMachine, appliedIndex: LogIndex): void {
     const { isBusy, log, onSnapshotError, store } = this.#options;
     this.#forget(log.commitIndex);
     if (this.#taking !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
@@ -173,7 +173,7 @@ export class SnapshotManager {
   }
 
   /** Called when the Raft core installs a received snapshot. Returns the snapshot's state; null if it is unknown. */
-  restored({ last }: StoredSnapshot): KvStateMachine | null {
+  restored({ last }: StoredSnapshot): KvMachine | null {
     const machine = this.#received.get(last.index) ?? null;
     this.#taking?.();
     this.#bytesSince = 0;

@@ -1,4 +1,4 @@
-/** Exchanges state hashes with the other members, and reports a difference (divergence.ts decides). */
+/** Exchanges state hashes with the other members, and reports a difference (state-comparison.ts decides). */
 import {
   asLogIndex,
   asMillis,
@@ -12,9 +12,9 @@ import {
 import type { RaftEvent, StateHashMessage } from '../raft/messages.ts';
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts';
-import { ReplicaStateComparison, type StateDivergence, type StateHashReport } from './divergence.ts';
 import type { ReplicaOptions } from './options.ts';
 import type { CancelFunction } from './ports.ts';
+import { StateComparison, type StateDivergence, type StateHashReport } from './state-comparison.ts';
 
 /** After this long without a new entry, a member reports its hash once, so that all compare the same state. */
 const QUIET_MS = asMillis(500);
@@ -29,12 +29,12 @@ export interface StateHashSource {
   coreStatus(): { readonly configuration: MembershipConfiguration };
 }
 
-export class StateHashExchange {
+export class StateExchange {
   readonly #options: Options;
   readonly #replica: StateHashSource;
   readonly #log: { termAt(index: LogIndex): Term | null };
   readonly #onStopped: () => void;
-  readonly #comparison = new ReplicaStateComparison();
+  readonly #comparison = new StateComparison();
   #divergence: StateDivergence | null;
   /** The applied index when this member last checked whether its state is unchanged. */
   #lookedAt = -1;

@@ -1,9 +1,9 @@
 import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '../../base/brand.ts';
 import type { RaftEvent, RaftStatus } from '../raft/messages.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
-import type { StateDivergence } from './divergence.ts';
 import type { HaltStatus } from './halt.ts';
 import type { PeerConnectionStatus } from './ports.ts';
+import type { StateDivergence } from './state-comparison.ts';
 
 /** An entry of a node's log for display. `text` is a short form of the command, unescaped and possibly truncated. */
 export interface LogRow {

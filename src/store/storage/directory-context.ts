@@ -1,8 +1,8 @@
 import { LIMITS } from '../../base/limits.ts';
-import type { ClientSessionLimits } from '../kv/sessions.ts';
+import type { ClientSessionLimits } from '../kv/session-table.ts';
 import type { Disk } from './disk.ts';
 import { DiskFullRetry, type RetryDelayScheduler } from './disk-full-retry.ts';
-import { DiskSpaceReserve } from './reserve.ts';
+import { StorageReserve } from './reserve.ts';
 import type { StorageOwner } from './wal/segment.ts';
 import type { LogSegmentSizeLimits } from './wal/segment-writer.ts';
 
@@ -40,7 +40,7 @@ export function createContext(disk: Disk, dir: string, identity: StorageOwner, o
     identity,
     sizes: { segmentBytes: LIMITS.segmentBytes, aheadBytes: LOG_PREALLOCATION_BYTES, ...options.limits },
     room: new DiskFullRetry(options.pause ?? null, options.watchPause ?? null),
-    reserve: new DiskSpaceReserve(disk, dir, options.reserveBytes ?? 0),
+    reserve: new StorageReserve(disk, dir, options.reserveBytes ?? 0),
     probesRoom: options.probesRoom === true,
     markPause: options.markPause ?? null,
     onProgress: options.onProgress ?? (() => {}),

@@ -1,6 +1,6 @@
 /** Reads everything that a stopped node has on its disk, damage included, and changes nothing. */
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
-import { MembershipHistory } from '../raft/log/membership.ts';
+import { MembershipHistory } from '../raft/log/membership-history.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
 import type { HardState, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';

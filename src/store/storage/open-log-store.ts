@@ -12,14 +12,14 @@ import { createLogDamageReport, mergeSalvaged, repairDirectory, repairLogEnd, re
 import { type Procedure, run, waitForAll } from './sequence.ts';
 import { cleanUpSnapshots, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { stateBytesOf } from './snapshots/history-file.ts';
+import { SnapshotFileStore } from './snapshots/snapshot-file-store.ts';
 import { snapshotFileName } from './snapshots/snapshot-format.ts';
-import { SnapshotFileStore } from './snapshots/snapshot-store.ts';
 import { StorageError, toStorageError } from './storage-error.ts';
 import { lastScannedLogEntryId } from './wal/scan-result.ts';
 import { assertValidStorageOwner, logSegmentFileName } from './wal/segment.ts';
-import { LogSegmentWriter } from './wal/segment-writer.ts';
-import { DiskSyncDurationStats, withSyncDurationRecording } from './wal/sync-times.ts';
-import { WriteAheadLog } from './wal/wal.ts';
+import { SegmentWriter } from './wal/segment-writer.ts';
+import { SyncTimes, withSyncDurationRecording } from './wal/sync-times.ts';
+import { WriteAheadLog } from './wal/write-ahead-log.ts';
 
 export interface RaftLogStoreOptions extends DirectoryOptions {
   readonly disk: Disk;
@@ -131,8 +131,8 @@ function* cleanUpAndOpen(
 
 function listNeededFiles(
   { dir, snapDir }: DirectoryContext,
-  writer: LogSegmentWriter,
-  { newest }: SnapshotStore,
+  writer: SegmentWriter,
+  { newest }: SnapshotFileStore,
 ): readonly NeededFile[] {
   const snapshots = (newest === null ? [] : [newest]).map((snapshot) => ({
     path: `${snapDir}/${snapshotFileName(snapshot.last.index, snapshot.last.term)}`,
@@ -174,12 +174,12 @@ function assemble(
   context: DirectoryContext,
   plan: StorageRecoveryPlan,
   files: OpenFiles,
-): { readonly store: RaftLogStore; readonly writer: LogSegmentWriter } {
+): { readonly store: RaftLogStore; readonly writer: SegmentWriter } {
   const { disk, dir, walDir, identity, sizes, room, reserve } = context;
   const { scanned, newest, lastSegment } = plan;
-  const syncTimes = new DiskSyncDurationStats(context.onSync);
+  const syncTimes = new SyncTimes(context.onSync);
   const allocatedBytes = scanned.torn === null ? (lastSegment?.bytes.length ?? 0) : scanned.endBytes;
-  const segment = new LogSegmentWriter({
+  const segment = new SegmentWriter({
     disk,
     walDir,
     identity,

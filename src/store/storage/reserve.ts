@@ -12,7 +12,7 @@ export const DISK_RESERVE_FILE_NAME = 'reserve';
 /** Bytes of one write while the file that reserves disk space is filled. On a full disk, less than this stays free. */
 const PIECE_BYTES = 16 * 1_024;
 
-export class DiskSpaceReserve {
+export class StorageReserve {
   readonly #disk: Disk;
   readonly #path: string;
   readonly #sizeBytes: number;

@@ -6,7 +6,7 @@ import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asMillis, asTerm, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { bytesToText } from '../../base/byte-text.ts';
 import { RpcError } from '../../base/errors.ts';
-import { validateConfiguration } from '../raft/log/membership.ts';
+import { validateConfiguration } from '../raft/log/membership-history.ts';
 import type { AppendRequest, InstallSnapshot, MemberHello, RaftMessage } from '../raft/messages.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
 import type { SentSnapshot } from '../replica/ports.ts';

@@ -8,14 +8,14 @@ import type { NodeConnection, NodeDialOptions } from '../../../src/client/connec
 import type { WatchEvent, WatchOptions, WatchQuery } from '../../../src/client/kv-client.ts';
 import type { WatchNotice } from '../../../src/client/watch/watch-router.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
-import { KeyWatchRegistry } from '../../../src/store/net/api/watches.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
+import { WatchRegistry } from '../../../src/store/net/api/watch-registry.ts';
 import { parseRpcParams } from '../../../src/store/wire/check.ts';
 
 /** A node that has applied a part of the common log, and the watches on it. */
 class Node {
   readonly id: string;
-  machine = new KvStateMachine();
+  machine = new KvMachine();
   #applied = 0;
   readonly #log: readonly string[];
   readonly #listeners = new Set<() => void>();
@@ -29,7 +29,7 @@ class Node {
   isOld = false;
   refusal: RpcError | null = null;
   dialRefusal: RpcError | null = null;
-  readonly watches = new KeyWatchRegistry({
+  readonly watches = new WatchRegistry({
     changes: () => this.machine.history,
     onChange: (listener) => {
       this.#listeners.add(listener);
@@ -109,7 +109,7 @@ class Node {
     return connection;
   }
 
-  #answer(socket: Parameters<KeyWatchRegistry['open']>[0], method: string, params: object): unknown {
+  #answer(socket: Parameters<WatchRegistry['open']>[0], method: string, params: object): unknown {
     if (method === 'kv.watch') return this.watches.open(socket, parseRpcParams('kv.watch', params));
     if (method === 'kv.unwatch') return { ended: this.watches.close(socket, parseRpcParams('kv.unwatch', params).watch) };
     if (method === 'node.status') return { id: this.id, role: this.id === 'n1' ? 'leader' : 'follower', term: 1 };

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { renderProgressBar } from '../../../src/base/text/columns.ts';
 import { LatencyHistogram } from '../../../src/lab/bench/latency-histogram.ts';
 import { arrangeWordsInColumns, fitLineAroundCursor } from '../../../src/ops/shell/shell-view.ts';
-import { ProgressBar } from '../../../src/ops/terminal/progress.ts';
+import { ProgressBar } from '../../../src/ops/terminal/progress-bar.ts';
 
 describe('the latencies of a load', () => {
   it('agrees with a sorted array, to the width of a bucket', () => {

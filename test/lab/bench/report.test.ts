@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../src/base/brand.ts';
+import { BenchmarkRecorder } from '../../../src/lab/bench/benchmark-recorder.ts';
 import {
   assertSameBenchmarkLoad,
   computeBenchmarkRatios,
@@ -10,9 +11,8 @@ import {
   readBenchmarkBaseline,
 } from '../../../src/lab/bench/compare.ts';
 import { formatBenchmarkReport, plotBenchmarkTimeline } from '../../../src/lab/bench/report.ts';
-import { ResourceUsageMeter } from '../../../src/lab/bench/resource-usage.ts';
+import { ResourceUsageMeter } from '../../../src/lab/bench/resource-usage-meter.ts';
 import type { BenchmarkResult } from '../../../src/lab/bench/result.ts';
-import { BenchmarkRecorder } from '../../../src/lab/bench/tally.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';

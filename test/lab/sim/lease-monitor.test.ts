@@ -4,7 +4,7 @@ import { SimLeaseLifetimeChecker } from '../../../src/lab/sim/lease-monitor.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { VirtualTimeQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
-import type { KvReplica } from '../../../src/store/replica/replica.ts';
+import type { Replica } from '../../../src/store/replica/replica.ts';
 
 const LEASE = 7;
 const TTL_MS = 1_000;
@@ -19,7 +19,7 @@ function leaderWithLease() {
   const replica = {
     leases: { isCounting: true, remainingMs: () => (state.isEnding ? null : 1) },
     machine: { leases: new Map([[LEASE, { ttlMs: TTL_MS }]]) },
-  } as unknown as KvReplica;
+  } as unknown as Replica;
   const monitor = new SimLeaseLifetimeChecker(() => queue.now);
   /** With a turn of the leader every 100 ms. */
   const pass = (ms: number): void => {

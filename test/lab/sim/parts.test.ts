@@ -14,7 +14,7 @@ import { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { SimTrace } from '../../../src/lab/sim/trace.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand, SessionRequestId, TransactionOperation } from '../../../src/store/kv/commands.ts';
-import { createEmptyParts, KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { createEmptyParts, KvMachine } from '../../../src/store/kv/machine.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../../src/store/raft/log/log.ts';
 import type { RaftPersistBatch } from '../../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
@@ -270,7 +270,7 @@ describe('the model of the store', () => {
     (limits) => {
       const random = createSeededRandom(11);
       const model = new StoreModel(false, limits);
-      const machine = new KvStateMachine(createEmptyParts(limits));
+      const machine = new KvMachine(createEmptyParts(limits));
       const replies = new Set<string | undefined>();
       for (let index = 1; index <= 3_000; index += 1) {
         const key = `k${random.integer(0, 5)}`;

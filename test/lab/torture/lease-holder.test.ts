@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { checkLinearizability } from '../../../src/check/check.ts';
 import type { RecordedOperation } from '../../../src/check/history.ts';
-import { OperationRecorder } from '../../../src/check/recorder.ts';
+import { checkLinearizability } from '../../../src/check/linearizability-checker.ts';
+import { OperationRecorder } from '../../../src/check/operation-recorder.ts';
 import { KvClient } from '../../../src/client/kv-client.ts';
 import { LeaseHolder } from '../../../src/lab/torture/lease-holder.ts';
 import { historyLog, recordedClient } from '../../../src/lab/torture/recorded-kv.ts';

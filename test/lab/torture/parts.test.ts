@@ -3,7 +3,7 @@ import { asLogIndex } from '../../../src/base/brand.ts';
 import type { RecordedOperation } from '../../../src/check/history.ts';
 import { findConvergenceObstacle, findStateHashMismatches } from '../../../src/lab/torture/convergence.ts';
 import { allowedFinalValues, describeUnexpectedValues } from '../../../src/lab/torture/final-values.ts';
-import { OperationRateMeter } from '../../../src/lab/torture/meter.ts';
+import { OperationRateMeter } from '../../../src/lab/torture/operation-rate-meter.ts';
 import type { TortureEpochReport } from '../../../src/lab/torture/progress.ts';
 import { createTortureReport, tortureReportRows } from '../../../src/lab/torture/report.ts';
 import type { TortureResult } from '../../../src/lab/torture/result.ts';

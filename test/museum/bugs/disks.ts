@@ -75,12 +75,12 @@ export const DISK_BUGS: readonly Bug[] = [
     source: 'release 0.4.0',
     edits: [
       {
-        file: 'store/replica/full-disk.ts',
+        file: 'store/replica/full-disk-handler.ts',
         find: 'const candidates = withRoom.length > 0 ? withRoom : withWholeLog;',
         replace: 'const candidates = voters;',
       },
       {
-        file: 'store/replica/full-disk.ts',
+        file: 'store/replica/full-disk-handler.ts',
         find: 'if (candidates.every(({ id }) => this.#tried.has(id))) this.#tried.clear();',
         replace: '',
       },

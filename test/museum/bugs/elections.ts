@@ -62,7 +62,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: '#3: seaweedfs/raft#9',
     edits: [
       {
-        file: 'store/storage/wal/wal.ts',
+        file: 'store/storage/wal/write-ahead-log.ts',
         find: 'const write = (next: ErrorFirstCallback): void => this.#options.hardState.write(hardState, this.#lastBatch, next);',
         replace: `const files = this.#options.hardState;
     const write = (next: ErrorFirstCallback): void =>
@@ -304,7 +304,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     source: 'dissertation §3.10',
     edits: [
       {
-        file: 'store/raft/roles/transfer.ts',
+        file: 'store/raft/roles/leadership-transfer.ts',
         find: 'this.#giveUpAt = asMillis(now + electionMs);',
         replace: 'this.#giveUpAt = asMillis(now + 1e9 * electionMs);',
       },

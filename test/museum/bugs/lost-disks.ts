@@ -113,7 +113,11 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
     title: 'A leader confirms a first start to a later process of the learner than the one that asked',
     source: 'our own rule',
     edits: [
-      { file: 'store/raft/hello.ts', find: 'if (this.#questions.get(learner)?.incarnation === incarnation) ', replace: '' },
+      {
+        file: 'store/raft/hello-exchange.ts',
+        find: 'if (this.#questions.get(learner)?.incarnation === incarnation) ',
+        replace: '',
+      },
     ],
     caught: byTest('a leader > confirms a first start'),
   },

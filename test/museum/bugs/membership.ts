@@ -60,7 +60,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
     source: '#24: Raft §6',
     edits: [
       {
-        file: 'store/raft/log/membership.ts',
+        file: 'store/raft/log/membership-history.ts',
         find: 'while (this.#history.length > 1 && this.#newest().from >= from) this.#history.pop();',
         replace: 'void from;',
       },

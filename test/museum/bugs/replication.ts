@@ -352,7 +352,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         file: 'store/raft/roles/leader.ts',
         find: 'while (canSendEntries(this.#state, progress)) {',
         replace:
-          'const isBusy = (each: PeerReplicationTracker): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
+          'const isBusy = (each: Progress): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
       },
     ],
     caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/, seed: 6 },
@@ -408,7 +408,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     source: 'dissertation §6.4, step 4',
     edits: [
       {
-        file: 'store/replica/waiting.ts',
+        file: 'store/replica/pending-replies.ts',
         find: 'if (read.index <= appliedIndex) read.done({ ok: true });',
         replace: 'if (read.index >= 0 || appliedIndex > 0) read.done({ ok: true });',
       },

@@ -13,8 +13,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/core.ts',
-        find: '!(this.#role instanceof RaftFollowerRoleHandler) || last.index <= state.commitIndex',
-        replace: '!(this.#role instanceof RaftFollowerRoleHandler)',
+        find: '!(this.#role instanceof RaftFollower) || last.index <= state.commitIndex',
+        replace: '!(this.#role instanceof RaftFollower)',
       },
       {
         file: 'store/raft/core.ts',
@@ -88,7 +88,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'test',
-      file: 'store/storage/snapshots/snapshot-store.test.ts',
+      file: 'store/storage/snapshots/snapshot-file-store.test.ts',
       name: 'a snapshot on the disk > is there whole or not at all',
     },
   },
@@ -159,14 +159,14 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'the rule of two snapshots (decisions/0006)',
     edits: [
       {
-        file: 'store/storage/snapshots/snapshot-store.ts',
+        file: 'store/storage/snapshots/snapshot-file-store.ts',
         find: "retained.length < LIMITS.snapshotsKept ? 0 : Number((retained[0] ?? '')",
         replace: "Number((retained.at(-1) ?? '')",
       },
     ],
     caught: {
       by: 'test',
-      file: 'store/storage/snapshots/snapshot-store.test.ts',
+      file: 'store/storage/snapshots/snapshot-file-store.test.ts',
       name: 'a snapshot on the disk > gives way to newer ones',
     },
   },
@@ -215,7 +215,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'test',
-      file: 'store/storage/snapshots/snapshot-store.test.ts',
+      file: 'store/storage/snapshots/snapshot-file-store.test.ts',
       name: 'a snapshot on the disk > is refused when any byte is another',
     },
   },
@@ -225,12 +225,12 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'ALICE (OSDI 2014)',
     edits: [
       {
-        file: 'store/storage/snapshots/snapshot-store.ts',
+        file: 'store/storage/snapshots/snapshot-file-store.ts',
         find: '(next: ErrorFirstCallback) => this.#disk.syncDir(this.#dir, next),\n    ];',
         replace: '];',
       },
       {
-        file: 'store/storage/snapshots/snapshot-store.ts',
+        file: 'store/storage/snapshots/snapshot-file-store.ts',
         find: 'runInSequence([...steps, (next) => this.#disk.syncDir(this.#dir, next)], (error) => {',
         replace: 'runInSequence(steps, (error) => {',
       },
@@ -291,7 +291,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     source: 'dissertation §6.3: sessions expire alike',
     edits: [
       {
-        file: 'store/kv/sessions.ts',
+        file: 'store/kv/session-table.ts',
         find: 'const ids = [...this.#sessions.keys()];',
         replace: 'const ids = [...this.#sessions.keys()].sort((a, b) => a - b);',
       },

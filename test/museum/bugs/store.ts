@@ -21,7 +21,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#15: etcd#20418',
     edits: [
       {
-        file: 'store/raft/roles/reads.ts',
+        file: 'store/raft/roles/read-index-rounds.ts',
         find: 'return false;\n    this.#round += 1;',
         replace: 'return false;\n    if (this.#rounds.length === 0) this.#round += 1;',
       },
@@ -61,7 +61,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#17: etcd#13464',
     edits: [
       {
-        file: 'store/replica/waiting.ts',
+        file: 'store/replica/pending-replies.ts',
         find: "this.#reads.delete(ticket);\n    read.done({ ok: false, error: 'NO_QUORUM' });",
         replace: 'this.#reads.delete(ticket);\n    read.done({ ok: true });',
       },
@@ -74,14 +74,14 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#18: redisraft#18 and #30',
     edits: [
       {
-        file: 'store/replica/waiting.ts',
+        file: 'store/replica/pending-replies.ts',
         find: 'if (read.index <= appliedIndex) read.done',
         replace: 'if (read.index <= appliedIndex + 1e9) read.done',
       },
     ],
     caught: {
       by: 'test',
-      file: 'store/replica/waiting.test.ts',
+      file: 'store/replica/pending-replies.test.ts',
       name: 'replies owed to reads > waits until everything up to the granted index',
     },
   },
@@ -91,7 +91,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#11: etcd#13766, the postmortem of v3.5',
     edits: [
       {
-        file: 'store/raft/ready.ts',
+        file: 'store/raft/ready-assembler.ts',
         find: 'this.#deliveredIndex = state.snapshot?.last.index ?? asLogIndex(0);',
         replace: 'this.#deliveredIndex = state.commitIndex;',
       },
@@ -117,7 +117,7 @@ export const STORE_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'test',
-      file: 'store/replica/divergence.test.ts',
+      file: 'store/replica/state-comparison.test.ts',
       name: 'a replica whose state differs from the majority > steps down when it leads',
     },
   },
@@ -125,7 +125,7 @@ export const STORE_BUGS: readonly Bug[] = [
     name: 'retry-applied-twice',
     title: 'A repeated request is applied again',
     source: '#12: dissertation §6.3',
-    edits: [{ file: 'store/kv/sessions.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' }],
+    edits: [{ file: 'store/kv/session-table.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' }],
     caught: { by: 'simulation', breaks: /^the answer is what the log says/, seed: 11 },
   },
   {
@@ -134,7 +134,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#37: state machines that differ',
     edits: [
       {
-        file: 'store/kv/sessions.ts',
+        file: 'store/kv/session-table.ts',
         find: 'session.usedAt = index;',
         replace: 'session.usedAt = Math.round(performance.now() * 1_000);',
       },
@@ -178,7 +178,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#44: Jepsen, indeterminate outcomes',
     edits: [
       {
-        file: 'store/replica/waiting.ts',
+        file: 'store/replica/pending-replies.ts',
         find: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'UNKNOWN_OUTCOME' });",
         replace: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'NO_QUORUM' });",
       },
@@ -191,7 +191,7 @@ export const STORE_BUGS: readonly Bug[] = [
     source: 'dissertation §6.3: concurrent requests',
     edits: [
       {
-        file: 'store/kv/sessions.ts',
+        file: 'store/kv/session-table.ts',
         find: 'if (sequence <= session.forgotten) return EXPIRED;',
         replace:
           'if (sequence <= session.forgotten || (!session.replies.get(sequence) && [...session.replies.keys()].some((other) => other > sequence))) return EXPIRED;',

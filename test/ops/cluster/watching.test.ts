@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ActiveFault, ObservedNode } from '../../../src/ops/cluster/driver.ts';
-import { RaftEventFormatter } from '../../../src/ops/cluster/watch/event-formatter.ts';
+import { EventFormatter } from '../../../src/ops/cluster/watch/event-formatter.ts';
 import { ClusterStatusStore } from '../../../src/ops/cluster/watch/status-store.ts';
 import type { RaftEvent } from '../../../src/store/raft/messages.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
@@ -95,7 +95,7 @@ describe('events in words', () => {
   const vote = (from: RaftEvent & { type: 'vote-received' }): RaftEvent => from;
 
   it('tell how an election was won', () => {
-    const words = new RaftEventFormatter();
+    const words = new EventFormatter();
     words.describe(n1, 1_000, election(8, false), 3);
     words.describe(
       n1,
@@ -116,19 +116,17 @@ describe('events in words', () => {
       granted: false,
       refusal: 'leader-is-alive',
     });
-    expect(new RaftEventFormatter().describe(n1, 0, refused, 3)?.text).toBe(
-      'pre-vote for term 9: refused by n2 (leader is alive)',
-    );
+    expect(new EventFormatter().describe(n1, 0, refused, 3)?.text).toBe('pre-vote for term 9: refused by n2 (leader is alive)');
     const repairing = { ...refused, refusal: 'repairing' } as const;
-    expect(new RaftEventFormatter().describe(n1, 0, repairing, 3)?.text).toContain(
+    expect(new EventFormatter().describe(n1, 0, repairing, 3)?.text).toContain(
       'pre-vote for term 9: refused by n2 (it is repairing its log)',
     );
     const begun = { type: 'repair', since: asTerm(9), state: 'begun' } as const;
-    expect(new RaftEventFormatter().describe(n1, 0, begun, 3)).toMatchObject({ kind: 'log', severity: 'warn' });
+    expect(new EventFormatter().describe(n1, 0, begun, 3)).toMatchObject({ kind: 'log', severity: 'warn' });
   });
 
   it('warn when a leader steps down, and only then', () => {
-    const words = new RaftEventFormatter();
+    const words = new EventFormatter();
     words.describe(n1, 0, { type: 'role', role: 'leader', term: asTerm(2), leader: n1, reason: '' }, 3);
     const follow: RaftEvent = { type: 'role', role: 'follower', term: asTerm(3), leader: n2, reason: 'newer term' };
     expect(words.describe(n1, 0, follow, 3)).toMatchObject({
@@ -139,7 +137,7 @@ describe('events in words', () => {
   });
 
   it('say once that a node is a learner', () => {
-    const words = new RaftEventFormatter();
+    const words = new EventFormatter();
     const learn = (leader: typeof n1 | null, reason: string) =>
       words.describe(n2, 0, { type: 'role', role: 'learner', term: asTerm(1), leader, reason }, 3)?.text;
     expect([learn(null, 'n2 waits until it is added'), learn(null, 'n2 waits for a leader'), learn(n1, 'n1 leads')]).toEqual([
@@ -150,7 +148,7 @@ describe('events in words', () => {
   });
 
   it('do not credit a new process with the votes of the old one', () => {
-    const words = new RaftEventFormatter();
+    const words = new EventFormatter();
     words.describe(n1, 0, election(8, false), 3);
     words.forget(n1);
     const won = words.describe(n1, 9, { type: 'role', role: 'leader', term: asTerm(8), leader: n1, reason: '' }, 3);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus, ObservedNode } from '../../../src/ops/cluster/driver.ts';
-import { EtcdClusterEventDetector } from '../../../src/ops/etcd/cluster-events.ts';
+import { EtcdClusterEvents } from '../../../src/ops/etcd/cluster-events.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../support/fake-status.ts';
 
@@ -28,7 +28,7 @@ function clusterStatusOf(
 }
 
 function eventsBetween(...statuses: readonly (readonly [ClusterStatus, number])[]): readonly string[] {
-  const detector = new EtcdClusterEventDetector();
+  const detector = new EtcdClusterEvents();
   const first = statuses[0]?.[0] ?? clusterStatusOf('n1', 2, 0);
   let before: ClusterStatus = { ...first, nodes: first.nodes.map((node) => ({ ...node, status: null })) };
   const told: string[] = [];

@@ -2,7 +2,7 @@ import { assert, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../../src/ops/cluster/faults/active-fault.ts';
-import { FrameEncoder } from '../../../src/ops/cluster/recording/frame.ts';
+import { FrameEncoder } from '../../../src/ops/cluster/recording/frame-encoder.ts';
 import { applyRecordingFrame, parseRecordingFrame } from '../../../src/ops/cluster/recording/read-frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { describeConnectionFailure } from '../../../src/ops/etcd/transport/http-client.ts';

@@ -10,7 +10,7 @@ import {
 import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { describeConnectError } from '../../../src/store/net/connect-problem.ts';
-import { StorageGrowthGuard } from '../../../src/store/replica/growth-guard.ts';
+import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
 import { fakeEvent, fakeIds, fakeStatus } from '../../support/fake-picture.ts';
 
 it.each([
@@ -46,7 +46,7 @@ it.each([
   ['memory', null],
 ])('recognizes a shortage of %s', (kind, quotaBytes) => {
   const readMemory = () => [{ limit: 'the memory of this machine', usedBytes: 100, limitBytes: 100 }];
-  const shortage = new StorageGrowthGuard({ id: 'n1', quotaBytes, now: () => 0, readMemory, onChange: () => {} }).shortage(100);
+  const shortage = new GrowthGuard({ id: 'n1', quotaBytes, now: () => 0, readMemory, onChange: () => {} }).shortage(100);
   expect(shortage && shortageKind(shortage)).toBe(kind);
 });
 

@@ -3,10 +3,10 @@ import { describe, expect, it, vi } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText, maxJsonBytesOf, measureByteText, writeBytesAsJson } from '../../../src/base/byte-text.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { MAX_COPIED_BYTES, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
 import { maxJsonStringBytes } from '../../../src/store/kv/range.ts';
-import { estimateReplyUtf16Units } from '../../../src/store/kv/sessions.ts';
+import { estimateReplyUtf16Units } from '../../../src/store/kv/session-table.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 
@@ -26,7 +26,7 @@ describe('a snapshot', () => {
     (large) => {
       const store = new AppliedStore();
       store.index = large;
-      store.machine = new KvStateMachine({ ...store.machine.parts(), revision: asRevision(large) });
+      store.machine = new KvMachine({ ...store.machine.parts(), revision: asRevision(large) });
       store.apply({ type: 'open-session' });
       store.apply({ type: 'grant-lease', ttlMs: 5_000, request: null });
       store.put(['leased'], BINARY, large + 2);

@@ -8,10 +8,10 @@ import { decodeMessage, encodeMessage } from '../../../src/store/etcd-proto/bina
 import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { EtcdStep, EtcdTransaction, KvCommand, KvCommandReply } from '../../../src/store/kv/commands.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { rangeQueryOf } from '../../../src/store/kv/range.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
-import { SnapshotContentSummarizer } from '../../../src/store/kv/snapshot-summary.ts';
+import { SnapshotSummarizer } from '../../../src/store/kv/snapshot-summarizer.ts';
 import { EtcdError } from '../../../src/store/net/etcd-api/errors.ts';
 import { transactionOf } from '../../../src/store/net/etcd-api/requests.ts';
 import { toProposal } from '../../../src/store/replica/proposal.ts';
@@ -39,9 +39,9 @@ function drawCommand(draw: EtcdRequests, index: number): KvCommand | null {
   }
 }
 
-function copyOf(machine: KvStateMachine): KvStateMachine {
+function copyOf(machine: KvMachine): KvMachine {
   using source = createSnapshotChunkSource(machine, 100);
-  const [restorer, summary] = [new SnapshotRestorer(), new SnapshotContentSummarizer()];
+  const [restorer, summary] = [new SnapshotRestorer(), new SnapshotSummarizer()];
   for (let chunk = source.next(); chunk !== null; chunk = source.next())
     for (const reader of [restorer, summary]) reader.add(Buffer.from(chunk));
   expect(summary.finish().stateHash).toBe(machine.recomputedHash());
@@ -62,7 +62,7 @@ it("gives the replies of the simulator's model, also after a snapshot", () => {
   for (let seed = 1; seed <= searchSize(30); seed += 1) {
     const draw = new AsciiRequests(createSeededRandom(seed));
     const model = new StoreModel(true);
-    let machine = new KvStateMachine();
+    let machine = new KvMachine();
     for (let index = 1; index < 200; index += 1) {
       const command = index === 1 ? ({ type: 'open-session' } as const) : (drawCommand(draw, index) ?? transaction({}));
       const data = encodeKvCommand(command);
@@ -80,7 +80,7 @@ it("gives the replies of the simulator's model, also after a snapshot", () => {
 });
 
 it('shows a lease under another id if a client has chosen its number', () => {
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   machine.apply(asLogIndex(1), encodeKvCommand({ type: 'grant-lease', ttlMs: 1_000, alias: '2', request: null }));
   machine.apply(asLogIndex(2), encodeKvCommand({ type: 'grant-lease', ttlMs: 1_000, request: null }));
   const { leaseIds } = machine;
@@ -88,7 +88,7 @@ it('shows a lease under another id if a client has chosen its number', () => {
 });
 
 it('refuses to compare or sort more keys than its limit', () => {
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   let index = 0;
   const apply = (parts: Partial<EtcdTransaction>): KvCommandReply =>
     machine.apply(asLogIndex(++index), encodeKvCommand(transaction(parts))).reply;

@@ -4,7 +4,7 @@ import { asLogIndex, asRevision, asWallClockTime } from '../../../src/base/brand
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { HistoryRestorer } from '../../../src/store/kv/history-records.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 import { searchSize } from '../../support/search-size.ts';
@@ -29,13 +29,13 @@ function put(keys: readonly string[], value: string): KvCommand {
   return { type: 'transaction', compares: [], success, failure: [], request: null };
 }
 
-function apply(machine: KvStateMachine, log: readonly KvCommand[], from: number, to: number): void {
+function apply(machine: KvMachine, log: readonly KvCommand[], from: number, to: number): void {
   for (const [at, each] of [...log.entries()].slice(from, to))
     machine.apply(asLogIndex(at + 1), encodeKvCommand(each), asWallClockTime(10 * at));
 }
 
 /** All that a client can learn of the history. Values become text. */
-function visible(machine: KvStateMachine): unknown {
+function visible(machine: KvMachine): unknown {
   const { compactedBelow, history, revision } = machine;
   const revisions = Array.from({ length: revision - compactedBelow + 1 }, (_, at) => asRevision(compactedBelow + at));
   const changes = revisions.map((at) => history.changesOf(at).map((change) => ({ ...change, deletedAt: null })));
@@ -50,7 +50,7 @@ describe('a history that is restored', () => {
     fc.assert(
       fc.property(commands, commands, limits, chunkBytes, fc.nat({ max: 3 }), (before, after, limit, bytes, writesPerChunk) => {
         const log = [...before, ...after];
-        const machine = new KvStateMachine();
+        const machine = new KvMachine();
         machine.limitHistory(limit);
         apply(machine, log, 0, before.length);
         using source = createSnapshotChunkSource(machine, bytes);
@@ -119,7 +119,7 @@ describe('a history that is restored', () => {
     );
     const restorer = new HistoryRestorer();
     restorer.add(chunk);
-    expect(() => restorer.finish(new KvStateMachine())).toThrow('does not end at the revision');
+    expect(() => restorer.finish(new KvMachine())).toThrow('does not end at the revision');
     expect(() => new HistoryRestorer().add(chunk.subarray(0, 30))).toThrow('ends beyond its chunk');
     expect(() => new HistoryRestorer().add(chunk.subarray(10))).toThrow('unexpected record');
   });

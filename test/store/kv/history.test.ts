@@ -6,7 +6,7 @@ import { StoreModel } from '../../../src/lab/sim/clients/model.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../../src/store/kv/commands.ts';
 import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { DEFAULT_RANGE_LIMITS } from '../../../src/store/kv/range.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { anyText, byBytes, fewKeys } from './text-arbitraries.ts';
@@ -48,7 +48,7 @@ const EVERYTHING: RangeQuery = {
 
 /** One log, applied by the store and by the model; the store may be built anew from a snapshot on the way. */
 class Pair {
-  machine = new KvStateMachine();
+  machine = new KvMachine();
   readonly model = new StoreModel(true);
   #index = 0;
 

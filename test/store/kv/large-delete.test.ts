@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import { PackedKeyChanges } from '../../../src/store/kv/memory/packed-changes.ts';
+import { PackedChanges } from '../../../src/store/kv/memory/packed-changes.ts';
 import { AppliedStore } from '../../support/applied-store.ts';
 
 const KEYS = 3_000;
@@ -30,7 +30,7 @@ describe.each([
 ])('%s of thousands of keys', (_, command) => {
   it('is packed over several writes, and its changes stay the same', () => {
     const store = filledStore();
-    using push = vi.spyOn(PackedKeyChanges.prototype, 'push');
+    using push = vi.spyOn(PackedChanges.prototype, 'push');
     store.apply(command);
     expect(push.mock.calls.length).toBeLessThanOrEqual(1_024);
     const { history, revision } = store.machine;

@@ -11,12 +11,12 @@ import type {
   RangeResult,
   SessionRequestId,
 } from '../../../src/store/kv/commands.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { anyText, byBytes, fewKeys } from './text-arbitraries.ts';
 
 /** A machine with its own log. */
 function machine() {
-  const store = new KvStateMachine();
+  const store = new KvMachine();
   let index = 0;
   const run = (command: KvCommand): KvCommandReply => {
     index += 1;

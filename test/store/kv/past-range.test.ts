@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { PackedKeyChanges } from '../../../src/store/kv/memory/packed-changes.ts';
+import { PackedChanges } from '../../../src/store/kv/memory/packed-changes.ts';
 import { VersionedKeyStore } from '../../../src/store/kv/versions.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 
@@ -37,7 +37,7 @@ describe('a page at an old revision', () => {
     store.put(keysOf(0, 100), 'old');
     const page = store.machine.range(ALL_KEYS);
     for (let round = 0; round < 100; round += 1) store.put(keysOf(0, 100), 'new');
-    using steps = vi.spyOn(PackedKeyChanges.prototype, 'earlierAt');
+    using steps = vi.spyOn(PackedChanges.prototype, 'earlierAt');
     expect(store.machine.rangeAt(ALL_KEYS, page.revision)).toEqual(page);
     expect(steps.mock.calls.length).toBeLessThan(1_000);
   });
@@ -48,7 +48,7 @@ describe('a page at an old revision', () => {
     const { revision } = store.machine;
     for (let from = 0; from < 10_000; from += 100) store.put(keysOf(from, 100), 'new');
     using keys = vi.spyOn(VersionedKeyStore.prototype, 'get');
-    using changes = vi.spyOn(PackedKeyChanges.prototype, 'get');
+    using changes = vi.spyOn(PackedChanges.prototype, 'get');
     expect(store.machine.rangeAt({ ...ALL_KEYS, reverse }, revision)).toMatchObject({ count: 2, kvs: { length: 2 } });
     expect(keys.mock.calls.length + changes.mock.calls.length).toBeLessThan(200);
   });

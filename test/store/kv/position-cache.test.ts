@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { KeyPositionCache } from '../../../src/store/kv/position-cache.ts';
+import { PositionCache } from '../../../src/store/kv/position-cache.ts';
 
 describe('the cache of key positions', () => {
   it('never returns the position of another key, and finds most recent keys', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat({ max: 400 }), fc.nat({ max: 2_000 })), { maxLength: 600 }), (moves) => {
         const keys = new Map<number, string>();
-        const cache = new KeyPositionCache((place) => keys.get(place) ?? '');
+        const cache = new PositionCache((place) => keys.get(place) ?? '');
         let known = 0;
         for (const [place, key] of moves) {
           keys.set(place + 1, `key${key}`);
@@ -23,7 +23,7 @@ describe('the cache of key positions', () => {
 
   it('keeps 99 % of its entries while growing, and returns no stale position', () => {
     const places = new Map<number, string>();
-    const cache = new KeyPositionCache((place) => places.get(place) ?? '');
+    const cache = new PositionCache((place) => places.get(place) ?? '');
     const stand = (key: string, place: number): void => {
       places.set(place, key);
       cache.add(key, place, places.size);
@@ -41,7 +41,7 @@ describe('the cache of key positions', () => {
   it('finds any number of gathered keys after settle', () => {
     fc.assert(
       fc.property(fc.nat(1_000), fc.nat(1_000), (first, second) => {
-        const cache = new KeyPositionCache((place) => `k${place}`);
+        const cache = new PositionCache((place) => `k${place}`);
         const known = (from: number, to: number): number =>
           Array.from({ length: to - from }, (_, i) => from + i + 1).filter((place) => cache.find(`k${place}`) === place).length;
         for (let place = 1; place <= first; place += 1) cache.gather(`k${place}`, place, place);
@@ -56,7 +56,7 @@ describe('the cache of key positions', () => {
   });
 
   it('grows with the map, to about twice as many entries as keys', () => {
-    const cache = new KeyPositionCache((place) => `k${place}`);
+    const cache = new PositionCache((place) => `k${place}`);
     for (let place = 1; place <= 10_000; place += 1) cache.add(`k${place}`, place, place);
     for (let place = 1; place <= 10_000; place += 1) cache.add(`k${place}`, place, 10_000);
     expect(cache.bytes).toBeLessThan(10_000 * 8 * 4);

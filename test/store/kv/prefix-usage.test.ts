@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 
 function storeOf(writes: readonly (readonly [key: string, value: string, session?: number])[]) {
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   let index = 0;
   const apply = (command: Parameters<typeof encodeKvCommand>[0]) => {
     index += 1;

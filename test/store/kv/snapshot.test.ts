@@ -4,7 +4,7 @@ import { asLogIndex } from '../../../src/base/brand.ts';
 import type { KeyChange } from '../../../src/store/kv/change.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import { type AppliedCommandResult as Answer, KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { type AppliedCommandResult as Answer, KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 
 const keys = fc.constantFrom('a', 'b', 'c', 'ä', '\u{1f600}', '\ufffd', 'a\0', 'zz');
@@ -33,7 +33,7 @@ const commands: fc.Arbitrary<KvCommand> = fc.oneof(
 );
 
 class Applied {
-  readonly machine = new KvStateMachine();
+  readonly machine = new KvMachine();
   index = 0;
 
   apply(list: readonly KvCommand[]): this {

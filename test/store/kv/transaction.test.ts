@@ -16,7 +16,7 @@ import {
 } from '../../../src/store/kv/commands.ts';
 import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
 import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { searchSize } from '../../support/search-size.ts';
 import { EtcdModel } from './etcd-model.ts';
@@ -85,7 +85,7 @@ const limits: fc.Arbitrary<RevisionHistoryLimits> = fc.record({
   loose: fc.nat({ max: 12 }),
 });
 
-function copyOf(machine: KvStateMachine, chunkBytes: number): KvStateMachine {
+function copyOf(machine: KvMachine, chunkBytes: number): KvMachine {
   using cut = createSnapshotChunkSource(machine, chunkBytes);
   const restorer = new SnapshotRestorer();
   for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) restorer.add(Buffer.from(chunk));
@@ -94,7 +94,7 @@ function copyOf(machine: KvStateMachine, chunkBytes: number): KvStateMachine {
 
 /** A machine and the model, which apply the same log. The machine may be built anew from its snapshot on the way. */
 class Pair {
-  machine = new KvStateMachine();
+  machine = new KvMachine();
   readonly model = new EtcdModel();
   readonly #limits: RevisionHistoryLimits;
   #index = 0;
@@ -233,7 +233,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
           expect(other.changes).toEqual(own.changes.map(asKnown));
           expect(copy.hash()).toBe(pair.machine.hash());
         });
-        const bytes = (machine: KvStateMachine): readonly string[] => {
+        const bytes = (machine: KvMachine): readonly string[] => {
           using cut = createSnapshotChunkSource(machine, 80);
           const chunks: string[] = [];
           for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) chunks.push(chunk.toString('latin1'));
@@ -251,7 +251,7 @@ const everything = { start: '', end: null };
 const whole: RangeQuery = { ...everything, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
 
 function store() {
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   let index = 0;
   const run = (each: KvCommand) => {
     index += 1;
@@ -420,7 +420,7 @@ describe('the steps of a transaction together', () => {
 
   /** A store with lease 1. Returns whether a transaction's comparisons held, or why it was refused. */
   function open(): (success: TransactionOperation[], compares?: TransactionKeyComparison[]) => unknown {
-    const machine = new KvStateMachine();
+    const machine = new KvMachine();
     let index = 0;
     const apply = (each: KvCommand): KvCommandReply =>
       machine.apply(asLogIndex(++index), encodeKvCommand(each), asWallClockTime(0)).reply;

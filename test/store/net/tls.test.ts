@@ -4,7 +4,7 @@ import type { WebSocket } from 'ws';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { connectRpcSocket, dialWebSocket, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
 import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
-import { type AuthenticatedCaller, PEER_HANDSHAKE_HEADERS } from '../../../src/store/net/handshake.ts';
+import { type AuthenticatedCaller, PEER_HANDSHAKE_HEADERS } from '../../../src/store/net/handshake-authenticator.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
 import { createSeed, writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { readFeatures } from '../../../src/store/node/data/features-file.ts';
 import { realFiles } from '../../../src/store/node/data/file-reader.ts';
 import {
@@ -36,7 +36,7 @@ setUpRealNodes();
 async function restore(id: string, voters: readonly string[], members = voters): Promise<void> {
   rmSync(join(root, id), { recursive: true, force: true });
   configure(id, members);
-  const seed = createSeed({ machine: new KvStateMachine(), index: 0, time: 0 }, Date.UTC(2025, 0));
+  const seed = createSeed({ machine: new KvMachine(), index: 0, time: 0 }, Date.UTC(2025, 0));
   await writeInitialNodeData({ id, dataDir: join(root, id, 'data') }, CLUSTER, voters, seed);
 }
 

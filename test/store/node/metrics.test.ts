@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LazyMetrics } from '../../../src/store/node/lazy-metrics.ts';
-import { NodePrometheusMetrics } from '../../../src/store/node/metrics.ts';
+import { NodeMetrics } from '../../../src/store/node/metrics.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../support/fake-picture.ts';
 
@@ -19,7 +19,7 @@ const n2 = asNodeId('n2');
 interface Case {
   readonly status?: Partial<MemberStatus>;
   /** What happens in each minute. */
-  readonly work?: (metrics: NodePrometheusMetrics) => void;
+  readonly work?: (metrics: NodeMetrics) => void;
   readonly isDown?: true;
 }
 
@@ -54,7 +54,7 @@ const samplesOf = (page: string): ReadonlyMap<string, number> =>
 
 /** Twenty minutes of series, each continuing as it changed between two pages. */
 async function seriesOf({ isDown, status, work }: Case) {
-  const metrics = new NodePrometheusMetrics(() => fakeStatus('n1', status));
+  const metrics = new NodeMetrics(() => fakeStatus('n1', status));
   const before = samplesOf(await metrics.text());
   work?.(metrics);
   const samples = isDown ? [] : [...samplesOf(await metrics.text())];

@@ -4,7 +4,7 @@ import { InvariantViolation } from '../../../src/base/assert.ts';
 import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { RaftCore, type RaftCoreLimits, type RaftCoreOptions } from '../../../src/store/raft/core.ts';
-import { encodeConfiguration } from '../../../src/store/raft/log/membership.ts';
+import { encodeConfiguration } from '../../../src/store/raft/log/membership-history.ts';
 import type {
   AppendReply,
   AppendRequest,

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../src/base/assert.ts';
 import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { RaftDiskDurabilityTracker } from '../../../src/store/raft/durability.ts';
+import { Durability } from '../../../src/store/raft/durability.ts';
 import { ElectionTimer } from '../../../src/store/raft/election-timer.ts';
-import { PeerReplicationTracker } from '../../../src/store/raft/roles/progress.ts';
-import { type ReadIndexRequester, ReadIndexRounds } from '../../../src/store/raft/roles/reads.ts';
+import { Progress } from '../../../src/store/raft/roles/progress.ts';
+import { type ReadIndexRequester, ReadIndexRounds } from '../../../src/store/raft/roles/read-index-rounds.ts';
 import type { HardState, LogEntry } from '../../../src/store/raft/stored-state.ts';
 
 const START: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
@@ -20,7 +20,7 @@ describe('durability', () => {
   const now = asMillis(0);
 
   it('counts a write only once it is confirmed', () => {
-    const durability = new RaftDiskDurabilityTracker(START, at(0), 1_000);
+    const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(5), at(5));
     expect([durability.handedIndex, durability.durableIndex]).toEqual([5, 0]);
     durability.confirm(1);
@@ -28,7 +28,7 @@ describe('durability', () => {
   });
 
   it('does not let an old write vouch for what replaced it, even the same entry come back (ABA)', () => {
-    const durability = new RaftDiskDurabilityTracker(START, at(4), 1_000);
+    const durability = new Durability(START, at(4), 1_000);
     durability.handOut(1, now, batchTo(6), at(6));
     durability.truncate(at(5));
     durability.handOut(2, now, batchTo(5), at(5));
@@ -43,14 +43,14 @@ describe('durability', () => {
   });
 
   it('stops on a confirmation out of order', () => {
-    const durability = new RaftDiskDurabilityTracker(START, at(0), 1_000);
+    const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(1), at(1));
     durability.handOut(2, now, batchTo(2), at(2));
     expect(() => durability.confirm(2)).toThrow(InvariantViolation);
   });
 
   it('counts nothing as stored that came after entries without room, until these were handed out again', () => {
-    const durability = new RaftDiskDurabilityTracker(START, at(0), 1_000);
+    const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(3), at(3));
     durability.handOut(2, now, null, at(3));
     durability.refuse(1);
@@ -68,7 +68,7 @@ describe('durability', () => {
   });
 
   it('waits for what holds nothing only behind what does', () => {
-    const durability = new RaftDiskDurabilityTracker(START, at(0), 1_000);
+    const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, null, at(0));
     expect(durability.isBehind).toBe(false);
     durability.handOut(2, now, batchTo(1), at(1));
@@ -80,7 +80,7 @@ describe('durability', () => {
   });
 
   it('is stuck when its oldest write is old, whatever came after', () => {
-    const durability = new RaftDiskDurabilityTracker(START, at(0), 1_000);
+    const durability = new Durability(START, at(0), 1_000);
     expect(durability.stalledFrom).toBe(Number.POSITIVE_INFINITY);
     durability.handOut(2, asMillis(10), batchTo(1), at(1));
     durability.handOut(3, asMillis(500), null, at(1));
@@ -129,7 +129,7 @@ describe('election timer', () => {
 });
 
 describe('progress', () => {
-  const peer = () => new PeerReplicationTracker(asNodeId('n2'), at(5), asMillis(0));
+  const peer = () => new Progress(asNodeId('n2'), at(5), asMillis(0));
   const replicating = () => {
     const each = peer();
     each.accepted(at(4), at(4));

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import { UnappliedEntryQueue } from '../../../src/store/replica/backlog.ts';
+import { Backlog } from '../../../src/store/replica/backlog.ts';
 
 describe('a backlog', () => {
   it('returns its entries in the order in which they were added', () => {
     const steps = fc.array(fc.oneof(fc.record({ push: fc.nat(4) }), fc.record({ shift: fc.nat(4) })));
     fc.assert(
       fc.property(steps, (all) => {
-        const backlog = new UnappliedEntryQueue();
+        const backlog = new Backlog();
         const model: number[] = [];
         let next = 1;
         for (const step of all) {
@@ -36,7 +36,7 @@ describe('a backlog', () => {
   });
 
   it('ends a slice after 10 ms or at the limit of entries', () => {
-    const backlog = new UnappliedEntryQueue();
+    const backlog = new Backlog();
     const noop = { term: asTerm(1), time: asWallClockTime(0), kind: 'noop', data: '' } as const;
     backlog.push(Array.from({ length: 1_000 }, (_, i) => ({ ...noop, index: asLogIndex(i + 1) })));
     let now = 0;

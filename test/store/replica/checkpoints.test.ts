@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
-import { STATE_HASH_INTERVAL_ENTRIES, StateHashCheckpoints } from '../../../src/store/replica/checkpoints.ts';
+import { Checkpoints, STATE_HASH_INTERVAL_ENTRIES } from '../../../src/store/replica/checkpoints.ts';
 
 describe('checkpoints', () => {
   it('are at the same places on every member, and where it stands now', () => {
-    const checkpoints = new StateHashCheckpoints();
+    const checkpoints = new Checkpoints();
     expect(checkpoints.upTo(asLogIndex(0), 5)).toEqual([{ index: 0, hash: 5 }]);
     for (let index = 1; index <= 2 * STATE_HASH_INTERVAL_ENTRIES; index += 1)
       checkpoints.applied(asLogIndex(index), () => index * 10);
@@ -18,7 +18,7 @@ describe('checkpoints', () => {
   });
 
   it('are the newest eight', () => {
-    const checkpoints = new StateHashCheckpoints();
+    const checkpoints = new Checkpoints();
     for (let index = 1; index <= 20 * STATE_HASH_INTERVAL_ENTRIES; index += 1)
       checkpoints.applied(asLogIndex(index), () => index);
     const kept = checkpoints.upTo(asLogIndex(5_121), 0).map(({ index }) => index);

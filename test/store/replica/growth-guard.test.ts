@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { MemoryLimitMonitor } from '../../../src/store/node/memory-limits.ts';
-import { type MemoryLimitUsage, StorageGrowthGuard } from '../../../src/store/replica/growth-guard.ts';
+import { MemoryLimitMonitor } from '../../../src/store/node/memory-limit-monitor.ts';
+import { GrowthGuard, type MemoryLimitUsage } from '../../../src/store/replica/growth-guard.ts';
 
 const MIB = 1_024 ** 2;
 
 function guardWith(quotaBytes: number | null): {
-  guard: StorageGrowthGuard;
+  guard: GrowthGuard;
   use: (share: number) => void;
   heard: (boolean | null)[];
 } {
   let now = 0;
   let memory: readonly MemoryLimitUsage[] = [];
   const heard: (boolean | null)[] = [];
-  const guard = new StorageGrowthGuard({
+  const guard = new GrowthGuard({
     id: 'n1',
     quotaBytes,
     now: () => now,

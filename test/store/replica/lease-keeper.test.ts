@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asMillis, asTerm } from '../../../src/base/brand.ts';
 import { type LeaseKeepAliveOutcome, LeaseKeeper } from '../../../src/store/replica/lease-keeper.ts';
-import type { LinearizableReadOutcome } from '../../../src/store/replica/waiting.ts';
+import type { LinearizableReadOutcome } from '../../../src/store/replica/pending-replies.ts';
 
 /** After a revocation that was not applied. */
 const RETRY_MS = 100;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import { ReplicaMembershipChanger } from '../../../src/store/replica/membership.ts';
+import { ReplicaMembership } from '../../../src/store/replica/membership.ts';
 import { membersOf } from '../../support/configurations.ts';
 
 const at = (index: number, term = 2) => ({ index: asLogIndex(index), term: asTerm(term) });
@@ -10,7 +10,7 @@ const [JOINT, FINAL] = [membersOf('a', 'ab'), membersOf('a')];
 function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN' | null = null) {
   const core = { changeMembers: () => result, configuration: JOINT, areMembersCommitted: false, addresses: new Map() };
   const told: unknown[] = [];
-  const changer: ReplicaMembershipChanger = new ReplicaMembershipChanger(core as never, {
+  const changer: ReplicaMembership = new ReplicaMembership(core as never, {
     refusal: () => refusal,
     schedule: () => changer.turn(asMillis(0)),
     onMembers: (_, isCommitted) => told.push(isCommitted),

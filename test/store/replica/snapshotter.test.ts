@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type LogIndex } from '../../../src/base/brand.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import type { SnapshotMetadata, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 import type { SentSnapshot, SnapshotStore } from '../../../src/store/replica/ports.ts';
 import {
-  SnapshotManager,
   type SnapshotPolicy,
+  Snapshotter,
   staggeredSnapshotPolicy,
   trimLogToSnapshot,
 } from '../../../src/store/replica/snapshotter.ts';
@@ -49,7 +49,7 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
   };
   const nothing = (): void => {};
   const parts = { id: asNodeId('n1'), store, logStore: { compact: nothing }, policy, log };
-  const snapshotter = new SnapshotManager({
+  const snapshotter = new Snapshotter({
     ...parts,
     isBusy: () => applied <= busyTo,
     send: nothing,
@@ -58,7 +58,7 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
     onSnapshotError: nothing,
     onHistoryLost: nothing,
   });
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   for (let index = 1; index <= entries; index += 1) {
     applied = asLogIndex(index);
     snapshotter.applied({ index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never);
@@ -104,7 +104,7 @@ describe('a busy member', () => {
 
 describe('snapshots and the log', () => {
   const snapshot = { last: { index: 20, term: 1 }, sizeBytes: 10 } as StoredSnapshot;
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   const error = new Error('EIO');
 
   /** A manager whose disk operations wait until `finish` completes the oldest one. Each entry has 10 units. */
@@ -128,7 +128,7 @@ describe('snapshots and the log', () => {
       receive: later('receive'),
       retire: later('retire'),
     };
-    const manager = new SnapshotManager({
+    const manager = new Snapshotter({
       store,
       log,
       logStore: { compact: later('compact') },

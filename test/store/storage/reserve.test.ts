@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ErrorFirstCallback } from '../../../src/store/replica/ports.ts';
 import { CrashableMemoryDisk, createSimFileSystemError } from '../../../src/store/storage/memory/memory-disk.ts';
-import { DISK_RESERVE_FILE_NAME, DiskSpaceReserve } from '../../../src/store/storage/reserve.ts';
+import { DISK_RESERVE_FILE_NAME, StorageReserve } from '../../../src/store/storage/reserve.ts';
 
 const SIZE = 64 * 1_024;
 
@@ -11,7 +11,7 @@ function copyOnWrite() {
   const disk = new CrashableMemoryDisk();
   disk.makeDir('/data', () => {});
   disk.run();
-  const reserve = new DiskSpaceReserve(disk, '/data', SIZE);
+  const reserve = new StorageReserve(disk, '/data', SIZE);
   reserve.open();
   disk.run();
   const held = (): number => disk.peek(`/data/${DISK_RESERVE_FILE_NAME}`).length;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import type { LogEntry, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
@@ -52,7 +52,7 @@ function take(disk: CrashableMemoryDisk, { snapshots, store }: OpenedRaftLogStor
     time: asWallClockTime(index),
     configuration: { voters: [NODE], outgoing: [], learners: [] },
   };
-  using cut = createSnapshotChunkSource(new KvStateMachine(), 1_000);
+  using cut = createSnapshotChunkSource(new KvMachine(), 1_000);
   snapshots.write(head, cut, (error, _snapshot) => expect(error).toBeNull());
   disk.run();
   snapshots.retire((_, upTo) => store.compact(upTo ?? asLogIndex(0), () => {}));
@@ -229,7 +229,7 @@ describe('a start', () => {
       const { snapshots } = filled(disk, 20);
       const last = { index: asLogIndex(20), term: asTerm(2) };
       const configuration = { voters: [NODE], outgoing: [], learners: [] };
-      using cut = createSnapshotChunkSource(new KvStateMachine(), 1_000);
+      using cut = createSnapshotChunkSource(new KvMachine(), 1_000);
       disk.crashAt = disk.steps + steps;
       snapshots.write({ last, time: asWallClockTime(20), configuration }, cut, () => {});
       disk.run();

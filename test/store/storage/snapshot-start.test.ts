@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
-import { KvStateMachine } from '../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
@@ -45,7 +45,7 @@ function logOf(count: number): { readonly disk: CrashableMemoryDisk; readonly lo
 function addSnapshot(disk: CrashableMemoryDisk, { snapshots }: OpenedRaftLogStore, index: number, inTerm: number): void {
   const configuration = { voters: [NODE, asNodeId('n2')], outgoing: [], learners: [] };
   const head = { last: { index: asLogIndex(index), term: asTerm(inTerm) }, time: asWallClockTime(0), configuration };
-  using cut = createSnapshotChunkSource(new KvStateMachine(), 100);
+  using cut = createSnapshotChunkSource(new KvMachine(), 100);
   snapshots.write(head, cut, (...[error]) => expect(error).toBeNull());
   disk.run();
 }

@@ -14,7 +14,7 @@ import type {
   KvCommandReply,
   SessionRequestId,
 } from '../../../store/kv/commands.ts';
-import { type ClientSessionLimits, estimateReplyUtf16Units } from '../../../store/kv/sessions.ts';
+import { type ClientSessionLimits, estimateReplyUtf16Units } from '../../../store/kv/session-table.ts';
 import type { LogEntry } from '../../../store/raft/stored-state.ts';
 import { REPEATABLE_VALUE } from './history.ts';
 import { ModelDraft } from './model-draft.ts';

@@ -1,13 +1,13 @@
 /** Windows: states of a node that are so short or rare that a fault at a random time seldom hits them. */
 import type { RaftStatus } from '../../../store/raft/messages.ts';
-import type { KvReplica } from '../../../store/replica/replica.ts';
+import type { Replica } from '../../../store/replica/replica.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import type { ConfigEntry } from '../membership-monitor.ts';
 
 /** A leader after a turn of its loop. */
 export interface LeaderView {
   readonly status: RaftStatus;
-  readonly replica: KvReplica;
+  readonly replica: Replica;
   readonly configurations: readonly ConfigEntry[];
   readonly hasCommitted: boolean;
   readonly isQuotaFull: boolean;

@@ -1,5 +1,5 @@
 /** The queue of a simulation's events in virtual time. Events at the same time run in the order in which they were scheduled. */
-import { TimeOrderedHeap, type TimeOrderedHeapItem } from '../../../base/time-heap.ts';
+import { TimeHeap, type TimeOrderedHeapItem } from '../../../base/time-heap.ts';
 import type { CancelFunction } from '../../../store/replica/ports.ts';
 
 interface QueuedEvent extends TimeOrderedHeapItem {
@@ -14,7 +14,7 @@ export class VirtualTimeQueue {
   #now = 0;
   #order = 0;
   #failure: { readonly error: unknown } | null = null;
-  readonly #heap = new TimeOrderedHeap<QueuedEvent>();
+  readonly #heap = new TimeHeap<QueuedEvent>();
 
   get now(): number {
     return this.#now;

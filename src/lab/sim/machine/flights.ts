@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { FlightVerb, InFlightMessage } from '../../../ops/cluster/trace/debugger.ts';
-import { MessageTracer, traceMessage } from '../../../store/node/trace/tracer.ts';
+import { Tracer, traceMessage } from '../../../store/node/trace/tracer.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
 import type { DropReason, MessageObserver, SentRecord, TracedMessage, TraceRecord } from '../../../store/replica/trace.ts';
 import type { VirtualTimeQueue } from './event-queue.ts';
@@ -82,7 +82,7 @@ export class SimFlights {
 
   createTracer(node: NodeId): MessageObserver {
     let sending: RaftMessage | null = null;
-    const tracer = new MessageTracer(node, {
+    const tracer = new Tracer(node, {
       now: () => this.#options.queue.now,
       wants: () => !this.isCountingOnly,
       idOf: (message) => {

@@ -1,7 +1,7 @@
 import { lazyValue } from '../../../base/once.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { readProgramVersion } from '../../../base/text/program-version.ts';
-import type { AccessToken } from '../../../store/net/handshake.ts';
+import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import type { NodeConfig } from '../../../store/node/config.ts';
 import type { FileReader } from '../../../store/node/data/file-reader.ts';
 import type { NodeHost, NodeProbe, ProcessMonitor } from '../../../store/node/host.ts';

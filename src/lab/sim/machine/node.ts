@@ -9,7 +9,7 @@ import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { ReplicaOptions } from '../../../store/replica/options.ts';
 import type { RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
-import type { KvReplica } from '../../../store/replica/replica.ts';
+import type { Replica } from '../../../store/replica/replica.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { MissingFileError } from '../../../store/storage/memory/memory-disk.ts';
@@ -144,7 +144,7 @@ export class SimNode {
   }
 
   /** Null also for a node outside the cluster's history. */
-  get replica(): KvReplica | null {
+  get replica(): Replica | null {
     return this.folder.isStranger ? null : (this.#parts?.replica ?? null);
   }
 

@@ -8,7 +8,7 @@ import {
 } from '../../../store/net/connect.ts';
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
 import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
-import type { HandshakeRequest } from '../../../store/net/handshake.ts';
+import type { HandshakeRequest } from '../../../store/net/handshake-authenticator.ts';
 import { rememberConnectionFeatures } from '../../../store/net/rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from '../../../store/net/rpc/frame-writer.ts';
 import type { ListenOptions, NodeListener } from '../../../store/node/host.ts';

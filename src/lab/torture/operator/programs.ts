@@ -8,7 +8,7 @@ import { dialNode } from '../../../client/dial.ts';
 import { type ConnectionConfig, operatorFolderPaths as paths } from '../../../ops/cluster/files/operator-folder.ts';
 import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
-import { LongLivedClients } from '../long-lived.ts';
+import { LongLivedClients } from '../long-lived-clients.ts';
 import { LEDGER_PREFIX, Ledger } from './ledger.ts';
 import { withSlowdown } from './slowdown.ts';
 

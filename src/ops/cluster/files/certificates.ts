@@ -17,7 +17,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
-import { ADMIN_CERTIFICATE_UNIT } from '../../../store/net/handshake.ts';
+import { ADMIN_CERTIFICATE_UNIT } from '../../../store/net/handshake-authenticator.ts';
 import { belongTogether } from '../../../store/node/load-config.ts';
 
 export interface CertificateWithKey {

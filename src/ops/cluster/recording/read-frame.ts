@@ -15,7 +15,7 @@ import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';
-import { recordedChecksSchema } from './recorded-checks.ts';
+import { recordedChecksSchema } from './checks-recorder.ts';
 
 /** Wall-clock milliseconds since 1970. */
 const time = z.number();

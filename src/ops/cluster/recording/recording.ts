@@ -3,10 +3,10 @@
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../driver.ts';
 import { EMPTY_MESSAGE_TRACE, MessageLog, type MessageTrace, recordsOf } from '../trace/message-log.ts';
-import { FrameEncoder } from './frame.ts';
+import { ChecksRecorder, decodeRecordedChecks } from './checks-recorder.ts';
+import { FrameEncoder } from './frame-encoder.ts';
 import type { RecordingFrame } from './read-frame.ts';
 import { applyRecordingFrame, parseRecordingFrame } from './read-frame.ts';
-import { ChecksRecorder, decodeRecordedChecks } from './recorded-checks.ts';
 
 /** Number of frames from one key frame of a recording to the next: at most this many frames are read to restore a moment. */
 const KEY_EVERY = 64;

@@ -2,7 +2,7 @@
 
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime, type WallClockTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { KvStateMachine } from '../../../store/kv/machine.ts';
+import { KvMachine } from '../../../store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../store/kv/snapshot.ts';
 import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
 import type { LogEntryId, SnapshotMetadata, StoredSnapshot } from '../../../store/raft/stored-state.ts';
@@ -13,14 +13,14 @@ import { type OpenedRaftLogStore, openRaftLogStore } from '../../../store/storag
 import { firstNumber } from './first-number.ts';
 
 export interface RestoredClusterInitialData {
-  readonly machine: KvStateMachine;
+  readonly machine: KvMachine;
   /** Last log entry that the initial state covers; the new cluster's log continues after it. */
   readonly last: LogEntryId;
   readonly time: WallClockTime;
 }
 
 export interface SeedSource {
-  readonly machine: KvStateMachine;
+  readonly machine: KvMachine;
   /** Its last known log index, and the time of that state in milliseconds since 1970. */
   readonly index: number;
   readonly time: number;
@@ -33,7 +33,7 @@ export function createSeed({ machine, index, time, term }: SeedSource, now: numb
   const known = [...machine.leases.keys()].reduce((max, id) => Math.max(max, id), Math.max(index, machine.revision));
   const first = firstNumber(known, time, now);
   return {
-    machine: new KvStateMachine({ ...machine.parts(), revision: asRevision(first) }),
+    machine: new KvMachine({ ...machine.parts(), revision: asRevision(first) }),
     last: { index: asLogIndex(first), term: term === undefined ? RESTORE_TERM : asTerm(term + 1) },
     time: asWallClockTime(now),
   };

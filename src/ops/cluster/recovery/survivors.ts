@@ -5,7 +5,7 @@
 import type { LogIndex, Term, WallClockTime } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
-import { KvStateMachine } from '../../../store/kv/machine.ts';
+import { KvMachine } from '../../../store/kv/machine.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
 import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
@@ -106,8 +106,8 @@ function lastTimeOf({ entries, snapshot }: DataDirectoryInspection): WallClockTi
 }
 
 /** Returns the state after applying all entries of a log, including entries that may not be committed. */
-export function replayWholeLog({ entries, snapshot }: DataDirectoryInspection): KvStateMachine {
-  const machine = snapshot?.machine ?? new KvStateMachine();
+export function replayWholeLog({ entries, snapshot }: DataDirectoryInspection): KvMachine {
+  const machine = snapshot?.machine ?? new KvMachine();
   const from = snapshot?.snapshot.last.index ?? 0;
   for (const { index, kind, data, time } of entries) if (index > from && kind === 'command') machine.apply(index, data, time);
   return machine;

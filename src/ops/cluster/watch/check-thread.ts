@@ -1,7 +1,7 @@
 /** The thread of `CheckWorker`. It answers requests in the order of their arrival. */
 import { parentPort } from 'node:worker_threads';
-import { LinearizabilityChecker } from '../../../check/check.ts';
 import type { RecordedOperation } from '../../../check/history.ts';
+import { LinearizabilityChecker } from '../../../check/linearizability-checker.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import { renderTimelineHtml } from '../../../check/timeline-html.ts';
 import { checkInWindows } from '../../../check/windows.ts';

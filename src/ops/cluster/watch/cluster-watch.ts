@@ -4,15 +4,15 @@ import type { NodeId } from '../../../base/brand.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/client.ts';
 import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
-import { describeStateDivergence, type StateDivergence } from '../../../store/replica/divergence.ts';
+import { describeStateDivergence, type StateDivergence } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
 import { readActiveFaults } from '../faults/ledger.ts';
 import { findCrashReasonLine, findNodeExitError, readLastLogFileLines } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
-import { RaftEventFormatter } from './event-formatter.ts';
-import { ClusterFolderWatcher } from './folder-watch.ts';
-import type { LiveClusterChecks } from './live-checks.ts';
+import { EventFormatter } from './event-formatter.ts';
+import { FolderWatch } from './folder-watch.ts';
+import type { LiveChecks } from './live-checks.ts';
 import type { MemberTracker } from './member-tracker.ts';
 import { NodeWatch } from './node-watch.ts';
 import { describeSilence, judgeSilentNode, NO_ANSWER } from './silent-nodes.ts';
@@ -35,17 +35,17 @@ export interface ClusterMonitorOptions {
   readonly members: Pick<MemberTracker, 'poll' | 'onStatus'>;
   /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
   readonly dir: string | null;
-  readonly checks: Pick<LiveClusterChecks, 'observe' | 'event' | 'lost'>;
+  readonly checks: Pick<LiveChecks, 'observe' | 'event' | 'lost'>;
   /** Called after each check of the node processes, for periodic work such as healing expired faults. */
   readonly onPoll: () => void;
 }
 
-export class ClusterMonitor {
+export class ClusterWatch {
   readonly #options: ClusterMonitorOptions;
-  readonly #words = new RaftEventFormatter();
+  readonly #words = new EventFormatter();
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #nodes = new Map<NodeId, NodeWatch>();
-  #folder: ClusterFolderWatcher | null = null;
+  #folder: FolderWatch | null = null;
   #timer: NodeJS.Timeout | null = null;
   #polling: Promise<void> | null = null;
   #lookedAt = Number.NEGATIVE_INFINITY;
@@ -91,7 +91,7 @@ export class ClusterMonitor {
       this.#nodes.set(id, new NodeWatch({ client, node: id, onEvent, onConnected, onFailure, onLate, onOtherCluster }));
     }
     this.#folder?.stop();
-    if (dir !== null) this.#folder = new ClusterFolderWatcher(dir, ids, () => void this.#pollAgain());
+    if (dir !== null) this.#folder = new FolderWatch(dir, ids, () => void this.#pollAgain());
   }
 
   stop(): void {

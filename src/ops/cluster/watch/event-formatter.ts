@@ -23,7 +23,7 @@ const REFUSALS: Readonly<Record<VoteRefusalReason, string>> = {
   'storage-stalled': 'its disk is stalled',
 };
 
-export class RaftEventFormatter {
+export class EventFormatter {
   readonly #candidacies = new Map<NodeId, Candidacy>();
   readonly #leaders = new Set<NodeId>();
   readonly #learners = new Set<NodeId>();

@@ -3,7 +3,7 @@ import { type FSWatcher, watch } from 'node:fs';
 import { basename } from 'node:path';
 import { clusterFilePaths } from '../files/directory.ts';
 
-export class ClusterFolderWatcher {
+export class FolderWatch {
   readonly #watchers: FSWatcher[] = [];
   #works = true;
 

@@ -6,9 +6,9 @@ import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 import type { DriverChecks, SafetyChecks } from '../driver.ts';
 import { CheckWorker } from './check-worker.ts';
-import { LiveInvariantMonitor } from './live-invariants.ts';
+import { LinearizabilityMonitor } from './linearizability-monitor.ts';
+import { LiveInvariants } from './live-invariants.ts';
 import { recordCalls } from './record-calls.ts';
-import { LinearizabilityMonitor } from './traffic.ts';
 
 export interface LiveClusterChecksOptions {
   readonly logRows: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
@@ -16,8 +16,8 @@ export interface LiveClusterChecksOptions {
   readonly onBreach: (text: string) => void;
 }
 
-export class LiveClusterChecks implements DriverChecks {
-  readonly #invariants: LiveInvariantMonitor;
+export class LiveChecks implements DriverChecks {
+  readonly #invariants: LiveInvariants;
   readonly #checker = new CheckWorker();
   readonly #traffic: LinearizabilityMonitor;
   readonly #onBreach: (text: string) => void;
@@ -26,7 +26,7 @@ export class LiveClusterChecks implements DriverChecks {
 
   constructor({ logRows, onBreach }: LiveClusterChecksOptions) {
     this.#onBreach = onBreach;
-    this.#invariants = new LiveInvariantMonitor({
+    this.#invariants = new LiveInvariants({
       logRows,
       onViolation: ({ id, detail }) => {
         onBreach(`${id} is broken: ${detail}`);

@@ -13,19 +13,19 @@ import {
   type Term,
   type WallClockTime,
 } from '../../../base/brand.ts';
+import { InvariantChecker } from '../../../store/raft/invariants/invariant-checker.ts';
 import {
   CLUSTER_INVARIANTS,
   type ClusterInvariantId,
   type ClusterInvariantViolation,
 } from '../../../store/raft/invariants/invariant-list.ts';
-import { ClusterInvariantChecker } from '../../../store/raft/invariants/invariants.ts';
 import type { KnownLogRange, LogEntryForInvariantCheck } from '../../../store/raft/invariants/observed-member.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 import type { ComparedLogRange, InvariantCheckResult } from '../driver.ts';
 import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
-import { WriteCounter } from './write-count.ts';
+import { WriteCounter } from './write-counter.ts';
 
 /** Entries, state hashes and acknowledgements are kept for this many indexes below the newest commit index. */
 const MAX_ENTRIES = 8_192;
@@ -48,9 +48,9 @@ interface Verdict {
   detail: string | null;
 }
 
-export class LiveInvariantMonitor {
+export class LiveInvariants {
   readonly #options: InvariantCallbacks;
-  readonly #checker = new ClusterInvariantChecker((violation) => this.#onViolation(violation));
+  readonly #checker = new InvariantChecker((violation) => this.#onViolation(violation));
   readonly #writes = new WriteCounter(({ from, to, writes }) => {
     const grown = to.revision - from.revision;
     const holds = grown >= 0 && grown <= writes;

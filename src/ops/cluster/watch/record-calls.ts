@@ -1,6 +1,6 @@
 /** Records the calls of a client as operations of a history, for the linearizability check. */
 import { RpcError } from '../../../base/errors.ts';
-import type { RecordedOperationRequest, RecordedOperationResponse } from '../../../check/recorder.ts';
+import type { RecordedOperationRequest, RecordedOperationResponse } from '../../../check/operation-recorder.ts';
 import { dispatch, isStale } from '../../../client/call.ts';
 import type { KvClient, Written } from '../../../client/kv-client.ts';
 import { decodeSwap, decodeWireKeyValue, decodeWireKeyValues } from '../../../client/values.ts';

@@ -1,5 +1,5 @@
 /** A set of nearly consecutive numbers: one contiguous range, and single numbers outside of it. */
-export class SequenceNumberSet {
+export class SequenceSet {
   /** Start of this set's contiguous range: all numbers from `#first` to `#last` are in the set. */
   #first: number;
   #last: number;

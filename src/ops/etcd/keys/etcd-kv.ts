@@ -12,7 +12,7 @@ import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../..
 import type { EtcdCaller, EtcdCallOptions } from '../caller.ts';
 import type { Request } from '../transport/channel.ts';
 import { decodeKeyValue, encodeLease, encodeRange, encodeValue, revisionOf } from './key-codec.ts';
-import { EtcdKeyHistoryReader } from './key-history.ts';
+import { EtcdKeyHistory } from './key-history.ts';
 import { type EtcdKeyCountWithFirstKey, findStartOfLastEtcdKeys } from './last-keys.ts';
 import { leaseCalls } from './leases.ts';
 import { decodeTransaction, encodeTransaction } from './transaction.ts';
@@ -43,7 +43,7 @@ export function etcdClient(caller: EtcdCaller): KvClient {
     watch: (query, options) => watchEtcdKeys(caller, query, options),
     hasTransactions: true,
   });
-  const histories = new EtcdKeyHistoryReader({
+  const histories = new EtcdKeyHistory({
     get: (key, options) => kv.get(key, options),
     watch: (query, options) => watchEtcdKeys(caller, query, { ...options, needsLeader: false }),
   });

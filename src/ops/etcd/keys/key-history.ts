@@ -24,7 +24,7 @@ type Predecessor =
   | { readonly version: KeyVersionWithOptionalOrigin }
   | { readonly version: null; readonly compactedBelow: Revision };
 
-export class EtcdKeyHistoryReader {
+export class EtcdKeyHistory {
   readonly #kv: Pick<KvClient, 'get' | 'watch'>;
   readonly #predecessors = new Map<string, Predecessor>();
 

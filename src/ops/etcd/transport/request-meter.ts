@@ -2,7 +2,7 @@
 
 const WINDOW_MS = 10_000;
 
-export class EtcdRequestRateMeter {
+export class EtcdRequestMeter {
   readonly #times = new Map<string, number[]>();
 
   /** Counts a request to the etcd member at `url`. `now` is in monotonic milliseconds. */

@@ -12,7 +12,7 @@ import { EtcdCallError, isRefusal, lacksLeader, needsLogin, nullIfRefused, timeo
 import type { Channel, Request, Timing, TlsOptions } from './channel.ts';
 import { HttpClient } from './http-client.ts';
 import { identify, openChannel, readMemberId } from './open-channel.ts';
-import { EtcdRequestRateMeter } from './request-meter.ts';
+import { EtcdRequestMeter } from './request-meter.ts';
 
 /** `ca`, `cert` and `key` are PEM texts. */
 export interface EtcdCredentials {
@@ -58,7 +58,7 @@ const TRUSTED_MS = 3_000;
 const OPEN_METHODS: readonly MethodName[] = ['Status', 'MemberList'];
 
 export class EtcdTransport {
-  readonly meter: EtcdRequestRateMeter = new EtcdRequestRateMeter();
+  readonly meter: EtcdRequestMeter = new EtcdRequestMeter();
   readonly endpoints: readonly string[];
   readonly tls: TlsOptions;
   readonly #login: Request<'Authenticate'> | null;

@@ -2,7 +2,7 @@
 
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { isFork } from '../../../store/replica/divergence.ts';
+import { isFork } from '../../../store/replica/state-comparison.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached, isUp, listVoters } from '../connectivity.ts';
 import { describeFillProgress } from '../fill-progress.ts';

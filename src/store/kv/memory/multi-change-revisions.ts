@@ -8,7 +8,7 @@ import { bisect } from '../../../base/numbers.ts';
 /** Removed entries are freed once there are this many, and they are at least half of all entries. */
 const RELEASED_ENTRIES = 1_024;
 
-export class MultiChangeRevisionIndex {
+export class MultiChangeRevisions {
   #revisions: number[] = [];
   /** Running totals, one for each entry of `#revisions`: the key changes beyond the first of each revision. */
   #extras: number[] = [];

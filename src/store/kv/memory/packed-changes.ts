@@ -22,7 +22,7 @@ import {
   packTextSizeAndEncoding,
   readPackedRecordText,
   writeTextToPackedRecord,
-} from '../../../base/byte-rows.ts';
+} from '../../../base/packed-record-queue.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../change.ts';
 import { createKeyValue, type StoredKeyValue } from '../commands.ts';
 import type { StoredValue } from './value-bytes.ts';
@@ -54,7 +54,7 @@ export interface PackedChange {
   readonly values: readonly [value: StoredValue, former: StoredValue] | undefined;
 }
 
-export class PackedKeyChanges {
+export class PackedChanges {
   readonly #rows = new PackedRecordQueue();
   /** Indexed by the record's number since the start. */
   readonly #values = new Map<number, readonly [value: StoredValue, former: StoredValue]>();

@@ -15,10 +15,10 @@ import { createKeyValue, type StoredKeyValue } from '../commands.ts';
 import type { SnapshotKeyRecord } from '../snapshot-records.ts';
 import type { StateHasher, StateHashSum } from '../state-hash.ts';
 import { type HashedKeyMetadata, hashKeyWithPackedValue, hashPackedKeyValue } from '../state-parts.ts';
-import { blockSizeClass, createMemoryPageFromBuffer, OffHeapBlockAllocator, type OffHeapMemoryPage } from './blocks.ts';
+import { BlockAllocator, blockSizeClass, createMemoryPageFromBuffer, type OffHeapMemoryPage } from './block-allocator.ts';
 import { growArrayBuffer } from './growing.ts';
+import type { SkipListPayloadStore } from './heap-payloads.ts';
 import type { PackedKeyValue } from './packed-key-value.ts';
-import type { SkipListPayloadStore } from './payloads.ts';
 import { MAX_COPIED_BYTES, type StoredValue, toStoredValue, ValueBytes } from './value-bytes.ts';
 
 const BYTES_AT = 4;
@@ -37,8 +37,8 @@ const MAX_SLOTS = 2 ** 27;
 /** Marks a key's slot that has no block of memory, and thus no value. */
 const NO_ROW = 0;
 
-export class PackedValueStore implements SkipListPayloadStore<StoredKeyValue> {
-  readonly #blocks = new OffHeapBlockAllocator((slot, place) => {
+export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
+  readonly #blocks = new BlockAllocator((slot, place) => {
     this.#where[2 * slot + 1] = place;
   });
   /** For each slot, the row of its block and the index in that row: adjacent, so that one cache line has both. */

@@ -16,17 +16,17 @@ import { getOpenRpcDocument } from '../../wire/openrpc.ts';
 import type { RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { encodeCasCurrentValue, encodeResponseKeyValue } from './byte-values.ts';
-import type { LeaderForwarder } from './forwarder.ts';
+import type { Forwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCallRunner } from './replicated-calls.ts';
+import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCalls } from './replicated-calls.ts';
 import type { ClientSummary, CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
 import { createTransactionHandlers, toPutCommand } from './transaction-api.ts';
 import { createViewHandlers } from './view-api.ts';
-import { KeyWatchRegistry } from './watches.ts';
+import { WatchRegistry } from './watch-registry.ts';
 
 export interface PublicHandlerOptions {
   readonly self: NodeId;
@@ -34,7 +34,7 @@ export interface PublicHandlerOptions {
   readonly service: NodeKvService;
   readonly admin: NodeAdminService;
   /** Null: the node neither forwards a call nor waits for a leader. */
-  readonly forwarder: Pick<LeaderForwarder, 'call'> | null;
+  readonly forwarder: Pick<Forwarder, 'call'> | null;
   /** Default: the real one. */
   readonly clock?: Clock;
   /** Default: reads are answered immediately. */
@@ -48,7 +48,7 @@ export interface PublicHandlerOptions {
   /** The least time between a client's background calls. Default: clients poll at their own pace. */
   readonly pollMs?: () => number;
   /** Default: a new registry. */
-  readonly watches?: KeyWatchRegistry;
+  readonly watches?: WatchRegistry;
 }
 
 type Methods = {
@@ -64,14 +64,14 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
       ? { run: (_method, params, _effect, local) => local(params.deadlineMs ?? LIMITS.requestDeadlineMs) }
       : new LeaderCallRouter(options.self, options.service, options.forwarder, options.clock);
   const { pace = (_, answer) => answer() } = options;
-  const calls = new ReplicatedCallRunner(options.service, router, pace);
+  const calls = new ReplicatedCalls(options.service, router, pace);
   let etcdCalls: Promise<typeof import('../etcd-api/leader-calls.ts')> | undefined;
   const methods: Methods = {
     ...readMethods(options.service, router, pace),
     ...writeMethods(options.service, calls),
     ...createTransactionHandlers(options.service, calls, pace),
     ...createLeaseRpcHandlers(options.service, calls, pace),
-    ...watchMethods(options.watches ?? new KeyWatchRegistry(options.service)),
+    ...watchMethods(options.watches ?? new WatchRegistry(options.service)),
     // Any member may lead, also one that does not serve that API itself.
     'etcd.call': async (params, connection) => {
       etcdCalls ??= import('../etcd-api/leader-calls.ts');
@@ -154,7 +154,7 @@ function encodeVersion(version: KeyVersion<StoredValue>): KeyVersion {
 
 type KvWriteMethodName = 'kv.put' | 'kv.delete' | 'kv.cas' | 'session.open';
 
-function writeMethods(service: NodeKvService, calls: ReplicatedCallRunner): Pick<Methods, KvWriteMethodName> {
+function writeMethods(service: NodeKvService, calls: ReplicatedCalls): Pick<Methods, KvWriteMethodName> {
   return {
     'kv.put': (params) => {
       const command = toPutCommand(params);
@@ -205,7 +205,7 @@ function pathOf({ consistency, forward }: { readonly consistency: string; readon
 
 type WatchMethodName = 'kv.watch' | 'kv.unwatch';
 
-function watchMethods(watches: KeyWatchRegistry): Pick<Methods, WatchMethodName> {
+function watchMethods(watches: WatchRegistry): Pick<Methods, WatchMethodName> {
   return {
     'kv.watch': (params, connection) => watches.open(connection, params),
     'kv.unwatch': ({ watch }, connection) => ({ ended: watches.close(connection, watch) }),

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { connectRpcSocket, type DialHost, REAL_DIAL_HOST, type WebSocketDialOptions } from '../connect.ts';
-import { FORWARDER_HEADER } from '../handshake.ts';
+import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 
@@ -28,7 +28,7 @@ export interface LeaderAddress {
   readonly url: string;
 }
 
-export class LeaderForwarder {
+export class Forwarder {
   readonly #options: LeaderForwarderOptions;
   readonly #sockets = new Map<NodeId, Promise<RpcSocket>>();
   readonly #host: DialHost;

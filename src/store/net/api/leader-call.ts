@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { LeaderForwarder } from './forwarder.ts';
+import type { Forwarder } from './forwarder.ts';
 import type { NodeKvService } from './service.ts';
 
 const POLL_MS = 10;
@@ -68,7 +68,7 @@ interface RoutedCall {
 export class LeaderCallRouter {
   readonly #self: NodeId;
   readonly #service: Pick<NodeKvService, 'leader'>;
-  readonly #forwarder: Pick<LeaderForwarder, 'call'>;
+  readonly #forwarder: Pick<Forwarder, 'call'>;
   readonly #clock: Clock;
   readonly #leaderWait: LeaderWaitQueue;
   /** Whether the last local attempt was refused because another node leads. Calls are then forwarded immediately. */
@@ -77,7 +77,7 @@ export class LeaderCallRouter {
   constructor(
     self: NodeId,
     service: Pick<NodeKvService, 'leader'>,
-    forwarder: Pick<LeaderForwarder, 'call'>,
+    forwarder: Pick<Forwarder, 'call'>,
     clock: Clock = realClock,
   ) {
     this.#clock = clock;

@@ -7,7 +7,7 @@ import { maxJsonStringBytes } from '../../kv/range.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCallRunner } from './replicated-calls.ts';
+import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCalls } from './replicated-calls.ts';
 import type { GrantedLeaseStatus, NodeKvService } from './service.ts';
 
 type LeaseMethods = {
@@ -19,7 +19,7 @@ type LeaseMethods = {
 
 export function createLeaseRpcHandlers(
   service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases'>,
-  calls: ReplicatedCallRunner,
+  calls: ReplicatedCalls,
   pace: PaceRead,
 ): LeaseMethods {
   return {

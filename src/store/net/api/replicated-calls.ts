@@ -9,7 +9,7 @@ import {
   needsTransactionFeature,
   type SessionRequestId,
 } from '../../kv/commands.ts';
-import { estimateReplyUtf16Units } from '../../kv/sessions.ts';
+import { estimateReplyUtf16Units } from '../../kv/session-table.ts';
 import { explainMemberBlockingFeatures } from '../../raft/members/features.ts';
 import type { LogEntryId } from '../../raft/stored-state.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
@@ -27,7 +27,7 @@ export const MAX_UNPACED_UNITS = LIMITS.sendBufferBytes / LIMITS.inflightPerConn
 /** The leader's responses that a follower holds for slow clients. Unlike its own replies, they share no memory with the store. */
 const MAX_HELD_UNITS = 32 * LIMITS.valueBytes;
 
-export class ReplicatedCallRunner {
+export class ReplicatedCalls {
   readonly #service: Pick<NodeKvService, 'propose' | 'leader'>;
   readonly #router: Pick<LeaderCallRouter, 'run'>;
   readonly #pace: PaceRead;

@@ -9,7 +9,7 @@ import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
 import type { LogEntryId, MembershipConfiguration } from '../../raft/stored-state.ts';
 import type { LeaseRenewalResult } from '../../replica/lease-keeper.ts';
-import type { KvReplica } from '../../replica/replica.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../replica/status.ts';
 
 export interface AppliedCommandReply {
@@ -55,7 +55,7 @@ export interface LeasePage {
   readonly count: number;
 }
 
-export type ReadableStore = KvReplica['machine'];
+export type ReadableStore = Replica['machine'];
 
 export interface NodeKvService {
   /**

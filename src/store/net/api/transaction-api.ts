@@ -16,7 +16,7 @@ import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCallRunner } from './replicated-calls.ts';
+import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCalls } from './replicated-calls.ts';
 import type { NodeKvService } from './service.ts';
 
 type PutCommand = Extract<KvCommand, { readonly type: 'put' }>;
@@ -24,7 +24,7 @@ type TransactionParams = RpcMethodParams<'kv.txn'>;
 
 export function createTransactionHandlers(
   service: Pick<NodeKvService, 'read' | 'store'>,
-  calls: ReplicatedCallRunner,
+  calls: ReplicatedCalls,
   pace: PaceRead,
 ) {
   return {

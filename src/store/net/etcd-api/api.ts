@@ -11,7 +11,7 @@ import { parseRpcResult } from '../../wire/check.ts';
 import { LeaderCallRouter } from '../api/leader-call.ts';
 import type { PaceRead } from '../api/read-pacer.ts';
 import type { NodeKvService } from '../api/service.ts';
-import type { KeyWatchRegistry } from '../api/watches.ts';
+import type { WatchRegistry } from '../api/watch-registry.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { type Call, checkWanted, type Stream, type StreamMethod, timeLeftMs, waitsForTurn } from './call.ts';
 import { EtcdCluster, type EtcdClusterOptions } from './cluster.ts';
@@ -19,7 +19,7 @@ import type { EtcdConnection } from './connection.ts';
 import { cancelledError, deadlineError, EtcdError, etcdError, ownError, toEtcdError } from './errors.ts';
 import { type LeaderMethod, prepareLeaderCall } from './leader-calls.ts';
 import { LockService } from './lock-service.ts';
-import { Reading } from './reads.ts';
+import { Reading } from './reading.ts';
 import { allRequests, rangeOf, transactionOf } from './requests.ts';
 import { RetryQueue } from './retry-queue.ts';
 import { mapSlices, type PaceStep } from './slices.ts';
@@ -28,7 +28,7 @@ import { hasChangedKeys } from './writes.ts';
 
 export interface EtcdApiOptions extends EtcdClusterOptions {
   readonly service: NodeKvService;
-  readonly watches: Pick<KeyWatchRegistry, 'follow'>;
+  readonly watches: Pick<WatchRegistry, 'follow'>;
   /** The most streams and waiters for locks. A stream costs memory also without a watch. */
   readonly maxStreams: number;
   readonly pace: PaceRead;

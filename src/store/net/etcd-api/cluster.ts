@@ -7,7 +7,7 @@ import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
 import type { MemberStatus } from '../../replica/status.ts';
 import { parseRpcResult } from '../../wire/check.ts';
-import type { LeaderForwarder } from '../api/forwarder.ts';
+import type { Forwarder } from '../api/forwarder.ts';
 import type { ClusterMember, NodeAdminService, NodeKvService } from '../api/service.ts';
 import { etcdError, ownError } from './errors.ts';
 import { meaningOf } from './requests.ts';
@@ -26,7 +26,7 @@ export interface EtcdClusterOptions {
   readonly clusterId: string;
   readonly service: Pick<NodeKvService, 'members' | 'leader' | 'status'>;
   readonly admin: Pick<NodeAdminService, 'transfer'>;
-  readonly forwarder: Pick<LeaderForwarder, 'call'>;
+  readonly forwarder: Pick<Forwarder, 'call'>;
 }
 
 type Report = Pick<MemberStatus, 'etcdApi' | 'fullDisk' | 'shortage' | 'divergence'>;

@@ -8,8 +8,8 @@ import type { ClientLink } from '../clients/client-link.ts';
 import { ANONYMOUS, nameClient } from '../clients/client-name.ts';
 import type { ClientTable } from '../clients/client-table.ts';
 import type { ConnectionTable } from '../connection-table.ts';
-import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake.ts';
-import type { CallAdmissionController } from '../rpc/call-admission.ts';
+import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake-authenticator.ts';
+import type { CallAdmission } from '../rpc/call-admission.ts';
 import type { ConnectionQueue } from '../rpc/connection-queue.ts';
 import { CODES, cancelledError, EtcdError, etcdError, ownError } from './errors.ts';
 
@@ -47,7 +47,7 @@ export class EtcdConnection {
   readonly socket: Socket;
   readonly #rules: LoginRules;
   readonly #table: ConnectionTable;
-  readonly #admission: CallAdmissionController;
+  readonly #admission: CallAdmission;
   readonly #queue: ConnectionQueue;
   /** The calls that wait for admission, oldest first. The queue holds an empty frame for each. */
   readonly #waiting: ((isAdmitted: boolean) => void)[] = [];
@@ -74,7 +74,7 @@ export class EtcdConnection {
   /** Open watches of gRPC's health service. They keep a connection open without a login. */
   healthWatches = 0;
 
-  constructor(socket: Socket, rules: LoginRules, admission: CallAdmissionController, table: ConnectionTable) {
+  constructor(socket: Socket, rules: LoginRules, admission: CallAdmission, table: ConnectionTable) {
     this.socket = socket;
     this.#rules = rules;
     this.#table = table;

@@ -7,14 +7,14 @@ import { MalformedJsonError, messageFromJson, messageToJson, parseExactJson } fr
 import { type MethodName, methodOfGatewayPath, type RequestOf } from '../../etcd-proto/services.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
-import type { HandshakeAuthenticator } from '../handshake.ts';
+import type { HandshakeAuthenticator } from '../handshake-authenticator.ts';
 import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
 import type { EtcdApi } from './api.ts';
 import { type Call, expiryOf, isStream, type StreamMethod } from './call.ts';
 import { ETCD_MINOR_VERSION, ETCD_VERSION } from './cluster.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { CODES, cancelledError, type EtcdError, etcdError, ownError } from './errors.ts';
-import { ObjectScanner, splitObjects } from './json-objects.ts';
+import { ObjectScanner, splitObjects } from './object-scanner.ts';
 import { answerProbe, type ProbedNode } from './probes.ts';
 import type { RequestBudget, Reservation } from './request-budget.ts';
 import { answerUnary } from './unary-call.ts';

@@ -12,9 +12,9 @@ import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
 import type { KeyChange } from '../../kv/change.ts';
-import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
+import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';
-import type { KeyWatchRegistry } from '../api/watches.ts';
+import type { WatchRegistry } from '../api/watch-registry.ts';
 import type { Call } from './call.ts';
 import { CODES, EtcdError, ownError, toEtcdError } from './errors.ts';
 import { boundsOf } from './key-bounds.ts';
@@ -24,7 +24,7 @@ type Step = 'Txn' | 'DeleteRange' | 'LeaseGrant';
 
 export interface LockServiceOptions {
   readonly run: <M extends Step>(method: M, request: RequestOf<M>, call: Call) => Promise<Init<ResponseOf<M>>>;
-  readonly watches: Pick<KeyWatchRegistry, 'follow'>;
+  readonly watches: Pick<WatchRegistry, 'follow'>;
   readonly leases: () => ReadonlyLeaseTable;
 }
 

@@ -8,10 +8,10 @@ import { pause } from '../../../base/wait.ts';
 import type { EtcdApiStatus } from '../../replica/status.ts';
 import type { ClientTable } from '../clients/client-table.ts';
 import type { ConnectionTable } from '../connection-table.ts';
-import type { HandshakeAuthenticator } from '../handshake.ts';
+import type { HandshakeAuthenticator } from '../handshake-authenticator.ts';
 import type { HttpPageHandler } from '../http-pages.ts';
 import { noteClientWork } from '../long-turn.ts';
-import type { CallAdmissionController } from '../rpc/call-admission.ts';
+import type { CallAdmission } from '../rpc/call-admission.ts';
 import { backlogFor, type TlsCredentials } from '../server.ts';
 import { isLoopbackHost } from '../ws-limits.ts';
 import { EtcdApi, type EtcdApiOptions } from './api.ts';
@@ -19,7 +19,7 @@ import { alarmsOf } from './cluster.ts';
 import { EtcdConnection } from './connection.ts';
 import { etcdError } from './errors.ts';
 import { type GatewayParts, serveGateway } from './gateway.ts';
-import { GrpcServer } from './grpc.ts';
+import { GrpcServer } from './grpc-server.ts';
 import type { GrpcSession } from './grpc-session.ts';
 import { RefusedClients } from './refused-clients.ts';
 import { RequestBudget } from './request-budget.ts';
@@ -34,7 +34,7 @@ export interface EtcdPortOptions extends EtcdApiOptions {
   readonly tls: TlsCredentials | null;
   readonly needsLogin: boolean;
   readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'judgePage'>;
-  readonly admission: CallAdmissionController;
+  readonly admission: CallAdmission;
   /** The pages of the node's first port. This port serves their `/metrics`. */
   readonly pages: HttpPageHandler;
 }

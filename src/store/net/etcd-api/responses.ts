@@ -3,7 +3,7 @@ import { assert } from '../../../base/assert.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
 import type { StoredKeyValue, TransactionOperationResult } from '../../kv/commands.ts';
-import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
+import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import { bytesOf } from '../../kv/memory/value-bytes.ts';
 
 export function keyValueOf(kv: StoredKeyValue, leases: ReadonlyLeaseTable): etcd.KeyValue {

@@ -5,9 +5,9 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { Event, Int64, WatchCreateRequest, WatchRequest, WatchResponse } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { KeyChange } from '../../kv/change.ts';
-import type { ReadonlyLeaseTable } from '../../kv/leases.ts';
+import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import type { NodeKvService } from '../api/service.ts';
-import type { FollowedRange, KeyWatchRegistry } from '../api/watches.ts';
+import type { FollowedRange, WatchRegistry } from '../api/watch-registry.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import { type EtcdError, ownError } from './errors.ts';
 import { boundsOf, isOpenEnd } from './key-bounds.ts';
@@ -36,13 +36,13 @@ const FILTERS = { NOPUT: 'put', NODELETE: 'delete' } as const;
 
 export class WatchStream {
   readonly #service: Pick<NodeKvService, 'store'>;
-  readonly #registry: Pick<KeyWatchRegistry, 'follow'>;
+  readonly #registry: Pick<WatchRegistry, 'follow'>;
   readonly #output: WatchOutput;
   readonly #watches = new Map<Int64, Watch>();
   #nextId = 0;
   #owesProgress = false;
 
-  constructor(service: Pick<NodeKvService, 'store'>, registry: Pick<KeyWatchRegistry, 'follow'>, output: WatchOutput) {
+  constructor(service: Pick<NodeKvService, 'store'>, registry: Pick<WatchRegistry, 'follow'>, output: WatchOutput) {
     this.#service = service;
     this.#registry = registry;
     this.#output = output;

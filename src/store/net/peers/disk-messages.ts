@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { nonNegativeIntSchema } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
-import { DISK_ROOMS } from '../../replica/full-disk.ts';
+import { DISK_ROOMS } from '../../replica/full-disk-handler.ts';
 import { HALT_CAUSES } from '../../replica/halt.ts';
 
 export const DISK_HEADERS = {

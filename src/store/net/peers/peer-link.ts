@@ -8,7 +8,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
 import { describeDialFailure } from '../connect-problem.ts';
-import { PEER_HANDSHAKE_HEADERS } from '../handshake.ts';
+import { PEER_HANDSHAKE_HEADERS } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { DISK_HEADERS } from './disk-messages.ts';
 import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './member-list-header.ts';
@@ -55,7 +55,7 @@ const LAST_RETRY_MS = 1_000;
 /** Keeps the spelling of a URL, which the leader may record, unless a header cannot carry it. */
 const toHeaderUrl = (url: string): string => (/^[!-~]+$/.test(url) ? url : new URL(url).href);
 
-export class OutboundPeerLink {
+export class PeerLink {
   readonly #options: OutboundPeerLinkOptions;
   readonly #stop = new AbortController();
   #socket: PeerSocket | null = null;

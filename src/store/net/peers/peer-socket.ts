@@ -6,8 +6,8 @@ import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../wire/raft-frames.ts';
 import type { DialHost } from '../connect.ts';
 import type { onClientWork } from '../long-turn.ts';
-import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from '../rpc/frame-writer.ts';
-import { ConnectionLivenessMonitor, type ConnectionLivenessOptions } from '../rpc/liveness.ts';
+import { FrameWriter, flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
+import { type ConnectionLivenessOptions, LivenessMonitor } from '../rpc/liveness-monitor.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { FrameSocket } from '../socket.ts';
 import { type DiskReport, decodeDiskReport } from './disk-messages.ts';
@@ -37,8 +37,8 @@ const UNSUPPORTED_DATA = 1003;
 export class PeerSocket {
   readonly #socket: FrameSocket;
   readonly #options: PeerSocketOptions;
-  readonly #writer: WebSocketFrameWriter;
-  readonly #liveness: ConnectionLivenessMonitor;
+  readonly #writer: FrameWriter;
+  readonly #liveness: LivenessMonitor;
   /** The last message sent to the peer, if it was an append reply. While it is still unsent, a newer reply may replace it. */
   #lastReply: AppendReply | null = null;
   #whyAborted: string | null = null;
@@ -49,7 +49,7 @@ export class PeerSocket {
     this.#socket = socket;
     this.#options = options;
     // One acknowledgement can free a follower's whole window, which takes too long to send in one turn.
-    this.#writer = new WebSocketFrameWriter(socket, LIMITS.turnBytes, true, host.clock);
+    this.#writer = new FrameWriter(socket, LIMITS.turnBytes, true, host.clock);
     socket.on('message', (data, isBinary) => {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());
@@ -69,7 +69,7 @@ export class PeerSocket {
       this.#pingText = data.toString();
       options.onHeard?.();
     });
-    this.#liveness = new ConnectionLivenessMonitor(socket, {
+    this.#liveness = new LivenessMonitor(socket, {
       clock: host.clock,
       everyMs: pingMs,
       measures: true,

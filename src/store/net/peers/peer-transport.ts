@@ -11,7 +11,7 @@ import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
 import type { PeerConnectionStatus, RaftTransport } from '../../replica/ports.ts';
 import { REAL_DIAL_HOST } from '../connect.ts';
-import type { PeerRoute } from '../handshake.ts';
+import type { PeerRoute } from '../handshake-authenticator.ts';
 import { onClientWork } from '../long-turn.ts';
 import { flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -19,7 +19,7 @@ import type { FrameSocket } from '../socket.ts';
 import type { Applicant } from './disk-judge.ts';
 import { type DiskReport, encodeDiskReport } from './disk-messages.ts';
 import type { PeerDisks } from './peer-disks.ts';
-import { type DiskHandshake, OutboundPeerLink, type PeerAddress } from './peer-link.ts';
+import { type DiskHandshake, type PeerAddress, PeerLink } from './peer-link.ts';
 import { type PeerHost, PeerSocket } from './peer-socket.ts';
 import { MAX_VOTE_HOLD_MS, VoteHold } from './vote-hold.ts';
 
@@ -78,7 +78,7 @@ const REPORT_MS = 250;
 const OUT_OF_FILES = 'out-of-files';
 
 interface Peer {
-  readonly link: OutboundPeerLink;
+  readonly link: PeerLink;
   incoming: PeerSocket | null;
   /** When the peer last sent a message or a ping over its own connection; at first, when it was added. */
   heardAt: number;
@@ -296,10 +296,10 @@ export class PeerTransport implements RaftTransport {
     closePeer(peer);
   }
 
-  #createLink(peer: PeerAddress): OutboundPeerLink {
+  #createLink(peer: PeerAddress): PeerLink {
     const { self, clusterId, leases = false, memberList, onPeerMembers, random, log } = this.#options;
     const options = this.#options;
-    return new OutboundPeerLink({
+    return new PeerLink({
       host: this.#host,
       self,
       peer,

@@ -45,7 +45,7 @@ const MIN_TURN_FRAMES = 4;
 /** Calls that a turn starts after a connection was accepted. */
 const ACCEPTING_TURN_FRAMES = 8;
 
-export class CallAdmissionController {
+export class CallAdmission {
   readonly #bounds: CallAdmissionLimits;
   readonly #clock: Pick<ReplicaClock, 'now' | 'soon' | 'after'>;
   /** Client connections with frames that wait for admission, in the order in which they are served. */

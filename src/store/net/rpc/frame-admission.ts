@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../../base/limits.ts';
 import type { FrameSocket } from '../socket.ts';
-import type { CallAdmissionController } from './call-admission.ts';
+import type { CallAdmission } from './call-admission.ts';
 import type { ConnectionQueue } from './connection-queue.ts';
 
 /** Above these limits the connection is not read, so that the sender's TCP window fills. */
@@ -17,7 +17,7 @@ export interface FrameAdmissionCallbacks {
   readonly refuse: (frame: Buffer) => void;
 }
 
-export class ConnectionFrameAdmission {
+export class FrameAdmission {
   readonly #socket: FrameSocket;
   readonly #handlers: FrameAdmissionCallbacks;
   readonly #limits: ConnectionInflightLimits;
@@ -29,7 +29,7 @@ export class ConnectionFrameAdmission {
   constructor(
     socket: FrameSocket,
     limits: ConnectionInflightLimits,
-    controller: CallAdmissionController | undefined,
+    controller: CallAdmission | undefined,
     handlers: FrameAdmissionCallbacks,
   ) {
     this.#socket = socket;

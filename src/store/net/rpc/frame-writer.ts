@@ -17,7 +17,7 @@ interface Batch {
 }
 
 /** Connections with unsent frames, which are sent at the end of the current turn of the event loop. */
-const waiting = { peers: [] as WebSocketFrameWriter[], clients: [] as WebSocketFrameWriter[] };
+const waiting = { peers: [] as FrameWriter[], clients: [] as FrameWriter[] };
 
 /** Sends the written frames of all connections immediately, instead of at the end of the current turn of the event loop. */
 export function flushQueuedWebSocketFrames(): void {
@@ -29,12 +29,12 @@ export function flushQueuedWebSocketFrames(): void {
   }
 }
 
-export class WebSocketFrameWriter {
+export class FrameWriter {
   readonly #socket: FrameSocket;
   readonly #features: ConnectionFeatures;
   readonly #turnUnits: number;
   readonly #clock: Clock;
-  readonly #queue: WebSocketFrameWriter[];
+  readonly #queue: FrameWriter[];
   #batches: Batch[] = [];
   #units = 0;
 

@@ -25,7 +25,7 @@ const UNREAD: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'Earlier c
 const TIMED_OUT: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: {} };
 const CUT_OFF: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: { detail: 'The connection closed before the answer.' } };
 
-export class OutgoingRpcCalls {
+export class OutgoingCalls {
   readonly #client = new JSONRPCClient((call: JSONRPCRequest) => this.#sendOrQueue(Number(call.id), JSON.stringify(call)));
   readonly #send: (call: string) => UnsentCallReason | null;
   readonly #clock: Clock;

@@ -3,7 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { ClientLink } from '../clients/client-link.ts';
-import type { CallAdmissionController } from './call-admission.ts';
+import type { CallAdmission } from './call-admission.ts';
 import type { RemoteEndpointRole, RpcConnectionLimits } from './rpc-limits.ts';
 
 /** The connection over which a call came. Handlers use it to send messages after the response, such as the events of a watch. */
@@ -46,7 +46,7 @@ export interface RpcSocketOptions {
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly limits?: Partial<RpcConnectionLimits>;
   /** Admission control shared by all client connections. Without it, only the connection's own limits apply. */
-  readonly admission?: CallAdmissionController;
+  readonly admission?: CallAdmission;
   /** The least time between pings, which grows on a crowded node. */
   readonly pollMs?: (() => number) | undefined;
   readonly log: NetworkLogger;

@@ -10,10 +10,10 @@ import type { ClientLink } from '../clients/client-link.ts';
 import type { FrameSocket } from '../socket.ts';
 import { CallDispatcher, type RpcCallFrame } from './call-dispatcher.ts';
 import { connectionFeatures, findFrameSizeProblem } from './connection-features.ts';
-import { ConnectionFrameAdmission } from './frame-admission.ts';
-import { flushQueuedWebSocketFrames, WebSocketFrameWriter } from './frame-writer.ts';
-import { ConnectionLivenessMonitor } from './liveness.ts';
-import { CLOSED, OutgoingRpcCalls, OVERLOADED, type UnsentCallReason } from './outgoing-calls.ts';
+import { FrameAdmission } from './frame-admission.ts';
+import { FrameWriter, flushQueuedWebSocketFrames } from './frame-writer.ts';
+import { LivenessMonitor } from './liveness-monitor.ts';
+import { CLOSED, OutgoingCalls, OVERLOADED, type UnsentCallReason } from './outgoing-calls.ts';
 import type { RpcSocketOptions } from './rpc-handler.ts';
 import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
 import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, refuseUnparsedCall } from './wire-errors.ts';
@@ -35,11 +35,11 @@ export class RpcSocket {
   readonly #socket: FrameSocket;
   readonly #options: RpcSocketOptions;
   readonly #limits: RpcConnectionLimits;
-  readonly #admission: ConnectionFrameAdmission;
+  readonly #admission: FrameAdmission;
   readonly #dispatcher: CallDispatcher;
-  readonly #calls: OutgoingRpcCalls;
-  readonly #writer: WebSocketFrameWriter;
-  readonly #liveness: ConnectionLivenessMonitor;
+  readonly #calls: OutgoingCalls;
+  readonly #writer: FrameWriter;
+  readonly #liveness: LivenessMonitor;
   readonly #closeListeners: (() => void)[] = [];
   #badFrames = 0;
   #refusal: { readonly kind: ErrorKind; readonly onRefused: () => void } | null = null;
@@ -53,8 +53,8 @@ export class RpcSocket {
     this.callerName = options.callerName ?? null;
     this.link = options.link ?? null;
     this.#limits = { ...rpcLimitsForRole(role), ...options.limits };
-    this.#writer = new WebSocketFrameWriter(socket);
-    this.#calls = new OutgoingRpcCalls((call) => this.#sendCall(call), clock);
+    this.#writer = new FrameWriter(socket);
+    this.#calls = new OutgoingCalls((call) => this.#sendCall(call), clock);
     this.#dispatcher = new CallDispatcher({
       handlers,
       log,
@@ -66,11 +66,11 @@ export class RpcSocket {
       onUnwritable: () => this.#abort('an answer could not be written'),
     });
     const bounds = { calls: this.#limits.inflightCalls, bytes: this.#limits.inflightBytes };
-    this.#admission = new ConnectionFrameAdmission(socket, bounds, admission, {
+    this.#admission = new FrameAdmission(socket, bounds, admission, {
       serve: (frame) => this.#read(frame, (calls) => this.#serve(calls, frame.length)),
       refuse: (frame) => this.#shed(frame),
     });
-    this.#liveness = new ConnectionLivenessMonitor(socket, {
+    this.#liveness = new LivenessMonitor(socket, {
       clock,
       everyMs: this.#limits.pingMs,
       leastMs: options.pollMs,

@@ -11,7 +11,7 @@ import type { StorageOpenProgress } from '../../storage/directory-context.ts';
 import { LOG_PREALLOCATION_BYTES } from '../../storage/directory-context.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../storage/open-log-store.ts';
 import type { LogSegmentSizeLimits } from '../../storage/wal/segment-writer.ts';
-import { NodeFaultInjector } from '../faults/node-faults.ts';
+import { NodeFaultInjector } from '../faults/fault-injector.ts';
 import type { ClaimedFolder, NodeHost } from '../host.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../load-config.ts';
 import { type NodeLogger, STARTUP_LOG_PREFIX } from '../node-log.ts';

@@ -12,7 +12,7 @@ const RESTART_BYTES = 32 * 1_024 * 1_024;
 const MAX_BYTES = 512 * 1_024 * 1_024;
 const FILE_MODE = 0o600;
 
-export class DiskOperationLog {
+export class OperationLog {
   readonly #path: string;
   readonly #maxBytes: number;
   #descriptor: number | null;
@@ -35,16 +35,16 @@ export class DiskOperationLog {
     path: string,
     dataDir: string,
     limits: { readonly restartBytes?: number; readonly maxBytes?: number } = {},
-  ): DiskOperationLog {
+  ): OperationLog {
     const { restartBytes = RESTART_BYTES, maxBytes = MAX_BYTES } = limits;
-    let log: DiskOperationLog;
+    let log: OperationLog;
     try {
       const isReused = fs.existsSync(path) && fs.statSync(path).size <= restartBytes;
       const size = isReused ? decodeDiskOperations(fs.readFileSync(path)).endBytes : begin(path, dataDir);
       fs.truncateSync(path, size);
-      log = new DiskOperationLog(path, fs.openSync(path, 'a', FILE_MODE), size, maxBytes);
+      log = new OperationLog(path, fs.openSync(path, 'a', FILE_MODE), size, maxBytes);
     } catch {
-      log = new DiskOperationLog(path, null, 0, maxBytes);
+      log = new OperationLog(path, null, 0, maxBytes);
       log.#giveUp();
     }
     log.note({ op: 'start' });

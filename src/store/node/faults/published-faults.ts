@@ -8,10 +8,10 @@ import { RpcError } from '../../../base/errors.ts';
 import { type ActiveFaultRules, CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import { RPC_METHODS } from '../../wire/methods.ts';
 import type { NodeLogger } from '../node-log.ts';
-import type { NodeEventPublisher } from '../publisher.ts';
+import type { NodePublisher } from '../publisher.ts';
 import { systemClock } from '../real-clock.ts';
-import type { NodeFaultController } from '../service.ts';
-import { blockEventLoop, type NodeFaultInjector } from './node-faults.ts';
+import type { NodeFaultController } from '../replica-service.ts';
+import { blockEventLoop, type NodeFaultInjector } from './fault-injector.ts';
 
 /** Milliseconds between the request for a stall of the event loop and the stall, so that the response is sent first. */
 const STALL_AFTER_MS = 5;
@@ -19,7 +19,7 @@ const STALL_AFTER_MS = 5;
 export interface PublishedFaultsOptions {
   readonly enabled: boolean;
   readonly injector: NodeFaultInjector;
-  readonly publisher: NodeEventPublisher;
+  readonly publisher: NodePublisher;
   readonly log: NodeLogger;
 }
 

@@ -4,12 +4,12 @@
  */
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../../storage/disk.ts';
-import type { DiskOperationLog } from './operation-log.ts';
+import type { OperationLog } from './operation-log.ts';
 import type { DiskOperation } from './operation-records.ts';
 
-export type DiskOperationSink = Pick<DiskOperationLog, 'note' | 'nextFile' | 'nextSync'>;
+export type DiskOperationSink = Pick<OperationLog, 'note' | 'nextFile' | 'nextSync'>;
 
-export class OperationRecordingDisk implements Disk {
+export class RecordedDisk implements Disk {
   readonly #inner: Disk;
   readonly #log: DiskOperationSink;
   readonly #dir: string;

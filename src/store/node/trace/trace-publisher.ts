@@ -5,7 +5,7 @@ import type { TraceService } from '../../net/api/trace-api.ts';
 import type { NotificationChannel } from '../../net/rpc/rpc-handler.ts';
 import type { CancelFunction } from '../../replica/ports.ts';
 import type { TraceRecord } from '../../replica/trace.ts';
-import { MessageTracer, type TraceSink } from './tracer.ts';
+import { Tracer, type TraceSink } from './tracer.ts';
 
 /**
  * The sample is the first records with each peer in every window. Windows follow the wall clock, so both ends of a link record
@@ -26,7 +26,7 @@ export interface TraceClock {
 }
 
 export class TracePublisher implements TraceSink, TraceService {
-  readonly tracer: MessageTracer;
+  readonly tracer: Tracer;
   readonly #node: NodeId;
   readonly #clock: TraceClock;
   /** Whether each subscriber wants all messages. */
@@ -41,7 +41,7 @@ export class TracePublisher implements TraceSink, TraceService {
   #cancelFlush: CancelFunction | null = null;
 
   constructor(node: NodeId, clock: TraceClock) {
-    this.tracer = new MessageTracer(node, this);
+    this.tracer = new Tracer(node, this);
     this.#node = node;
     this.#clock = clock;
   }

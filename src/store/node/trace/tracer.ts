@@ -24,7 +24,7 @@ export interface TraceSink {
   idOf?(message: RaftMessage): number | undefined;
 }
 
-export class MessageTracer implements MessageObserver {
+export class Tracer implements MessageObserver {
   readonly #node: NodeId;
   readonly #sink: TraceSink;
   readonly #openings = new Map<NodeId, { term: number; records: number }>();

@@ -14,8 +14,8 @@ import {
 } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
-import { PackedLogEntries } from './packed-entries.ts';
-import { type LogEntrySequence, PackedLogEntrySequence } from './packed-row.ts';
+import { PackedEntries } from './packed-entries.ts';
+import { type LogEntrySequence, PackedRow } from './packed-row.ts';
 
 /** The position before the first log entry, which is part of every log. */
 export const BEFORE_FIRST_LOG_ENTRY: LogEntryId = { index: asLogIndex(0), term: asTerm(0) };
@@ -27,7 +27,7 @@ export function isLogAtLeastAsUpToDate(one: LogEntryId, other: LogEntryId): bool
 
 export class RaftLog {
   /** The older entries of the log, which follow `#offset`, packed as bytes. `#entries` has the newer ones. */
-  readonly #packed: PackedLogEntries;
+  readonly #packed: PackedEntries;
   #entries: LogEntry[];
   /** The last entry that was compacted from the log; BEFORE_FIRST_LOG_ENTRY before the first compaction. */
   #offset: LogEntryId;
@@ -43,8 +43,8 @@ export class RaftLog {
     offset: LogEntryId = BEFORE_FIRST_LOG_ENTRY,
     offsetTime: WallClockTime = asWallClockTime(0),
   ) {
-    const isPacked = entries instanceof PackedLogEntrySequence;
-    this.#packed = isPacked ? entries.packed : new PackedLogEntries();
+    const isPacked = entries instanceof PackedRow;
+    this.#packed = isPacked ? entries.packed : new PackedEntries();
     this.#entries = isPacked ? [] : [...entries];
     this.#offset = offset;
     this.#offsetTime = offsetTime;

@@ -15,7 +15,7 @@ import {
   packTextSizeAndEncoding,
   readPackedRecordText,
   writeTextToPackedRecord,
-} from '../../../base/byte-rows.ts';
+} from '../../../base/packed-record-queue.ts';
 import type { LogEntry } from '../stored-state.ts';
 
 const TERM_AT = 8;
@@ -26,7 +26,7 @@ const TEXT_AT = 25;
 
 const KINDS = ['noop', 'command', 'config'] as const satisfies readonly LogEntry['kind'][];
 
-export class PackedLogEntries {
+export class PackedEntries {
   readonly #rows = new PackedRecordQueue();
 
   get length(): number {

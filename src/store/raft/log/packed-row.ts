@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
-import type { PackedLogEntries } from './packed-entries.ts';
+import type { PackedEntries } from './packed-entries.ts';
 
 /** Log entries in the order of their indexes, without a gap, to be read one by one; an array of them also qualifies. */
 export interface LogEntrySequence extends Iterable<LogEntry> {
@@ -10,11 +10,11 @@ export interface LogEntrySequence extends Iterable<LogEntry> {
 }
 
 /** Packed log entries as a sequence that begins after index `before`. */
-export class PackedLogEntrySequence implements LogEntrySequence {
-  readonly packed: PackedLogEntries;
+export class PackedRow implements LogEntrySequence {
+  readonly packed: PackedEntries;
   readonly before: LogIndex;
 
-  constructor(packed: PackedLogEntries, before: LogIndex) {
+  constructor(packed: PackedEntries, before: LogIndex) {
     this.packed = packed;
     this.before = before;
   }
@@ -35,11 +35,11 @@ export class PackedLogEntrySequence implements LogEntrySequence {
   }
 
   /** Returns the entries after the first `count`, and the id of the last removed entry. */
-  without(count: number): { readonly entries: PackedLogEntrySequence; readonly offset: LogEntryId } {
+  without(count: number): { readonly entries: PackedRow; readonly offset: LogEntryId } {
     const index = asLogIndex(this.before + count);
     const offset = { index, term: this.packed.termAt(count - 1) };
     this.packed.drop(count);
-    return { entries: new PackedLogEntrySequence(this.packed, index), offset };
+    return { entries: new PackedRow(this.packed, index), offset };
   }
 
   /** Checks that the recovered log follows the entry `offset` without a gap, and that its terms never decrease. */

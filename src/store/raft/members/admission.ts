@@ -1,6 +1,6 @@
 /** Decides which nodes of the same cluster may exchange Raft messages (docs/decisions/0015-identity.md). */
 import type { NodeId } from '../../../base/brand.ts';
-import type { MembershipHistory } from '../log/membership.ts';
+import type { MembershipHistory } from '../log/membership-history.ts';
 import { hasVoterListConflict, type VoterList } from '../member-list.ts';
 
 export interface PeerView {

@@ -9,7 +9,7 @@ import { RaftRoleHandler } from './role-handler.ts';
 
 export type ElectionStage = 'pre-vote' | 'vote' | 'transfer';
 
-export class RaftCandidateRoleHandler extends RaftRoleHandler {
+export class RaftCandidate extends RaftRoleHandler {
   readonly role: 'pre-candidate' | 'candidate';
   readonly #state: RaftState;
   readonly #stage: ElectionStage;

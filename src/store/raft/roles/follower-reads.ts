@@ -8,7 +8,7 @@ interface PendingRequest {
   readonly tickets: readonly ReadIndexTicket[];
 }
 
-export class FollowerReadIndexRequests {
+export class FollowerReads {
   readonly #state: RaftState;
   #waiting: ReadIndexTicket[] = [];
   /** Unanswered read-index requests to the leader by number, oldest first. */

@@ -2,13 +2,13 @@
 import { asMillis, type LogIndex, logIndexAfter, type Millis, type NodeId } from '../../../base/brand.ts';
 import type { RaftState } from '../state.ts';
 import type { MembershipConfiguration } from '../stored-state.ts';
-import { PeerReplicationTracker } from './progress.ts';
+import { Progress } from './progress.ts';
 import { isFollowerFarBehindCommit } from './send-window.ts';
 
-export class LeaderFollowerTable {
+export class FollowerTable {
   readonly #state: RaftState;
   readonly #onConfigurationChanged: () => void;
-  #progress = new Map<NodeId, PeerReplicationTracker>();
+  #progress = new Map<NodeId, Progress>();
   /** The member configuration for which `#progress` was last updated. */
   #followed: MembershipConfiguration | null = null;
   /**
@@ -22,11 +22,11 @@ export class LeaderFollowerTable {
     this.#onConfigurationChanged = onConfigurationChanged;
   }
 
-  get byId(): ReadonlyMap<NodeId, PeerReplicationTracker> {
+  get byId(): ReadonlyMap<NodeId, Progress> {
     return this.#progress;
   }
 
-  get(id: NodeId): PeerReplicationTracker | undefined {
+  get(id: NodeId): Progress | undefined {
     return this.#progress.get(id);
   }
 
@@ -49,10 +49,7 @@ export class LeaderFollowerTable {
     const known = this.#progress;
     const followed = [...members.filter((member) => member !== id), ...this.#leaving.keys()];
     this.#progress = new Map(
-      followed.map((member) => [
-        member,
-        known.get(member) ?? new PeerReplicationTracker(member, logIndexAfter(log.lastIndex), now),
-      ]),
+      followed.map((member) => [member, known.get(member) ?? new Progress(member, logIndexAfter(log.lastIndex), now)]),
     );
   }
 
@@ -78,7 +75,7 @@ export class LeaderFollowerTable {
     return false;
   }
 
-  #isResponding({ heardAt }: PeerReplicationTracker): boolean {
+  #isResponding({ heardAt }: Progress): boolean {
     return this.#state.now - heardAt <= 2 * this.#state.electionMs;
   }
 }

@@ -6,20 +6,20 @@ import { isFitToLead, mayStandForElection } from '../eligibility.ts';
 import type { AppendRequest, InstallSnapshot, ReadIndexReply, ReadIndexTicket, TimeoutNow } from '../messages.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { LogEntryId } from '../stored-state.ts';
-import { FollowerReadIndexRequests } from './follower-reads.ts';
+import { FollowerReads } from './follower-reads.ts';
 import { RaftRoleHandler } from './role-handler.ts';
 
-export class RaftFollowerRoleHandler extends RaftRoleHandler {
+export class RaftFollower extends RaftRoleHandler {
   readonly role = 'follower';
   readonly #state: RaftState;
-  readonly #reads: FollowerReadIndexRequests;
+  readonly #reads: FollowerReads;
   /** When this node last promised a leader to withhold its vote, and the leader's term and read round. */
   #promised = { term: 0, round: 0, at: 0 };
 
   constructor(state: RaftState) {
     super();
     this.#state = state;
-    this.#reads = new FollowerReadIndexRequests(state);
+    this.#reads = new FollowerReads(state);
   }
 
   get deadline(): Millis {

@@ -4,16 +4,16 @@ import type { ReadIndexTicket } from '../messages.ts';
 import { highestQuorumValue } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import type { LeaderLease } from './lease.ts';
-import type { PeerReplicationTracker } from './progress.ts';
-import { ReadQuorumSelector } from './read-poll.ts';
-import { type ReadIndexRequester, ReadIndexRounds } from './reads.ts';
+import type { Progress } from './progress.ts';
+import { type ReadIndexRequester, ReadIndexRounds } from './read-index-rounds.ts';
+import { ReadPoll } from './read-poll.ts';
 
-export class LeaderReadConfirmer {
+export class LeaderReads {
   readonly #state: RaftState;
   readonly #lease: LeaderLease;
-  readonly #peers: () => ReadonlyMap<NodeId, PeerReplicationTracker>;
+  readonly #peers: () => ReadonlyMap<NodeId, Progress>;
   readonly #reads = new ReadIndexRounds();
-  readonly #poll: ReadQuorumSelector;
+  readonly #poll: ReadPoll;
   /**
    * Whether a peer rejects entries that it had acknowledged: it may have lost its disk. The next read round shows whether the
    * rejection is only out of date.
@@ -21,11 +21,11 @@ export class LeaderReadConfirmer {
   isInDoubt = false;
   #isRoundRequested = false;
 
-  constructor(state: RaftState, lease: LeaderLease, peers: () => ReadonlyMap<NodeId, PeerReplicationTracker>) {
+  constructor(state: RaftState, lease: LeaderLease, peers: () => ReadonlyMap<NodeId, Progress>) {
     this.#state = state;
     this.#lease = lease;
     this.#peers = peers;
-    this.#poll = new ReadQuorumSelector(state.limits.readPatienceMs);
+    this.#poll = new ReadPoll(state.limits.readPatienceMs);
   }
 
   /** Time at which the oldest linearizable reads are given up. */
@@ -88,7 +88,7 @@ export class LeaderReadConfirmer {
   }
 
   /** Notes that a peer has confirmed this leader in a read round, and grants the reads that a quorum has confirmed. */
-  confirm(progress: PeerReplicationTracker, round: number): void {
+  confirm(progress: Progress, round: number): void {
     if (round <= progress.readRound || round > this.#reads.round) return;
     progress.readRound = round;
     this.#poll.answered(this.#peers());
@@ -96,7 +96,7 @@ export class LeaderReadConfirmer {
   }
 
   /** Whether the leader must send this peer a message only to have the newest read round confirmed. */
-  owesRound(progress: PeerReplicationTracker): boolean {
+  owesRound(progress: Progress): boolean {
     const { id, membership, now } = this.#state;
     return (
       this.#reads.isWaiting && progress.lacksRound(this.#reads.round) && this.#poll.asks(progress.id, id, membership.current, now)

@@ -25,23 +25,23 @@ import type {
 import { highestQuorumValue, quorumMatchIndex } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
-import { LeaderFollowerTable } from './follower-table.ts';
-import { LeaderReadConfirmer } from './leader-reads.ts';
+import { FollowerTable } from './follower-table.ts';
+import { LeaderReads } from './leader-reads.ts';
+import { LeadershipTransfer } from './leadership-transfer.ts';
 import { LeaderLease } from './lease.ts';
 import { MembershipChanger } from './membership-changer.ts';
-import type { PeerReplicationTracker } from './progress.ts';
+import type { Progress } from './progress.ts';
 import { RaftRoleHandler } from './role-handler.ts';
 import { SendPacer } from './send-pacer.ts';
 import { canSendEntries, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
-import { LeadershipTransfer } from './transfer.ts';
 
-export class RaftLeaderRoleHandler extends RaftRoleHandler {
+export class RaftLeader extends RaftRoleHandler {
   readonly role = 'leader';
   readonly #state: RaftState;
-  readonly #reads: LeaderReadConfirmer;
+  readonly #reads: LeaderReads;
   readonly #lease: LeaderLease;
   readonly #transfer: LeadershipTransfer;
-  readonly #followers: LeaderFollowerTable;
+  readonly #followers: FollowerTable;
   readonly #pacer: SendPacer;
   readonly #changer: MembershipChanger;
   #heartbeatAt: Millis;
@@ -57,8 +57,8 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     this.#state = state;
     this.#lease = new LeaderLease(state.leaseMs, state.electionMs);
     this.#transfer = new LeadershipTransfer(state, () => this.#lease.giveUp());
-    this.#followers = new LeaderFollowerTable(state, () => this.#lease.onVotersChanged());
-    this.#reads = new LeaderReadConfirmer(state, this.#lease, () => this.#followers.byId);
+    this.#followers = new FollowerTable(state, () => this.#lease.onVotersChanged());
+    this.#reads = new LeaderReads(state, this.#lease, () => this.#followers.byId);
     this.#pacer = new SendPacer(state);
     this.#changer = this.#createChanger();
     this.#heartbeatAt = asMillis(state.now + state.heartbeatMs);
@@ -307,7 +307,7 @@ export class RaftLeaderRoleHandler extends RaftRoleHandler {
     return now < this.#quorumCheckAt;
   }
 
-  #sendAppend(progress: PeerReplicationTracker, entries: readonly LogEntry[], bytes: number): void {
+  #sendAppend(progress: Progress, entries: readonly LogEntry[], bytes: number): void {
     const { commitIndex: commit, id, log, outbox, term } = this.#state;
     // A follower that needs a snapshot is asked about the oldest entry that the leader still knows. Its answer confirms reads, or
     // shows that it no longer needs the snapshot.

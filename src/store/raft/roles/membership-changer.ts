@@ -3,7 +3,7 @@
  * Any leader completes a change that another one began. docs/decisions/0012-membership.md has the rules and their proof.
  */
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
-import { encodeConfiguration } from '../log/membership.ts';
+import { encodeConfiguration } from '../log/membership-history.ts';
 import {
   computeNextMembership,
   leaveJoint,
@@ -16,10 +16,10 @@ import { findMemberWithout, MEMBER_CHANGE_RAFT_FEATURE, type MemberWithoutFeatur
 import { listMemberIds, tallyVotes } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntryId, MembershipConfiguration } from '../stored-state.ts';
-import type { PeerReplicationTracker } from './progress.ts';
+import type { Progress } from './progress.ts';
 
 export interface MembershipChangerDependencies {
-  progressOf(peer: NodeId): PeerReplicationTracker | undefined;
+  progressOf(peer: NodeId): Progress | undefined;
   append(data: string): LogEntryId;
   handOver(to: NodeId): void;
   /**

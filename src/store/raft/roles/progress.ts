@@ -33,7 +33,7 @@ interface Inflight {
  * - replicate: the logs match. Append requests are sent without waiting, and `nextIndex` runs ahead (dissertation §10.2.2).
  * - snapshot: the peer needs entries that the leader has compacted. It gets pieces of a snapshot, but no entries.
  */
-export class PeerReplicationTracker {
+export class Progress {
   readonly id: NodeId;
   #state: PeerReplicationMode = 'probe';
   #matchIndex = asLogIndex(0);

@@ -14,7 +14,7 @@ interface Asked {
   readonly readRound: number;
 }
 
-export class ReadQuorumSelector {
+export class ReadPoll {
   readonly #timeoutMs: number;
   /** Peers by the read rounds that they have confirmed, the quickest first. */
   #order: NodeId[] = [];

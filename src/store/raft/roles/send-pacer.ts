@@ -4,7 +4,7 @@
  */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
-import type { PeerReplicationTracker } from './progress.ts';
+import type { Progress } from './progress.ts';
 
 export class SendPacer {
   readonly #state: RaftState;
@@ -53,7 +53,7 @@ export class SendPacer {
    * Whether other voters are ahead of this follower and form a majority with the leader. If one of them stalls, this follower
    * overtakes it with its next batch.
    */
-  isSpare(follower: PeerReplicationTracker, followers: ReadonlyMap<NodeId, PeerReplicationTracker>): boolean {
+  isSpare(follower: Progress, followers: ReadonlyMap<NodeId, Progress>): boolean {
     const { outgoing, voters } = this.#state.membership.current;
     if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id)) return false;
     let ahead = 0;

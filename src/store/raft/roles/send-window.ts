@@ -2,14 +2,14 @@
 import type { LogIndex } from '../../../base/brand.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntry } from '../stored-state.ts';
-import type { PeerReplicationTracker } from './progress.ts';
+import type { Progress } from './progress.ts';
 
 /** Whether a follower whose log reaches `index` is so far behind the commit index that no write waits for it. */
 export function isFollowerFarBehindCommit({ commitIndex, limits }: RaftState, index: LogIndex): boolean {
   return commitIndex - index > limits.uncommittedEntries;
 }
 
-export function canSendEntries(state: RaftState, progress: PeerReplicationTracker): boolean {
+export function canSendEntries(state: RaftState, progress: Progress): boolean {
   const { limits, log } = state;
   // A follower that needs compacted log entries gets a snapshot instead, as soon as it answers.
   const isInLog = progress.nextIndex > log.offset.index && progress.nextIndex <= log.lastIndex;
@@ -19,7 +19,7 @@ export function canSendEntries(state: RaftState, progress: PeerReplicationTracke
 /** The size is limited, since leader and follower each process a message in one turn. */
 export function nextAppendBatch(
   state: RaftState,
-  progress: PeerReplicationTracker,
+  progress: Progress,
 ): { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } {
   const { limits, log } = state;
   const most = isFollowerFarBehindCommit(state, progress.nextIndex) ? limits.catchUpBytes : limits.appendBytes;
@@ -31,14 +31,14 @@ export function nextAppendBatch(
  * Maximum size of the log entries that may be sent to this follower without an acknowledgement, in UTF-16 units of data. While it
  * catches up, the limit grows with what it has acknowledged.
  */
-function windowBytes(state: RaftState, progress: PeerReplicationTracker): number {
+function windowBytes(state: RaftState, progress: Progress): number {
   const { firstCatchUpBytes, inflightBytes, inflightCatchUpBytes } = state.limits;
   if (!isFollowerFarBehindCommit(state, progress.nextIndex)) return inflightBytes;
   return Math.min(inflightCatchUpBytes, Math.max(firstCatchUpBytes, progress.acknowledgedBytes));
 }
 
 /** Sends only to a peer that was heard within the last election timeout. */
-export function sendSnapshotPieces(state: RaftState, progress: PeerReplicationTracker): void {
+export function sendSnapshotPieces(state: RaftState, progress: Progress): void {
   const { electionMs, limits, log, now, outbox, snapshot: newest, term } = state;
   if (now - progress.heardAt > electionMs) return;
   if (progress.state !== 'snapshot' && progress.nextIndex <= log.offset.index && newest !== null) {

@@ -6,7 +6,7 @@
 import type { RandomSource } from '../../../base/random.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from '../disk.ts';
-import { SIM_DISK_SECTOR_BYTES, SimFileContents } from './contents.ts';
+import { FileContents, SIM_DISK_SECTOR_BYTES } from './file-contents.ts';
 
 export interface PendingSimDiskOperation {
   readonly operation: SimDiskOperationKind;
@@ -19,7 +19,7 @@ export interface PendingSimDiskOperation {
 interface NameChange {
   readonly dir: string;
   readonly removed: string | null;
-  readonly added: { readonly path: string; readonly contents: SimFileContents } | null;
+  readonly added: { readonly path: string; readonly contents: FileContents } | null;
 }
 
 export type SimDiskOperationKind =
@@ -54,8 +54,8 @@ export class CrashableMemoryDisk implements Disk {
   shortWrite: (at: number, count: number) => number = (_at, count) => count;
   readonly trace: string[] = [];
   keepsTrace = true;
-  #names = new Map<string, SimFileContents>();
-  #durableNames = new Map<string, SimFileContents>();
+  #names = new Map<string, FileContents>();
+  #durableNames = new Map<string, FileContents>();
   #nameChanges: NameChange[] = [];
   #dirs = new Set<string>(['']);
   #queue: PendingSimDiskOperation[] = [];
@@ -129,7 +129,7 @@ export class CrashableMemoryDisk implements Disk {
       this.#durableNames.delete(path);
       return;
     }
-    const contents = new SimFileContents(bytes);
+    const contents = new FileContents(bytes);
     this.#names.set(path, contents);
     this.#durableNames.set(path, contents);
   }
@@ -169,7 +169,7 @@ export class CrashableMemoryDisk implements Disk {
       path,
       (error) => error && done(error, null),
       () => {
-        const contents = new SimFileContents();
+        const contents = new FileContents();
         this.#names.set(path, contents);
         this.#nameChanges.push({ dir: dirOf(path), removed: null, added: { path, contents } });
         done(null, this.#file(path, contents));
@@ -248,7 +248,7 @@ export class CrashableMemoryDisk implements Disk {
   /** Like the creation of a directory, its move is durable at once. */
   #moveDir(from: string, to: string): void {
     const moved = (path: string): string => (path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : path);
-    const withMovedNames = (names: ReadonlyMap<string, SimFileContents>): Map<string, SimFileContents> =>
+    const withMovedNames = (names: ReadonlyMap<string, FileContents>): Map<string, FileContents> =>
       new Map([...names].map(([path, contents]) => [moved(path), contents]));
     this.#names = withMovedNames(this.#names);
     this.#durableNames = withMovedNames(this.#durableNames);
@@ -260,7 +260,7 @@ export class CrashableMemoryDisk implements Disk {
     }));
   }
 
-  #file(path: string, contents: SimFileContents): DiskFile {
+  #file(path: string, contents: FileContents): DiskFile {
     const file: DiskFile = {
       path,
       write: (bytes, at, done) => {
@@ -314,7 +314,7 @@ export class CrashableMemoryDisk implements Disk {
     operation: SimDiskOperationKind,
     path: string,
     done: ErrorFirstResultCallback<T>,
-    found: (contents: SimFileContents) => T,
+    found: (contents: FileContents) => T,
   ): void {
     this.#step(
       operation,
@@ -346,7 +346,7 @@ export class CrashableMemoryDisk implements Disk {
     this.onStep?.(step);
   }
 
-  #contents(path: string): SimFileContents {
+  #contents(path: string): FileContents {
     const contents = this.#names.get(path);
     if (contents === undefined) throw new MissingFileError(path);
     return contents;
@@ -359,7 +359,7 @@ export function bytesInFullSectors(at: number, count: number): number {
   return Math.max(0, end - (end % SIM_DISK_SECTOR_BYTES) - at);
 }
 
-function rename(names: Map<string, SimFileContents>, { removed, added }: NameChange): void {
+function rename(names: Map<string, FileContents>, { removed, added }: NameChange): void {
   if (removed !== null) names.delete(removed);
   if (added !== null) names.set(added.path, added.contents);
 }

@@ -9,7 +9,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { KeyValue } from '../../kv/commands.ts';
 import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
 import { SnapshotChunkEncoder } from '../../kv/snapshot-records.ts';
-import { formatKeysHash, SnapshotContentSummarizer, type SnapshotContentSummary } from '../../kv/snapshot-summary.ts';
+import { formatKeysHash, type SnapshotContentSummary, SnapshotSummarizer } from '../../kv/snapshot-summarizer.ts';
 import { StateHashSum } from '../../kv/state-hash.ts';
 import { hashKeyValue, hashLease, hashTransactionMarker, hashWithRevision } from '../../kv/state-parts.ts';
 import {
@@ -108,7 +108,7 @@ export interface BackupDescription extends SnapshotContentSummary {
 
 /** Checks every byte of a backup, or of a snapshot of any cluster, without building its state. */
 export class BackupVerifier {
-  readonly #summary = new SnapshotContentSummarizer();
+  readonly #summary = new SnapshotSummarizer();
   readonly #parser: SnapshotParser;
 
   /** `onChunk` receives each chunk of the backup whose checksum is valid. The chunk is valid only until the next call. */

@@ -1,17 +1,17 @@
 /** Loads the newest valid snapshot of a node when it starts, and cleans up damaged and incomplete ones. */
 import { assert } from '../../../base/assert.ts';
-import type { KvStateMachine } from '../../kv/machine.ts';
+import type { KvMachine } from '../../kv/machine.ts';
 import type { HistoryOutcome, SnapshotWithHistory } from '../../replica/ports.ts';
 import type { DirectoryContext } from '../directory-context.ts';
 import { type Procedure, wait } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
 import { findOrphanedHistories, historyFileName, loadHistory, withHistory } from './history-file.ts';
 import { type LoadedSnapshot, readVerifiedSnapshotFile, type SnapshotLoadOptions } from './snapshot-file.ts';
-import { filterSnapshotFileNames } from './snapshot-store.ts';
+import { filterSnapshotFileNames } from './snapshot-file-store.ts';
 
 export interface SnapshotSearchResult {
   /** The newest valid snapshot and the state machine restored from it; null if no snapshot is valid. */
-  readonly newest: { readonly snapshot: SnapshotWithHistory; readonly machine: KvStateMachine } | null;
+  readonly newest: { readonly snapshot: SnapshotWithHistory; readonly machine: KvMachine } | null;
   /** File names of the loaded snapshot and of older ones, the oldest first. */
   readonly names: readonly string[];
   /** File names of damaged snapshots, which are moved to quarantine. */
@@ -61,7 +61,7 @@ export function* loadNewestSnapshot(context: DirectoryContext): Procedure<Snapsh
   return { newest: null, names, damaged, damage, unfinished: listUnfinished() };
 }
 
-function readHistory(context: DirectoryContext, snapshotName: string, machine: KvStateMachine): Procedure<HistoryOutcome> {
+function readHistory(context: DirectoryContext, snapshotName: string, machine: KvMachine): Procedure<HistoryOutcome> {
   const { disk, snapDir, identity, onProgress } = context;
   const path = `${snapDir}/${historyFileName(snapshotName)}`;
   const report = (readBytes: number): void => onProgress({ reading: 'snapshot', file: path, readBytes });

@@ -1,7 +1,7 @@
 /** The file beside a snapshot that holds its history. The snapshot is valid without it (docs/decisions/0018-history-files.md). */
 import { toError } from '../../../base/cluster-error.ts';
 import { HistoryRestorer } from '../../kv/history-records.ts';
-import type { KvStateMachine } from '../../kv/machine.ts';
+import type { KvMachine } from '../../kv/machine.ts';
 import type { StoredSnapshot } from '../../raft/stored-state.ts';
 import type { HistoryOutcome, SentSnapshot, SnapshotWithHistory } from '../../replica/ports.ts';
 import { readVerifiedSnapshotFile, type SnapshotLoadOptions } from './snapshot-file.ts';
@@ -23,7 +23,7 @@ export const stateBytesOf = ({ sizeBytes, historyBytes = 0 }: SentSnapshot): num
 /** Reads a history file into `machine`, which was restored from its snapshot. After an error the machine is unchanged. */
 export function loadHistory(
   options: Omit<SnapshotLoadOptions, 'restores' | 'onChunk'>,
-  machine: KvStateMachine,
+  machine: KvMachine,
   done: (history: HistoryOutcome) => void,
 ): void {
   const restorer = new HistoryRestorer();

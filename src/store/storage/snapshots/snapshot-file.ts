@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { clamp } from '../../../base/numbers.ts';
-import type { KvStateMachine } from '../../kv/machine.ts';
-import type { ClientSessionLimits } from '../../kv/sessions.ts';
+import type { KvMachine } from '../../kv/machine.ts';
+import type { ClientSessionLimits } from '../../kv/session-table.ts';
 import { type SnapshotChunkSource, SnapshotRestorer } from '../../kv/snapshot.ts';
 import type { SnapshotMetadata, StoredSnapshot } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
@@ -118,7 +118,7 @@ export class SnapshotFileWriter {
 export interface LoadedSnapshot {
   readonly snapshot: StoredSnapshot;
   /** The state machine restored from the snapshot; null when the file was only checked. */
-  readonly machine: KvStateMachine | null;
+  readonly machine: KvMachine | null;
 }
 
 export interface SnapshotLoadOptions {

@@ -13,7 +13,7 @@ interface GroupPlace {
 }
 
 /** Encodes the batches that are synced together. The buffer is reused, since only one group is written at a time. */
-export class GroupCommitEncoder {
+export class GroupBuffer {
   #bytes = Buffer.allocUnsafe(FIRST_BYTES);
   /**
    * `#commitHint`: the commit index that is written to the log records. `#commitKnown`: the newest known commit index. All

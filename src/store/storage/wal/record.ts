@@ -13,9 +13,9 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../../../base/assert.ts';
 import { asTerm, asWallClockTime } from '../../../base/brand.ts';
-import type { BufferWithView } from '../../../base/byte-rows.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { PackedLogEntries } from '../../raft/log/packed-entries.ts';
+import type { BufferWithView } from '../../../base/packed-record-queue.ts';
+import type { PackedEntries } from '../../raft/log/packed-entries.ts';
 import type { LogEntry } from '../../raft/stored-state.ts';
 import { alignToEightBytes, readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../bytes.ts';
 
@@ -137,7 +137,7 @@ export function appendRecordTo(
   at: number,
   header: LogRecordHeader,
   time: number,
-  into: PackedLogEntries,
+  into: PackedEntries,
   withText: boolean,
 ): void {
   const head = { term: asTerm(header.term), time: asWallClockTime(time), kind: header.kind };

@@ -1,6 +1,6 @@
 /** The contents of a node's log: its segments, the entries in them, and how the log ends. */
 import type { LogIndex } from '../../../base/brand.ts';
-import type { PackedLogEntrySequence } from '../../raft/log/packed-row.ts';
+import type { PackedRow } from '../../raft/log/packed-row.ts';
 import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 import type { StorageError } from '../storage-error.ts';
 import { lastPackedLogEntryId } from './scanned-entries.ts';
@@ -31,7 +31,7 @@ export interface RaftLogScanResult {
   readonly offset: LogEntryId;
   /** The highest log index in each segment that was read. */
   readonly extents: readonly LogSegmentHighestIndex[];
-  readonly entries: PackedLogEntrySequence;
+  readonly entries: PackedRow;
   readonly commitHint: LogIndex;
   /**
    * Number of the last complete batch in the log. Together with `chain`, `seed` (checksums), `segment` (number) and `endBytes`

@@ -15,7 +15,7 @@
  * one value that makes a CRC-32 valid.
  */
 import { asLogIndex, asTerm, type LogIndex } from '../../../base/brand.ts';
-import type { BufferWithView } from '../../../base/byte-rows.ts';
+import type { BufferWithView } from '../../../base/packed-record-queue.ts';
 import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 import { findEndOfNonZeroBytes, isAllZeros } from '../bytes.ts';
 import { StorageError, type StorageErrorKind } from '../storage-error.ts';
@@ -31,7 +31,7 @@ import {
   readVerifiedEntryTime,
 } from './record.ts';
 import type { DurableBatchEvidence, LoadedLogSegment, RaftLogScanResult } from './scan-result.ts';
-import { ScannedLogEntries } from './scanned-entries.ts';
+import { ScannedEntries } from './scanned-entries.ts';
 import {
   decodeLogSegmentHeader,
   LOG_SEGMENT_HEADER_BYTES,
@@ -86,7 +86,7 @@ export const unreadableLogScan = (damage: StorageError): RaftLogScanResult =>
   new Scan({ durableBatch: 0, complete: true }, 0).damaged(damage);
 
 class Scan {
-  readonly #entries = new ScannedLogEntries();
+  readonly #entries = new ScannedEntries();
   readonly #extents: { segment: number; highest: LogIndex }[] = [];
   readonly #complete: boolean;
   readonly #keepFrom: number;

@@ -1,12 +1,12 @@
 /** The log entries that a scan has read so far, packed, and the entry before the first of them. */
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../raft/log/log.ts';
-import { PackedLogEntries } from '../../raft/log/packed-entries.ts';
-import { PackedLogEntrySequence } from '../../raft/log/packed-row.ts';
+import { PackedEntries } from '../../raft/log/packed-entries.ts';
+import { PackedRow } from '../../raft/log/packed-row.ts';
 import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 
-export class ScannedLogEntries {
-  readonly packed = new PackedLogEntries();
+export class ScannedEntries {
+  readonly packed = new PackedEntries();
   /** Index and term of the entry before the first kept log entry. A snapshot replaces all entries up to it. */
   offset: LogEntryId = BEFORE_FIRST_LOG_ENTRY;
 
@@ -18,8 +18,8 @@ export class ScannedLogEntries {
     return lastPackedLogEntryId(this.packed, this.offset);
   }
 
-  get row(): PackedLogEntrySequence {
-    return new PackedLogEntrySequence(this.packed, this.offset.index);
+  get row(): PackedRow {
+    return new PackedRow(this.packed, this.offset.index);
   }
 
   beginAfter(offset: LogEntryId): void {
@@ -54,7 +54,7 @@ export class ScannedLogEntries {
 }
 
 /** Returns index and term of the last log entry, or of the entry before the log if it is empty. */
-export function lastPackedLogEntryId(packed: PackedLogEntries, offset: LogEntryId): LogEntryId {
+export function lastPackedLogEntryId(packed: PackedEntries, offset: LogEntryId): LogEntryId {
   const { length } = packed;
   return length === 0 ? offset : { index: asLogIndex(offset.index + length), term: packed.termAt(length - 1) };
 }

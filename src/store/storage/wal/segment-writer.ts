@@ -4,12 +4,12 @@ import type { LogEntryId } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
-import type { DiskSpaceReserve } from '../reserve.ts';
+import type { StorageReserve } from '../reserve.ts';
 import { onResult, run, runInSequence } from '../sequence.ts';
 import type { LogSegmentHighestIndex } from './scan-result.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentFileName, type StorageOwner } from './segment.ts';
 import { createSegment, type NewSegment } from './segment-file.ts';
-import type { DiskSyncDurationStats } from './sync-times.ts';
+import type { SyncTimes } from './sync-times.ts';
 import { withSyncDurationRecording } from './sync-times.ts';
 
 export interface LogSegmentSizeLimits {
@@ -24,9 +24,9 @@ export interface SegmentWriterOptions {
   readonly walDir: string;
   readonly identity: StorageOwner;
   readonly sizes: LogSegmentSizeLimits;
-  readonly syncTimes: DiskSyncDurationStats;
+  readonly syncTimes: SyncTimes;
   readonly room: DiskFullRetry;
-  readonly reserve: DiskSpaceReserve;
+  readonly reserve: StorageReserve;
   /** Whether to find out if a small group would fit when a large one does not. */
   readonly probesRoom: boolean;
   readonly segment: number;
@@ -56,7 +56,7 @@ interface Group {
 }
 
 /** Appends to the last segment, and starts the next when it is full. The caller makes one call at a time. */
-export class LogSegmentWriter {
+export class SegmentWriter {
   readonly #options: SegmentWriterOptions;
   #file: DiskFile;
   #segment: number;

@@ -3,7 +3,7 @@ const MAX_SAMPLES = 1_024;
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk } from '../disk.ts';
 
-export class DiskSyncDurationStats {
+export class SyncTimes {
   readonly #onSync: ((milliseconds: number) => void) | undefined;
   readonly #ring = new Float64Array(MAX_SAMPLES);
   #count = 0;
@@ -28,7 +28,7 @@ export class DiskSyncDurationStats {
 
 export function withSyncDurationRecording(
   disk: Pick<Disk, 'now'>,
-  syncTimes: DiskSyncDurationStats,
+  syncTimes: SyncTimes,
   step: (done: ErrorFirstCallback) => void,
 ): (done: ErrorFirstCallback) => void {
   return (done) => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseStoredFault } from '../../../../src/ops/cluster/faults/active-fault.ts';
-import { FrameEncoder } from '../../../../src/ops/cluster/recording/frame.ts';
+import { FrameEncoder } from '../../../../src/ops/cluster/recording/frame-encoder.ts';
 import { applyRecordingFrame, parseRecordingFrame } from '../../../../src/ops/cluster/recording/read-frame.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { clusterStatusOf, contextOf, fakeCluster } from '../../commands/fake-cluster.ts';

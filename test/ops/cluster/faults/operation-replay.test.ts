@@ -8,7 +8,7 @@ import {
   decodeDiskOperations,
   encodeDiskOperation,
 } from '../../../../src/store/node/faults/operation-records.ts';
-import { type DiskOperationSink, OperationRecordingDisk } from '../../../../src/store/node/faults/recorded-disk.ts';
+import { type DiskOperationSink, RecordedDisk } from '../../../../src/store/node/faults/recorded-disk.ts';
 import type { RaftLogStore } from '../../../../src/store/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
 import { openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
@@ -111,7 +111,7 @@ class MemoryLog implements DiskOperationSink {
 /** A process that works until it is killed, after so many steps of its disk. */
 function live(disk: CrashableMemoryDisk, log: MemoryLog, world: LogWorld, random: RandomSource): void {
   log.note({ op: 'start' });
-  const recorded = new OperationRecordingDisk(disk, log, DIR);
+  const recorded = new RecordedDisk(disk, log, DIR);
   let store: RaftLogStore | null = null;
   openRaftLogStore({ disk: recorded, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits: SMALL }, (error, opened) => {
     if (error !== null) throw error;

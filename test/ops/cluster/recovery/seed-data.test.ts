@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { firstNumber } from '../../../../src/ops/cluster/recovery/first-number.ts';
 import { createSeed } from '../../../../src/ops/cluster/recovery/seed-data.ts';
-import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../../src/store/kv/machine.ts';
 
 const NOW = Date.UTC(2027, 0, 1);
 
 describe('the numbers of a new cluster', () => {
   it('pass those of every former one, whichever data it begins with', () => {
-    const backup = { machine: new KvStateMachine(), index: 7, time: NOW };
+    const backup = { machine: new KvMachine(), index: 7, time: NOW };
     const first = createSeed(backup, NOW + 1_000);
     const recovered = createSeed({ ...first, index: first.last.index + 5, term: 3 }, NOW + 2_000);
     const again = createSeed({ ...recovered, index: recovered.last.index, term: 4 }, NOW + 3_000);

@@ -3,7 +3,7 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/b
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterClient } from '../../../../src/client/client.ts';
 import type { ClusterEvent } from '../../../../src/ops/cluster/driver.ts';
-import { ClusterMonitor } from '../../../../src/ops/cluster/watch/cluster-watch.ts';
+import { ClusterWatch } from '../../../../src/ops/cluster/watch/cluster-watch.ts';
 import { ClusterStatusStore } from '../../../../src/ops/cluster/watch/status-store.ts';
 import type { MemberStatus, NodeEvent } from '../../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
@@ -23,7 +23,7 @@ function watchTwo(foreign = new Set<string>()) {
   const statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
   const checks = { observe: () => {}, event: () => {}, lost: () => {} };
   const members = { poll: async () => false, onStatus: async () => false };
-  const watch = new ClusterMonitor({ client: client as ClusterClient, statuses, members, dir: null, onPoll: () => {}, checks });
+  const watch = new ClusterWatch({ client: client as ClusterClient, statuses, members, dir: null, onPoll: () => {}, checks });
   watch.start();
   const election = (node: typeof n1, time: number, seq: number): void =>
     speak.get(node)?.({

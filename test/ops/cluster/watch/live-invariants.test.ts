@@ -13,7 +13,7 @@ import { createSeededRandom } from '../../../../src/base/random.ts';
 import { SimCluster } from '../../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../../src/lab/sim/machine/node.ts';
 import type { InvariantCheckResult } from '../../../../src/ops/cluster/driver.ts';
-import { LiveInvariantMonitor } from '../../../../src/ops/cluster/watch/live-invariants.ts';
+import { LiveInvariants } from '../../../../src/ops/cluster/watch/live-invariants.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import { formatRaftLogRow } from '../../../../src/store/replica/log-row.ts';
 import type { LogRow, MemberStatus } from '../../../../src/store/replica/status.ts';
@@ -43,7 +43,7 @@ const rowsOf = (terms: readonly number[]): readonly LogRow[] => terms.map((at, p
 function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
   const broken: InvariantCheckResult[] = [];
   const asked: { readonly node: NodeId; readonly from: number; readonly limit: number }[] = [];
-  const live = new LiveInvariantMonitor({
+  const live = new LiveInvariants({
     logRows: async (node, from, limit) => {
       asked.push({ node, from, limit });
       return (logs[node] ?? []).slice(from - 1, from - 1 + limit);
@@ -218,7 +218,7 @@ describe('live invariants', () => {
   it('count a page the same whether two nodes share its object or not', async () => {
     const counts = await Promise.all(
       [rowsOf([1, 1, 2]), null].map(async (shared) => {
-        const live = new LiveInvariantMonitor({ logRows: async () => shared ?? rowsOf([1, 1, 2]), onViolation: () => {} });
+        const live = new LiveInvariants({ logRows: async () => shared ?? rowsOf([1, 1, 2]), onViolation: () => {} });
         const ends = { lastIndex: asLogIndex(3), lastTerm: asTerm(2), commitIndex: asLogIndex(3), durableIndex: asLogIndex(3) };
         const tail = { first: asLogIndex(1), terms: [asTerm(1), asTerm(1), asTerm(2)] };
         for (const node of [n1, n2, n3]) live.status(fakeStatus(node, { ...ends, term: asTerm(2), tail }));
@@ -249,7 +249,7 @@ describe('live invariants', () => {
 /** A simulated cluster under faults, seen only by statuses ten times a second and by pages that arrive late. */
 async function watchSimulated(
   seed: number,
-): Promise<{ readonly live: LiveInvariantMonitor; readonly broken: readonly InvariantCheckResult[] }> {
+): Promise<{ readonly live: LiveInvariants; readonly broken: readonly InvariantCheckResult[] }> {
   const random = createSeededRandom(seed);
   const broken: InvariantCheckResult[] = [];
   const cluster = new SimCluster({
@@ -263,7 +263,7 @@ async function watchSimulated(
     onEvent: (id, event) => live.event(id, event),
     onDown: ({ id }) => live.lost(id),
   });
-  const live = new LiveInvariantMonitor({
+  const live = new LiveInvariants({
     logRows: async (node, from, limit) => {
       await new Promise((resolve) => setTimeout(resolve, random.integer(0, 400)));
       const replica = cluster.nodes.get(node)?.replica;
@@ -298,7 +298,7 @@ function disturb(cluster: SimCluster, node: SimNode | undefined, chance: number)
   else if (chance > 0.7) cluster.setLinks([]);
 }
 
-function write(cluster: SimCluster, random: ReturnType<typeof createSeededRandom>, live: LiveInvariantMonitor): void {
+function write(cluster: SimCluster, random: ReturnType<typeof createSeededRandom>, live: LiveInvariants): void {
   const leader = cluster.leader();
   const replica = leader?.replica;
   if (leader === null || replica === null || replica === undefined) return;

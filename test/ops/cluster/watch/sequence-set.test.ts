@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { SequenceNumberSet } from '../../../../src/ops/cluster/watch/sequence-set.ts';
+import { SequenceSet } from '../../../../src/ops/cluster/watch/sequence-set.ts';
 
 const number = fc.integer({ min: 0, max: 12 });
 
 it('has what a set has, whatever the order', () => {
   fc.assert(
     fc.property(number, fc.array(number, { maxLength: 16 }), (only, numbers) => {
-      const [sequence, set] = [new SequenceNumberSet(only), new Set([only])];
+      const [sequence, set] = [new SequenceSet(only), new Set([only])];
       for (const each of numbers) {
         expect(sequence.add(each)).toBe(!set.has(each));
         set.add(each);
@@ -19,7 +19,7 @@ it('has what a set has, whatever the order', () => {
 });
 
 it('keeps only what is apart from the run', () => {
-  const sequence = new SequenceNumberSet(5);
+  const sequence = new SequenceSet(5);
   for (const each of [7, 8, 3]) sequence.add(each);
   expect(sequence.apart).toBe(3);
   for (const each of [6, 4]) sequence.add(each);

@@ -6,15 +6,15 @@ import { compareDataWithLeader } from '../../../../src/ops/commands/cluster/own-
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import { historyLimitsFor } from '../../../../src/store/kv/history.ts';
-import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
-import type { StateDivergence } from '../../../../src/store/replica/divergence.ts';
+import { KvMachine } from '../../../../src/store/kv/machine.ts';
+import type { StateDivergence } from '../../../../src/store/replica/state-comparison.ts';
 import { withMethods } from '../../../support/fake-kv.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 import { clusterStatusOf, contextOf, fakeCluster } from '../fake-cluster.ts';
 
 /** Writes `key=value`, or deletes `key`, one after the other. */
-function store(writes: readonly string[], remembered = 1_000): KvStateMachine {
-  const machine = new KvStateMachine();
+function store(writes: readonly string[], remembered = 1_000): KvMachine {
+  const machine = new KvMachine();
   machine.limitHistory(historyLimitsFor(remembered));
   writes.forEach((write, i) => {
     const [key = '', value] = write.split('=');
@@ -25,7 +25,7 @@ function store(writes: readonly string[], remembered = 1_000): KvStateMachine {
 }
 
 /** (error) n1 is the leader: its data are the ones to copy; n3 has other data. Both answer as nodes do. */
-function clusterOf(leader: KvStateMachine, odd: KvStateMachine, divergence: StateDivergence | null = null, url = false) {
+function clusterOf(leader: KvMachine, odd: KvMachine, divergence: StateDivergence | null = null, url = false) {
   const status = clusterStatusOf(3);
   const nodes = status.nodes.map((node) => ({
     ...node,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { PutOrDeleteEvent, ReadOptions, WatchQuery } from '../../../../src/client/kv-client.ts';
-import { EtcdKeyHistoryReader } from '../../../../src/ops/etcd/keys/key-history.ts';
+import { EtcdKeyHistory } from '../../../../src/ops/etcd/keys/key-history.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
 
 /** The changes of one key; null deletes it. Everything before `compacted` cannot be read. */
@@ -27,7 +27,7 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
       if (revision >= fromRevision) yield { key: 'k', revision, ...(kv === null ? { type: 'delete', kv } : { type: 'put', kv }) };
     }
   }
-  return { reader: new EtcdKeyHistoryReader({ get, watch }), reads: () => reads };
+  return { reader: new EtcdKeyHistory({ get, watch }), reads: () => reads };
 }
 
 it('finds all versions, also those before a deletion, and reads each only once', async () => {

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
-import { createMemoryPageFromBuffer } from '../../../../src/store/kv/memory/blocks.ts';
-import { PackedValueStore } from '../../../../src/store/kv/memory/packed-values.ts';
+import { createMemoryPageFromBuffer } from '../../../../src/store/kv/memory/block-allocator.ts';
+import { PackedValues } from '../../../../src/store/kv/memory/packed-values.ts';
 import { StateHashSum } from '../../../../src/store/kv/state-hash.ts';
 import { hashKeyValue } from '../../../../src/store/kv/state-parts.ts';
 import { anyKey, anyText } from '../text-arbitraries.ts';
@@ -27,7 +27,7 @@ describe('packed values', () => {
     fc.assert(
       fc.property(steps, (todo) => {
         const sum = new StateHashSum();
-        const packed = new PackedValueStore(sum);
+        const packed = new PackedValues(sum);
         const expected = new Map<number, KeyValue>();
         for (const [slot, payload] of todo) {
           if (payload !== null) {
@@ -53,7 +53,7 @@ describe('packed values', () => {
     fc.assert(
       fc.property(kv, fc.nat({ max: 9 }), (payload, slot) => {
         const [one, other] = [new StateHashSum(), new StateHashSum()];
-        const [from, to] = [new PackedValueStore(one), new PackedValueStore(other)];
+        const [from, to] = [new PackedValues(one), new PackedValues(other)];
         from.set(3, payload);
         const { bytes, ...record } = from.record(3);
         to.restore(slot, payload.key, { ...record, keyAt: null }, createMemoryPageFromBuffer(bytes));

@@ -4,7 +4,7 @@ import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
 import type { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { FakeNode } from '../../../support/fake-node.ts';
@@ -19,7 +19,7 @@ afterEach(async () => {
 async function startWithStore(): Promise<{ readonly node: FakeNode; readonly client: RpcSocket }> {
   const node = await FakeNode.start();
   nodes.push(node);
-  const machine = new KvStateMachine();
+  const machine = new KvMachine();
   let index = 0;
   node.service.intercept = async (command) => {
     index += 1;

@@ -7,7 +7,7 @@ import { ClientFaultApplier } from '../../../../src/store/fault/client-filter.ts
 import { ClientTable } from '../../../../src/store/net/clients/client-table.ts';
 import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
 import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
-import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
 
 const clients = new ClientTable(new ClientFaultApplier(createSeededRandom(1)), () => false);
 
@@ -20,7 +20,7 @@ function connectToBusyNode() {
     return () => clearTimeout(timer);
   };
   const clock = { now: () => asMillis(performance.now()), soon: (run: () => void) => void after(1, run), after };
-  const admission = new CallAdmissionController({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
+  const admission = new CallAdmission({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
   const rules = { clients, tokens: { roleOf: () => null, nameOf: () => null }, needsLogin: false, needsTls: false };
   const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   return { admission, connection };
@@ -55,7 +55,7 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
 });
 
 it('refuses a login without TLS where other machines can reach the port', () => {
-  const admission = new CallAdmissionController(DEFAULT_ADMISSION_LIMITS, {
+  const admission = new CallAdmission(DEFAULT_ADMISSION_LIMITS, {
     now: () => asMillis(0),
     soon: () => {},
     after: () => () => {},

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../../src/base/random.ts';
 import { dialWebSocket } from '../../../../src/store/net/connect.ts';
-import { PEER_HANDSHAKE_HEADERS } from '../../../../src/store/net/handshake.ts';
+import { PEER_HANDSHAKE_HEADERS } from '../../../../src/store/net/handshake-authenticator.ts';
 import { PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
 import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import type { RaftMessage } from '../../../../src/store/raft/messages.ts';

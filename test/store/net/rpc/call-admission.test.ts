@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { WebSocket } from 'ws';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { CallAdmissionController, type CallAdmissionLimits } from '../../../../src/store/net/rpc/call-admission.ts';
+import { CallAdmission, type CallAdmissionLimits } from '../../../../src/store/net/rpc/call-admission.ts';
 import type { ConnectionQueue } from '../../../../src/store/net/rpc/connection-queue.ts';
-import { ConnectionFrameAdmission } from '../../../../src/store/net/rpc/frame-admission.ts';
+import { FrameAdmission } from '../../../../src/store/net/rpc/frame-admission.ts';
 
 const BOUNDS: CallAdmissionLimits = {
   ...{ calls: [20, 100], targetMs: 100, reservedCalls: 2, turnFrames: 10, turnMs: 10, maxWaitMs: 50, refusalShare: 0.1 },
@@ -15,10 +15,10 @@ class World {
   now = 0;
   readonly #soon: (() => void)[] = [];
   #timers: { at: number; run: () => void }[] = [];
-  readonly controller: CallAdmissionController;
+  readonly controller: CallAdmission;
 
   constructor(bounds: Partial<CallAdmissionLimits> = {}) {
-    this.controller = new CallAdmissionController(
+    this.controller = new CallAdmission(
       { ...BOUNDS, ...bounds },
       {
         now: () => asMillis(this.now),
@@ -333,7 +333,7 @@ it('serves a large frame in the next turn, and keeps the order of its connection
   const world = new World();
   const served: number[] = [];
   const socket = { isPaused: false, pause: () => {}, resume: () => {} } as WebSocket;
-  const admission = new ConnectionFrameAdmission(socket, { calls: 10, bytes: 1e9 }, world.controller, {
+  const admission = new FrameAdmission(socket, { calls: 10, bytes: 1e9 }, world.controller, {
     serve: (frame) => served.push(frame.length),
     refuse: () => {},
   });

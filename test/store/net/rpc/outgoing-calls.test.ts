@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { OutgoingRpcCalls } from '../../../../src/store/net/rpc/outgoing-calls.ts';
+import { OutgoingCalls } from '../../../../src/store/net/rpc/outgoing-calls.ts';
 
 const WINDOW = LIMITS.inflightPerConnection;
 
@@ -10,7 +10,7 @@ class Connection {
   /** Ids of the calls in the socket's buffers. */
   readonly unread: number[] = [];
   readonly outcomes: Record<string, number> = {};
-  readonly calls = new OutgoingRpcCalls((call) => {
+  readonly calls = new OutgoingCalls((call) => {
     this.unread.push(JSON.parse(call).id);
     return null;
   });

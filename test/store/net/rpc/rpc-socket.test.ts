@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { CallAdmissionController, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
 import { buildRpcErrorResponse } from '../../../../src/store/net/rpc/wire-errors.ts';
 import { systemClock } from '../../../../src/store/node/real-clock.ts';
@@ -259,7 +259,7 @@ describe('overload', () => {
 
   it('refuses with a hint when the node is full, and still serves a quiet connection', async () => {
     const { handler, release, called } = held();
-    const admission = new CallAdmissionController(
+    const admission = new CallAdmission(
       { ...DEFAULT_ADMISSION_LIMITS, calls: [4, 4], reservedCalls: 1, maxWaitMs: 5 },
       systemClock,
     );
@@ -282,7 +282,7 @@ describe('overload', () => {
 
   it('refuses a call in the same words, however it is spelled, and no notification', async () => {
     const limits = { ...DEFAULT_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
-    const node = await serve({}, {}, { admission: new CallAdmissionController(limits, systemClock) });
+    const node = await serve({}, {}, { admission: new CallAdmission(limits, systemClock) });
     const raw = await RawClient.upgraded(node.server.port);
     const ids = [0, 999_999_999_999_999, Number.MAX_SAFE_INTEGER, -1];
     const others = ['{"jsonrpc":"2.0","method":"slow"}', '{"method":"slow","id":7,"jsonrpc":"2.0"}'];
@@ -295,7 +295,7 @@ describe('overload', () => {
 
   it('closes a connection when a frame that had to wait turns out not to be text', async () => {
     const { handler, release, called } = held();
-    const admission = new CallAdmissionController(
+    const admission = new CallAdmission(
       { ...DEFAULT_ADMISSION_LIMITS, calls: [2, 2], reservedCalls: 1, maxWaitMs: 5 },
       systemClock,
     );

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
-import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
 import { realFiles } from '../../../../src/store/node/data/file-reader.ts';
 import { FileWatch } from '../../../../src/store/node/data/file-watch.ts';
@@ -55,7 +55,7 @@ async function open() {
       time,
       configuration: { voters: [options.nodeId], outgoing: [], learners: [] },
     };
-    using cut = createSnapshotChunkSource(new KvStateMachine(), 1_024);
+    using cut = createSnapshotChunkSource(new KvMachine(), 1_024);
     await new Promise((resolve) => snapshots.write(head, cut, (...result) => resolve(result)));
     const upTo = await new Promise<number>((resolve) => snapshots.retire((_, index) => resolve(index ?? 0)));
     await promisify(store.compact.bind(store))(asLogIndex(upTo));

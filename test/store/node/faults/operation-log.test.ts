@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, tru
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DiskOperationLog } from '../../../../src/store/node/faults/operation-log.ts';
+import { OperationLog } from '../../../../src/store/node/faults/operation-log.ts';
 import {
   type DiskOperation,
   decodeDiskOperations,
@@ -33,10 +33,10 @@ const COPY = [
 
 describe('an operation log', () => {
   it('begins with a copy of the directory, and continues in the next process', () => {
-    const first = DiskOperationLog.open(path, data);
+    const first = OperationLog.open(path, data);
     first.note({ op: 'truncate', file: 1, size: 3 });
     first.close();
-    DiskOperationLog.open(path, data).close();
+    OperationLog.open(path, data).close();
     expect(operations().toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1))).toEqual(
       [...COPY, { op: 'start' }, { op: 'start' }, { op: 'truncate', file: 1, size: 3 }].toSorted((a, b) =>
         JSON.stringify(a) < JSON.stringify(b) ? -1 : 1,
@@ -50,21 +50,21 @@ describe('an operation log', () => {
   });
 
   it('loses a record that a kill cut short, and nothing else', () => {
-    DiskOperationLog.open(path, data).close();
+    OperationLog.open(path, data).close();
     const whole = operations();
     truncateSync(path, statSync(path).size - 1);
     expect(operations()).toEqual(whole.slice(0, -1));
-    DiskOperationLog.open(path, data).close();
+    OperationLog.open(path, data).close();
     expect(operations()).toEqual(whole);
   });
 
   it('restarts if it is too long at the start, and is given up when it grows too long', () => {
-    const log = DiskOperationLog.open(path, data);
+    const log = OperationLog.open(path, data);
     log.note({ op: 'truncate', file: 1, size: 3 });
     log.close();
-    DiskOperationLog.open(path, data, { restartBytes: 10 }).close();
+    OperationLog.open(path, data, { restartBytes: 10 }).close();
     expect(operations()).toHaveLength(COPY.length + 1);
-    const small = DiskOperationLog.open(path, data, { maxBytes: statSync(path).size + 100 });
+    const small = OperationLog.open(path, data, { maxBytes: statSync(path).size + 100 });
     small.note({ op: 'write', file: 1, at: 0, size: 500 }, Buffer.alloc(500, 1));
     expect(existsSync(path)).toBe(false);
     small.note({ op: 'truncate', file: 1, size: 3 });
@@ -72,7 +72,7 @@ describe('an operation log', () => {
   });
 
   it('is skipped if it cannot be created', () => {
-    const log = DiskOperationLog.open(join(folder, 'no-such-folder/operations.log'), data);
+    const log = OperationLog.open(join(folder, 'no-such-folder/operations.log'), data);
     log.note({ op: 'truncate', file: 1, size: 3 });
     log.close();
   });

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../../src/base/assert.ts';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { RaftLog } from '../../../../src/store/raft/log/log.ts';
-import { PackedLogEntries } from '../../../../src/store/raft/log/packed-entries.ts';
-import { PackedLogEntrySequence } from '../../../../src/store/raft/log/packed-row.ts';
+import { PackedEntries } from '../../../../src/store/raft/log/packed-entries.ts';
+import { PackedRow } from '../../../../src/store/raft/log/packed-row.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
 const entriesOf = (terms: readonly number[], data = ''): LogEntry[] =>
@@ -93,7 +93,7 @@ describe('packed entries', () => {
     );
     fc.assert(
       fc.property(fc.array(actions, { maxLength: 60 }), (all) => {
-        const packed = new PackedLogEntries();
+        const packed = new PackedEntries();
         let model: LogEntry[] = [];
         for (const action of all) {
           if ('drop' in action) {
@@ -123,7 +123,7 @@ describe('packed entries', () => {
   it('are the same when their texts come as bytes', () => {
     fc.assert(
       fc.property(fc.array(contents, { maxLength: 8 }), fc.nat(9), (all, gap) => {
-        const [asText, asBytes] = [new PackedLogEntries(), new PackedLogEntries()];
+        const [asText, asBytes] = [new PackedEntries(), new PackedEntries()];
         for (const { data: text, kind, time, more } of all) {
           const data = text.toWellFormed();
           const head = { term: asTerm(more), time: asWallClockTime(time), kind };
@@ -143,7 +143,7 @@ describe('packed entries', () => {
   });
 
   it('take no more memory than the most that there were at a time', () => {
-    const packed = new PackedLogEntries();
+    const packed = new PackedEntries();
     const [entry] = entriesOf([1], 'x'.repeat(1_000));
     if (entry === undefined) throw new Error('an entry');
     const fill = (): void => {
@@ -160,10 +160,10 @@ describe('packed entries', () => {
 });
 
 describe('a log that begins packed', () => {
-  const packedFrom = (entries: readonly LogEntry[], before = 0): PackedLogEntrySequence => {
-    const packed = new PackedLogEntries();
+  const packedFrom = (entries: readonly LogEntry[], before = 0): PackedRow => {
+    const packed = new PackedEntries();
     for (const entry of entries) packed.push(entry);
-    return new PackedLogEntrySequence(packed, asLogIndex(before));
+    return new PackedRow(packed, asLogIndex(before));
   };
 
   it('answers like one that does not', () => {

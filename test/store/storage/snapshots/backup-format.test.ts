@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
 import { bytesToText } from '../../../../src/base/byte-text.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
-import type { KvStateMachine } from '../../../../src/store/kv/machine.ts';
+import type { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { SnapshotRestorer } from '../../../../src/store/kv/snapshot.ts';
 import { BackupEncoder, BackupVerifier } from '../../../../src/store/storage/snapshots/backup-format.ts';
 
@@ -25,7 +25,7 @@ function restored(keys: readonly KeyValue[], leaseTtlsMs?: ReadonlyMap<number, n
   const description = verifier.end();
   expect(description.keysHash).toBe(keysHash);
   const { sessions, stateHash: hash } = description;
-  const machine: KvStateMachine = restorer.finish({ keys: description.keys, sessions, hash });
+  const machine: KvMachine = restorer.finish({ keys: description.keys, sessions, hash });
   return { machine, description };
 }
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
-import { KvStateMachine } from '../../../../src/store/kv/machine.ts';
+import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../../src/store/kv/snapshot.ts';
 import {
   encodeSnapshotFooter,
@@ -32,13 +32,13 @@ const SNAPSHOT = Buffer.from(
   'base64',
 );
 
-const applied = (): KvStateMachine => {
-  const machine = new KvStateMachine();
+const applied = (): KvMachine => {
+  const machine = new KvMachine();
   for (const [i, text] of LOG.entries()) machine.apply(asLogIndex(i + 1), text);
   return machine;
 };
 
-function snapshotOf(machine: KvStateMachine): Buffer {
+function snapshotOf(machine: KvMachine): Buffer {
   const configuration = { voters: ['n1', 'n2', 'n3'].map(asNodeId), outgoing: [], learners: [] };
   const head = {
     last: { index: asLogIndex(LOG.length), term: asTerm(3) },
@@ -56,7 +56,7 @@ function snapshotOf(machine: KvStateMachine): Buffer {
   return Buffer.concat([bytes, encodeSnapshotFooter({ ...head, counts: cut.counts, hash }, chain).bytes]);
 }
 
-function open(bytes: Buffer): KvStateMachine {
+function open(bytes: Buffer): KvMachine {
   const restorer = new SnapshotRestorer();
   const parser = new SnapshotParser(CLUSTER_ID, (chunk) => restorer.add(chunk));
   parser.push(bytes);

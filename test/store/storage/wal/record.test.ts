@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
-import { PackedLogEntries } from '../../../../src/store/raft/log/packed-entries.ts';
+import { PackedEntries } from '../../../../src/store/raft/log/packed-entries.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../../../../src/store/storage/bytes.ts';
 import {
@@ -55,7 +55,7 @@ function decode(bytes: Buffer, at = 0, seed = SEED): LogEntry | null {
   const header = readLogRecordHeader(bytes, at, seed);
   const time = header === null ? -1 : readVerifiedEntryTime(bytes, at, header, seed);
   if (header === null || time < 0) return null;
-  const packed = new PackedLogEntries();
+  const packed = new PackedEntries();
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   appendRecordTo({ bytes, view }, at, header, time, packed, true);
   return packed.get(0, asLogIndex(header.index));

@@ -1,0 +1,124 @@
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
+import type { FrameSocket } from '../socket.ts';
+
+/** Number of unanswered pings after which a connection counts as dead. */
+const MAX_MISSED_PINGS = 2;
+/** Maximum number of pings that the other end may send in `everyMs`. More are treated as a flood. */
+const PINGS_PER_ROUND = 256;
+/** Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298 §2). */
+const WEIGHT = 1 / 8;
+const CUT_POLL_MS = 50;
+
+export interface ConnectionLivenessOptions {
+  readonly clock: Clock;
+  readonly everyMs: number;
+  /** Lengthens the interval, if it returns more than `everyMs`. */
+  readonly leastMs?: (() => number) | undefined;
+  /** Whether to ping in each interval, to measure the round trip. Otherwise only after an interval of silence. */
+  readonly measures: boolean;
+  /** While reading is paused, pongs cannot arrive, so silence does not prove that the connection is dead. */
+  readonly paused: () => boolean;
+  readonly onDead: (why: string) => void;
+  /** Whether the link drops everything that this end sends, as under an injected fault. Pings then wait until it is healed. */
+  readonly isCut?: (() => boolean) | undefined;
+  /** Returns the text that the next ping carries. Default: none. */
+  readonly pingText?: (() => string) | undefined;
+  readonly onRoundTrip?: ((ms: number) => void) | undefined;
+}
+
+export class LivenessMonitor {
+  readonly #socket: FrameSocket;
+  readonly #options: ConnectionLivenessOptions;
+  #cancelRounds: CancelTimer | undefined;
+  #roundMs = 0;
+  #heard = true;
+  /** Number of pings that the other end has not answered since it was last heard from. */
+  #unanswered = 0;
+  #pings = 0;
+  #sentAt: number | null = null;
+  #pingedAt = 0;
+  #rttMs: number | null = null;
+  #cancelHeldPing: CancelTimer | undefined;
+
+  constructor(socket: FrameSocket, options: ConnectionLivenessOptions) {
+    this.#socket = socket;
+    this.#options = options;
+    socket.on('pong', () => this.#pong());
+    socket.on('ping', () => this.#onPing());
+    this.#arm();
+    this.#ping();
+  }
+
+  /** Running mean of the connection's round-trip time in milliseconds; null before the first was measured. */
+  get rttMs(): number | null {
+    return this.#rttMs;
+  }
+
+  /** Called for each received frame, which proves that the connection works: unanswered pings no longer count. */
+  heard(): void {
+    this.#heard = true;
+  }
+
+  /** In a long turn of the event loop, this end answers no pings. Its own pings then show the other end that it is alive. */
+  readonly pingIfLate = (busyMs: number): void => {
+    const { everyMs } = this.#options;
+    if (busyMs >= everyMs / 2 && this.#options.clock.now() - this.#pingedAt >= everyMs) this.#ping();
+  };
+
+  stop(): void {
+    this.#cancelRounds?.();
+    this.#cancelHeldPing?.();
+  }
+
+  #arm(): void {
+    const { everyMs, leastMs } = this.#options;
+    const roundMs = Math.max(1, Math.ceil((leastMs?.() ?? 0) / everyMs)) * everyMs;
+    if (roundMs === this.#roundMs) return;
+    this.#roundMs = roundMs;
+    this.#cancelRounds?.();
+    this.#cancelRounds = this.#options.clock.every(roundMs, () => this.#round());
+  }
+
+  #round(): void {
+    this.#arm();
+    this.#pings = 0;
+    if (this.#options.paused()) return;
+    if (this.#heard) this.#unanswered = 0;
+    if (this.#unanswered >= MAX_MISSED_PINGS) {
+      this.#options.onDead('no answer to pings');
+      return;
+    }
+    if (this.#options.measures || !this.#heard) {
+      this.#unanswered += 1;
+      this.#ping();
+    }
+    this.#heard = false;
+  }
+
+  #ping(): void {
+    if (this.#socket.readyState !== this.#socket.OPEN) return;
+    this.#cancelHeldPing?.();
+    if (this.#options.isCut?.() === true) {
+      this.#cancelHeldPing = this.#options.clock.inBackground(CUT_POLL_MS, () => this.#ping());
+      return;
+    }
+    this.#pingedAt = this.#options.clock.now();
+    this.#sentAt ??= this.#pingedAt;
+    this.#socket.ping(this.#options.pingText?.());
+  }
+
+  #pong(): void {
+    this.#heard = true;
+    if (this.#sentAt === null) return;
+    const took = this.#options.clock.now() - this.#sentAt;
+    this.#sentAt = null;
+    this.#options.onRoundTrip?.(took);
+    this.#rttMs = this.#rttMs === null ? took : this.#rttMs + WEIGHT * (took - this.#rttMs);
+  }
+
+  #onPing(): void {
+    this.#heard = true;
+    this.#pings += 1;
+    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('too many pings');
+  }
+}

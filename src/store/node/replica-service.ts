@@ -1,0 +1,363 @@
+import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
+import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { sameUrl } from '../../base/same-url.ts';
+import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../fault/plan.ts';
+import type { KvCommand } from '../kv/commands.ts';
+import type { ReadonlyRevisionHistory } from '../kv/history.ts';
+import type { Lease } from '../kv/lease-table.ts';
+import type {
+  AppliedCommandReply,
+  ClusterMember,
+  GrantedLeaseStatus,
+  LeasePage,
+  MemberAddress,
+  MembershipChangeReply,
+  NodeAdminService,
+  NodeKvService,
+  PrefixUsageAnswer,
+} from '../net/api/service.ts';
+import type { MembershipChange } from '../raft/members/change.ts';
+import type { LinearizableReadMode } from '../raft/messages.ts';
+import type { GrowthGuard } from '../replica/growth-guard.ts';
+import { describeHalt } from '../replica/halt.ts';
+import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
+import { formatRaftLogRow } from '../replica/log-row.ts';
+import type { MembershipChangeOutcome } from '../replica/membership.ts';
+import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/pending-replies.ts';
+import type { PeerConnectionStatus, RaftLogStore, ReplicaClock } from '../replica/ports.ts';
+import { toProposal } from '../replica/proposal.ts';
+import type { Replica } from '../replica/replica.ts';
+import { describeStateDivergence } from '../replica/state-comparison.ts';
+import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
+import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
+import type { NodePublisher } from './publisher.ts';
+
+const MIN_REPORTED_WAIT_MS = 1_000;
+
+/** Injects faults into this node. Both methods throw FORBIDDEN if fault injection is disabled. */
+export interface NodeFaultController {
+  set(plan: ActiveFaultRules): void;
+  stall(ms: number): void;
+}
+
+/** Failures that the node survives, and reports until the next attempt succeeds. */
+export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'outdatedDisk' | 'reloadFailure' | 'snapshotFailure'>;
+
+export interface ReplicaServiceOptions {
+  readonly id: NodeId;
+  readonly cluster: string;
+  readonly version: string;
+  readonly dataDir: string;
+  readonly replica: Replica;
+  readonly logStore: RaftLogStore;
+  readonly links: () => readonly PeerConnectionStatus[];
+  /** The URL at which this node is connected to a peer; null if it is not. */
+  readonly urlOf?: (peer: NodeId) => string | null;
+  readonly host: Pick<NodeHost, 'clock'>;
+  readonly process: Pick<ProcessMonitor, 'usage'>;
+  /** The node's clock, by which the deadlines of requests are measured. Injected clock faults affect it. */
+  readonly clock: ReplicaClock;
+  readonly growth: Pick<GrowthGuard, 'quotaBytes' | 'shortage'>;
+  readonly startedAt: Millis;
+  /** Returns when the node's TLS certificate for new connections expires, in milliseconds since 1970; null without TLS. */
+  readonly certificateEndsAt: () => number | null;
+  readonly failures: () => NodeFailures;
+}
+
+export function collectMemberStatus(options: ReplicaServiceOptions): MemberStatus {
+  const { replica } = options;
+  const certificateEndsAt = options.certificateEndsAt();
+  const shortage = options.growth.shortage(replica.machine.dataBytes);
+  return {
+    ...replicaStatus(replica),
+    version: options.version,
+    cluster: options.cluster,
+    links: options.links().map((link) => withMove(link, replica.members.recordedUrl(link.peer))),
+    ...options.process.usage(),
+    sync: options.logStore.syncTimes(),
+    ...(options.logStore.isFull ? { fullDisk: { dir: options.dataDir } } : {}),
+    dataBytes: replica.machine.dataBytes,
+    ...(options.growth.quotaBytes === null ? {} : { quotaBytes: options.growth.quotaBytes }),
+    ...(shortage === null ? {} : { shortage }),
+    ...(certificateEndsAt === null ? {} : { certificateEndsAt }),
+    ...options.failures(),
+    wallTime: options.host.clock.wallTime(),
+    uptimeMs: asMillis(Math.round(options.host.clock.now() - options.startedAt)),
+  };
+}
+
+function withMove(link: PeerConnectionStatus, recorded: string | undefined): PeerConnectionStatus {
+  return link.url === undefined || recorded === undefined || sameUrl(link.url, recorded) ? link : { ...link, movesTo: recorded };
+}
+
+/** The part of a node's status that needs no real machine. */
+export function replicaStatus(
+  replica: Replica,
+): Omit<MemberStatus, 'cluster' | 'links' | 'loopDelay' | 'sync' | 'memoryBytes' | 'uptimeMs'> {
+  const core = replica.coreStatus();
+  const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
+  const { commitMs, diskMs } = replica.waits();
+  return {
+    ...core,
+    appliedIndex: replica.appliedIndex,
+    revision: replica.machine.revision,
+    keys: replica.machine.size,
+    sessions: replica.machine.sessionCount,
+    leases: replica.machine.leases.size,
+    tail: { first, terms: replica.terms(first, core.lastIndex) },
+    checkpoints: replica.checkpoints(),
+    ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
+    ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
+    queues: replica.queues(),
+    ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
+    ...(commitMs < MIN_REPORTED_WAIT_MS ? {} : { commitWaitMs: Math.round(commitMs) }),
+  };
+}
+
+interface ServiceOptions extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
+  readonly clock: Pick<ReplicaClock, 'now'>;
+  readonly logStore: Pick<RaftLogStore, 'isFull'>;
+  readonly growth: Pick<GrowthGuard, 'shortage'>;
+  readonly status: () => MemberStatus;
+  /** Names the client that wrote a revision without a session. */
+  readonly writerOf?: (revision: number) => string | null;
+  readonly probe?: CallProbe | null | undefined;
+}
+
+/** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
+export class ReplicaService implements NodeKvService, NodeAdminService {
+  readonly #options: ServiceOptions;
+  readonly #publisher: NodePublisher;
+  readonly #faults: NodeFaultController;
+  readonly #sessionNames = new Map<number, string>();
+
+  constructor(options: ServiceOptions, publisher: NodePublisher, faults: NodeFaultController) {
+    this.#options = options;
+    this.#publisher = publisher;
+    this.#faults = faults;
+  }
+
+  propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
+    return (
+      this.#options.probe?.propose(command, (probed) => this.#propose(probed, deadlineMs)) ?? this.#propose(command, deadlineMs)
+    );
+  }
+
+  #propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
+    return new Promise((resolve, reject) => {
+      const proposal = toProposal(command);
+      const done = (outcome: ProposalOutcome): void => {
+        if (outcome.ok) resolve(outcome);
+        else if (outcome.detail !== undefined) reject(new RpcError(outcome.error, { detail: outcome.detail }));
+        else reject(this.#refusal(outcome.error));
+      };
+      this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal);
+    });
+  }
+
+  read(deadlineMs: number, path: LinearizableReadMode): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const done = (outcome: LinearizableReadOutcome): void => {
+        if (outcome.ok) resolve();
+        else reject(this.#refusal(outcome.error));
+      };
+      this.#options.replica.read(this.#deadline(deadlineMs), done, path);
+    });
+  }
+
+  keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
+    return (
+      this.#options.probe?.keepAlive(leases, () => this.#keepAlive(leases, deadlineMs)) ?? this.#keepAlive(leases, deadlineMs)
+    );
+  }
+
+  #keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
+    return new Promise((resolve, reject) => {
+      this.#options.replica.leases.keepAlive(leases, this.#deadline(deadlineMs), (outcome) => {
+        if (outcome.ok) resolve(outcome.leases);
+        else reject(this.#refusal(outcome.error));
+      });
+    });
+  }
+
+  async lease(lease: number, deadlineMs: number): Promise<GrantedLeaseStatus | null> {
+    await this.#confirmLeader(deadlineMs);
+    const found = this.#options.replica.machine.leases.get(lease);
+    return found === undefined ? null : this.#leaseStatus(found);
+  }
+
+  async leases(after: number, limit: number, deadlineMs: number): Promise<LeasePage> {
+    await this.#confirmLeader(deadlineMs);
+    const { leases } = this.#options.replica.machine;
+    const found: GrantedLeaseStatus[] = [];
+    for (const lease of leases.values()) {
+      if (lease.id <= after) continue;
+      if (found.length === limit) return { leases: found, more: true, count: leases.size };
+      found.push(this.#leaseStatus(lease));
+    }
+    return { leases: found, more: false, count: leases.size };
+  }
+
+  /**
+   * Resolves once a majority has confirmed that this node is still the leader. Fails with NOT_LEADER until the node, as a new
+   * leader, has applied an entry of its own term: before, it does not know when leases expire.
+   */
+  async #confirmLeader(deadlineMs: number): Promise<void> {
+    await this.read(deadlineMs, 'leader');
+    if (!this.#options.replica.leases.isCounting) throw this.#refusal('NOT_LEADER');
+  }
+
+  #leaseStatus({ id, keys, ttlMs }: Lease): GrantedLeaseStatus {
+    const remainingMs = this.#options.replica.leases.remainingMs(id) ?? asMillis(0);
+    return { lease: id, ttlMs: asMillis(ttlMs), remainingMs, keys };
+  }
+
+  usage(prefix: string, separators: string): PrefixUsageAnswer {
+    const { recentWrites, rows, since, keys } = this.store().prefixUsage(prefix, separators, this.#options.writerOf);
+    const named = rows.map((row) => ({
+      ...row,
+      writers: row.writers.map(({ name, session, writes }) => ({
+        session,
+        writes,
+        name: name ?? this.#sessionNames.get(session ?? 0) ?? null,
+      })),
+    }));
+    return { rows: named, keys, recentWrites, since };
+  }
+
+  nameSession(session: number, name: string): void {
+    this.#sessionNames.set(session, name);
+    if (this.#sessionNames.size > LIMITS.sessions) this.#sessionNames.delete(this.#sessionNames.keys().next().value ?? 0);
+  }
+
+  servingError(): RpcError | null {
+    const { id, replica } = this.#options;
+    const { divergence } = replica.states;
+    if (divergence?.stopped === true) return new RpcError('NO_QUORUM', { detail: describeStateDivergence(id, divergence) });
+    return replica.halted === null ? null : new RpcError('NO_QUORUM', { detail: describeHalt(id, replica.halted) });
+  }
+
+  status(): MemberStatus {
+    return this.#options.status();
+  }
+
+  logRows(from: LogIndex, limit: number): readonly LogRow[] {
+    const { compactedIndex } = this.#options.replica.coreStatus();
+    if (from <= compactedIndex) throw new RpcError('COMPACTED', { detail: `the log is compacted up to entry ${compactedIndex}` });
+    const rows: LogRow[] = [];
+    for (let units = 0; rows.length < limit && units < LIMITS.logPageBytes; ) {
+      const [entry] = this.#options.replica.entries(asLogIndex(from + rows.length), 1);
+      if (entry === undefined) break;
+      units += entry.data.length;
+      rows.push(formatRaftLogRow(entry));
+    }
+    return rows;
+  }
+
+  subscribe(topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void {
+    return this.#publisher.subscribe(topics, send);
+  }
+
+  changes(): ReadonlyRevisionHistory {
+    return this.#options.replica.machine.history;
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.#publisher.onChange(listener);
+  }
+
+  members(): readonly ClusterMember[] {
+    const { learners, outgoing, voters } = this.#options.replica.coreStatus().configuration;
+    const roleOf = (id: NodeId): ClusterMember['role'] => {
+      if (voters.includes(id)) return 'voter';
+      return outgoing.includes(id) || !learners.includes(id) ? 'leaving' : 'learner';
+    };
+    return [...this.#options.replica.members.addresses].map(([id, url]) => ({ id, url, role: roleOf(id) }));
+  }
+
+  leader(): MemberAddress | null {
+    const { leader } = this.#options.replica.coreStatus();
+    // During a move, the recorded address is not yet the one at which the leader listens.
+    const url =
+      leader === null ? undefined : (this.#options.urlOf?.(leader) ?? this.#options.replica.members.addresses.get(leader));
+    return leader === null || url === undefined ? null : { id: leader, url };
+  }
+
+  setFaults(plan: ActiveFaultRules): void {
+    this.#faults.set(plan);
+  }
+
+  clearFaults(): void {
+    this.#faults.set(NO_ACTIVE_FAULT_RULES);
+  }
+
+  stall(ms: number): void {
+    this.#faults.stall(ms);
+  }
+
+  transfer(to: NodeId): void {
+    const status = this.#options.replica.coreStatus();
+    if (status.role !== 'leader') throw this.#refusal('NOT_LEADER');
+    if (!status.configuration.voters.includes(to)) {
+      throw new RpcError('INVALID_PARAMS', { detail: `${to} is not a voter in this cluster` });
+    }
+    this.#options.replica.transferLeadership(to);
+  }
+
+  campaign(): void {
+    this.#options.replica.campaign();
+  }
+
+  changeMembers(change: MembershipChange, isForced: boolean, deadlineMs: number): Promise<MembershipChangeReply> {
+    return new Promise((resolve, reject) => {
+      const done = (outcome: MembershipChangeOutcome): void => {
+        if (outcome.ok) resolve({ configuration: outcome.configuration, index: outcome.at.index });
+        else if (outcome.refusal === null) reject(this.#refusal(outcome.error));
+        else reject(new RpcError(outcome.error, { detail: outcome.refusal.detail, reason: outcome.refusal.reason }));
+      };
+      this.#options.replica.members.change({ change, isForced, deadline: this.#deadline(deadlineMs), done });
+    });
+  }
+
+  /** A node with a new, empty disk refuses even stale reads, so that the client asks another node. */
+  store(): Replica['machine'] {
+    const { machine, waitsFor } = this.#options.replica;
+    if (waitsFor !== null) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
+    return machine;
+  }
+
+  #refusal(kind: ErrorKind): RpcError {
+    const disk = this.#options.logStore.isFull ? `The disk of ${this.#options.id} is full: ${this.#options.dataDir}.` : '';
+    if (kind === 'NOT_LEADER') {
+      const leader = this.leader();
+      const detail = this.#whyNoLeader(disk, leader === null);
+      return new RpcError(kind, { leader: leader?.id ?? null, url: leader?.url ?? null, ...(detail !== null && { detail }) });
+    }
+    const shortage = kind === 'STORAGE_FULL' ? this.#options.growth.shortage(this.#options.replica.machine.dataBytes) : null;
+    if (shortage?.refusesWrites === true)
+      return new RpcError(kind, { detail: `${shortage.detail}. Reads and deletes continue.`, reason: 'over-limit' });
+    if (disk !== '' && kind === 'STORAGE_FULL') return new RpcError(kind, { detail: `${disk} Reads and deletes continue.` });
+    const full = kind === 'STORAGE_FULL' ? this.#options.replica.fullDisk.neededFullPeers : [];
+    if (full.length > 0) {
+      const disks = full.length === 1 ? `The disk of ${full[0]} is full` : `The disks of ${full.join(', ')} are full`;
+      return new RpcError(kind, {
+        detail: `${disks}, and the nodes with free space are not a majority. Reads and deletes continue.`,
+      });
+    }
+    if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
+    return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: 50 }) : new RpcError(kind);
+  }
+
+  #whyNoLeader(disk: string, isLeaderless: boolean): string | null {
+    const { waitsFor } = this.#options.replica.coreStatus();
+    const unfit = this.servingError()?.message;
+    if (unfit !== undefined) return unfit;
+    if (waitsFor !== undefined) return `${waitsFor}.`;
+    return disk === '' || !isLeaderless ? null : `${RPC_ERRORS.NOT_LEADER.message} ${disk}`;
+  }
+
+  #deadline(fromNowMs: number): Millis {
+    return asMillis(this.#options.clock.now() + fromNowMs);
+  }
+}

@@ -1,0 +1,83 @@
+/** Transfers leadership to a chosen member (dissertation §3.10): brings it up to date, then tells it to campaign immediately. */
+import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
+import type { Progress } from './progress.ts';
+
+export class LeadershipTransfer {
+  readonly #state: RaftState;
+  #target: NodeId | null = null;
+  #sent = false;
+  #giveUpAt = asMillis(NO_DEADLINE_MS);
+  readonly #onSent: () => void;
+
+  /** `onSent` is called just before the target of the transfer is told to campaign. */
+  constructor(state: RaftState, onSent: () => void) {
+    this.#state = state;
+    this.#onSent = onSent;
+  }
+
+  /** Null if there is no transfer. During one, proposals are refused, so that the target can catch up. */
+  get target(): NodeId | null {
+    return this.#target;
+  }
+
+  get deadline(): Millis {
+    return this.#giveUpAt;
+  }
+
+  /** Starts a transfer of leadership, replacing a pending one. Ignored if the target has no vote or is already the target. */
+  start(target: NodeId, progress: Progress | undefined): void {
+    const { electionMs, membership, now } = this.#state;
+    if (progress === undefined || !membership.isVoter(target) || target === this.#target) return;
+    this.abort();
+    this.#target = target;
+    this.#giveUpAt = asMillis(now + electionMs);
+    this.#emit('started');
+    this.caughtUp(progress);
+  }
+
+  /** Tells the transfer target to campaign, if it has all log entries now. */
+  caughtUp(progress: Progress): void {
+    if (progress.id !== this.#target || this.#sent || progress.matchIndex < this.#state.log.lastIndex) return;
+    this.#sent = true;
+    this.#emit('sent');
+    this.#send();
+  }
+
+  /**
+   * Tells the transfer target again to campaign, since the first message may have been lost. A repeated message finds a candidate
+   * or a newer term and does nothing.
+   */
+  remind(): void {
+    if (this.#sent) this.#send();
+  }
+
+  /** Ends a transfer of leadership that the target has not completed within one election timeout: this node stays leader. */
+  tick(): void {
+    if (this.#state.now >= this.#giveUpAt) this.abort();
+  }
+
+  /** If the target was told to campaign, that is most likely why this node stops leading: the transfer has succeeded. */
+  leave(): void {
+    if (!this.#sent) this.abort();
+  }
+
+  abort(): void {
+    if (this.#target === null) return;
+    this.#emit('aborted');
+    this.#target = null;
+    this.#sent = false;
+    this.#giveUpAt = asMillis(NO_DEADLINE_MS);
+  }
+
+  #send(): void {
+    const { id: from, outbox, term } = this.#state;
+    if (this.#target === null) return;
+    this.#onSent();
+    outbox.send({ type: 'timeout-now', from, to: this.#target, term });
+  }
+
+  #emit(state: 'started' | 'sent' | 'aborted'): void {
+    if (this.#target !== null) this.#state.outbox.emit({ type: 'transfer', to: this.#target, state });
+  }
+}

@@ -1,0 +1,164 @@
+import { asLogIndex, type LogIndex, type Millis } from '../../base/brand.ts';
+import type { ErrorKind } from '../../base/errors.ts';
+import type { KvCommandReply, SessionRequestId } from '../kv/commands.ts';
+import type { LinearizableReadMode, ReadIndexTicket } from '../raft/messages.ts';
+import type { LogEntryId } from '../raft/stored-state.ts';
+
+export type ProposalOutcome =
+  | { readonly ok: true; readonly reply: KvCommandReply; readonly at: LogEntryId }
+  /** The write failed. `detail` has the cause and the next step, if the error kind alone does not give them. */
+  | { readonly ok: false; readonly error: ErrorKind; readonly detail?: string };
+export type LinearizableReadOutcome = { readonly ok: true } | { readonly ok: false; readonly error: ErrorKind };
+
+interface WaitingProposal {
+  readonly request: SessionRequestId | null;
+  readonly at: LogEntryId;
+  readonly deadline: Millis;
+  readonly done: (outcome: ProposalOutcome) => void;
+}
+interface WaitingRead {
+  readonly deadline: Millis;
+  readonly done: (outcome: LinearizableReadOutcome) => void;
+}
+interface GrantedRead extends WaitingRead {
+  readonly index: LogIndex;
+}
+
+export interface QueuedProposal {
+  readonly data: string;
+  readonly request: SessionRequestId | null;
+  readonly deadline: Millis;
+  /**
+   * Feature that all members must support for this command; null if every release supports it. Members that have
+   * reported nothing may still be starting, so the call waits for them until `waitUntil`.
+   */
+  readonly needs: { readonly feature: string; readonly waitUntil: Millis } | null;
+  readonly done: (outcome: ProposalOutcome) => void;
+}
+
+export interface QueuedLinearizableRead {
+  readonly path: LinearizableReadMode;
+  readonly deadline: Millis;
+  readonly done: (outcome: LinearizableReadOutcome) => void;
+}
+
+/** Client calls that wait for an outcome: writes until their log entry is applied, reads until their read index is applied. */
+export class PendingReplies {
+  readonly #proposals = new Map<LogIndex, WaitingProposal>();
+  readonly #reads = new Map<ReadIndexTicket, WaitingRead>();
+  #granted: GrantedRead[] = [];
+
+  get proposals(): number {
+    return this.#proposals.size;
+  }
+
+  get reads(): number {
+    return this.#reads.size + this.#granted.length;
+  }
+
+  get empty(): boolean {
+    return this.proposals === 0 && this.reads === 0;
+  }
+
+  addProposal(
+    at: LogEntryId,
+    deadline: Millis,
+    done: (outcome: ProposalOutcome) => void,
+    request: SessionRequestId | null = null,
+  ): void {
+    // An earlier write that was proposed at this log index was replaced in this log. Another log may still have it, so its
+    // outcome is unknown.
+    this.#settle(at.index, { ok: false, error: 'UNKNOWN_OUTCOME' });
+    this.#proposals.set(at.index, { at, deadline, done, request });
+  }
+
+  /** Whether a write that waits here was appended in the term of `last`. It searches backwards, since it is usually recent. */
+  hasAppended(session: number, sequence: number, last: LogEntryId): boolean {
+    for (let index: number = last.index; index > last.index - this.#proposals.size; index -= 1) {
+      const waiting = this.#proposals.get(asLogIndex(index));
+      const isInTerm = waiting?.at.term === last.term;
+      if (isInTerm && waiting.request?.session === session && waiting.request.sequence === sequence) return true;
+    }
+    return false;
+  }
+
+  addRead(ticket: ReadIndexTicket, deadline: Millis, done: (outcome: LinearizableReadOutcome) => void): void {
+    this.#reads.set(ticket, { deadline, done });
+  }
+
+  /**
+   * Called after the log entry at `at` was applied; `reply` is null for entries that Raft itself appended. The write that was
+   * proposed at this index receives the reply, or an error if the entry is another one.
+   */
+  applied(at: LogEntryId, reply: KvCommandReply | null): void {
+    const waiting = this.#proposals.get(at.index);
+    if (waiting === undefined) return;
+    this.#proposals.delete(at.index);
+    const mine = reply !== null && waiting.at.term === at.term;
+    waiting.done(mine ? { ok: true, reply, at } : { ok: false, error: 'NOT_LEADER' });
+  }
+
+  /** A snapshot has replaced the state up to `index`. The outcome of the writes proposed up to there is unknown. */
+  skippedTo(index: LogIndex): void {
+    for (const at of [...this.#proposals.keys()]) if (at <= index) this.#settle(at, { ok: false, error: 'UNKNOWN_OUTCOME' });
+  }
+
+  /** A newer leader has committed another entry at this index. The write proposed there definitely did not happen. */
+  truncated(at: LogEntryId): void {
+    if (this.#proposals.get(at.index)?.at.term === at.term) this.#settle(at.index, { ok: false, error: 'NOT_LEADER' });
+  }
+
+  granted(ticket: ReadIndexTicket, index: LogIndex): void {
+    const read = this.#reads.get(ticket);
+    if (read === undefined) return;
+    this.#reads.delete(ticket);
+    this.#granted.push({ ...read, index });
+  }
+
+  readFailed(ticket: ReadIndexTicket): void {
+    const read = this.#reads.get(ticket);
+    if (read === undefined) return;
+    this.#reads.delete(ticket);
+    read.done({ ok: false, error: 'NO_QUORUM' });
+  }
+
+  /** Answers every linearizable read whose read index is applied. */
+  answerReads(appliedIndex: LogIndex): void {
+    if (this.#granted.length === 0) return;
+    const later: GrantedRead[] = [];
+    const ready = this.#granted;
+    this.#granted = later;
+    for (const read of ready) {
+      if (read.index <= appliedIndex) read.done({ ok: true });
+      else later.push(read);
+    }
+  }
+
+  /** Fails client calls whose deadline has passed. A write that was proposed may still be applied, so its outcome is unknown. */
+  expire(now: Millis): void {
+    for (const [index, waiting] of this.#proposals) {
+      if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'UNKNOWN_OUTCOME' });
+    }
+    for (const [ticket, read] of this.#reads) {
+      if (read.deadline <= now) this.readFailed(ticket);
+    }
+    const late = this.#granted.filter((read) => read.deadline <= now);
+    this.#granted = this.#granted.filter((read) => read.deadline > now);
+    for (const read of late) read.done({ ok: false, error: 'NO_QUORUM' });
+  }
+
+  abandon(error: { readonly proposals: ErrorKind; readonly reads: ErrorKind }): void {
+    for (const index of [...this.#proposals.keys()]) this.#settle(index, { ok: false, error: error.proposals });
+    const reads = [...this.#reads.values(), ...this.#granted];
+    this.#reads.clear();
+    this.#granted = [];
+    for (const read of reads) read.done({ ok: false, error: error.reads });
+  }
+
+  #settle(index: LogIndex, outcome: ProposalOutcome): void {
+    const waiting = this.#proposals.get(index);
+    if (waiting === undefined) return;
+    this.#proposals.delete(index);
+    waiting.done(outcome);
+  }
+}

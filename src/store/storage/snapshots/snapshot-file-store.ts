@@ -1,0 +1,366 @@
+/** Takes, receives, sends and removes the snapshots of one node, with their histories. A file gets its name only when it is complete and durable. */
+import type { LogIndex } from '../../../base/brand.ts';
+import { asLogIndex } from '../../../base/brand.ts';
+import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import type { KvMachine } from '../../kv/machine.ts';
+import type { ClientSessionLimits } from '../../kv/session-table.ts';
+import type { SnapshotChunkSource } from '../../kv/snapshot.ts';
+import type { SnapshotContentId, SnapshotMetadata, StoredSnapshot } from '../../raft/stored-state.ts';
+import type {
+  CancelFunction,
+  ErrorFirstCallback,
+  HistoryOutcome,
+  SentSnapshot,
+  SnapshotPiece,
+  SnapshotReceiveResult,
+  SnapshotStore,
+  SnapshotWithHistory,
+} from '../../replica/ports.ts';
+import type { Disk, DiskFile, ErrorFirstResultCallback } from '../disk.ts';
+import { onResult, runInSequence } from '../sequence.ts';
+import { StorageError } from '../storage-error.ts';
+import { historyFileName, loadHistory, stateBytesOf, withHistory } from './history-file.ts';
+import { IncomingFile } from './incoming-file.ts';
+import { type FileContent, type LoadedSnapshot, readVerifiedSnapshotFile, SnapshotFileWriter } from './snapshot-file.ts';
+import { isSnapshotFileName, snapshotFileName } from './snapshot-format.ts';
+
+const TAKING = 'taking.tmp';
+const TAKING_HISTORY = 'taking-history.tmp';
+const INCOMING = 'incoming.tmp';
+const INCOMING_HISTORY = 'incoming-history.tmp';
+/** For this many milliseconds after a snapshot was read, it is not removed, since it is probably being sent to a follower. */
+const IN_USE_MS = 10_000;
+/** Maximum number of received snapshot pieces that wait to be written to disk. A leader has fewer in flight. */
+const MAX_WAITING = 64;
+
+export interface SnapshotFileStoreOptions {
+  readonly disk: Disk;
+  /** The directory of the node's snapshots, `data/snap`, which must exist. */
+  readonly dir: string;
+  readonly clusterId: string;
+  /** File names of the complete snapshots in the directory, the oldest first; `newest` describes the last of them. */
+  readonly names: readonly string[];
+  readonly newest: SnapshotWithHistory | null;
+  /** Limits of the client sessions in received snapshots. Default: base/limits.ts. */
+  readonly sessionLimits?: ClientSessionLimits | undefined;
+}
+
+interface Taking {
+  readonly head: SnapshotMetadata;
+  isCancelled: boolean;
+  writer: SnapshotFileWriter | null;
+}
+
+interface Incoming {
+  readonly snapshot: SentSnapshot;
+  readonly state: IncomingFile;
+  readonly history: IncomingFile;
+  /** Why the history was given up. Its remaining bytes are dropped. */
+  historyError: Error | null;
+  next: number;
+}
+
+export class SnapshotFileStore implements SnapshotStore {
+  onHistoryLost: (error: Error) => void = () => {};
+  readonly #disk: Disk;
+  readonly #dir: string;
+  readonly #clusterId: string;
+  readonly #sessionLimits: ClientSessionLimits | undefined;
+  #names: readonly string[];
+  #newest: SnapshotWithHistory | null;
+  /** The sizes of the snapshots that Raft may send, by file name. */
+  readonly #sizes = new Map<string, SentSnapshot>();
+  /** The names of files that were found damaged. */
+  readonly #damaged = new Set<string>();
+  readonly #readAt = new Map<string, number>();
+  #incoming: Incoming | null = null;
+  #waiting: (() => void)[] = [];
+  #receiving = false;
+
+  constructor({ disk, dir, clusterId, names, newest, sessionLimits }: SnapshotFileStoreOptions) {
+    this.#disk = disk;
+    this.#dir = dir;
+    this.#clusterId = clusterId;
+    this.#sessionLimits = sessionLimits;
+    this.#names = names;
+    this.#newest = newest;
+    if (newest !== null) this.#sizes.set(nameOf(newest), newest);
+  }
+
+  get newest(): SnapshotWithHistory | null {
+    return this.#newest;
+  }
+
+  write(
+    head: SnapshotMetadata,
+    cut: SnapshotChunkSource,
+    done: ErrorFirstResultCallback<SnapshotWithHistory | null>,
+  ): CancelFunction {
+    const { counts, history } = cut;
+    const taking: Taking = { head, isCancelled: false, writer: null };
+    this.#writeFile(TAKING, cut, taking, (error, snapshot) => {
+      if (error !== null) return done(error, null);
+      if (snapshot === null) return done(null, null);
+      if (history === null) return this.#name(TAKING, snapshot, done);
+      const name = (outcome: HistoryOutcome): void => this.#name(TAKING, withHistory(snapshot, outcome), done);
+      this.#writeFile(TAKING_HISTORY, { counts, next: () => history.next() }, taking, (historyError, file) => {
+        if (historyError !== null) name({ historyError });
+        else if (file === null) this.#disk.unlink(`${this.#dir}/${TAKING}`, () => done(null, null));
+        else this.#nameHistory(TAKING_HISTORY, snapshot, file.sizeBytes, name);
+      });
+    });
+    return () => {
+      taking.isCancelled = true;
+      taking.writer?.cancel();
+    };
+  }
+
+  offer(snapshot: SnapshotContentId, wantsHistory: boolean): SentSnapshot {
+    const { last, hash } = snapshot;
+    const stored: SentSnapshot = this.#sizes.get(nameOf(snapshot)) ?? snapshot;
+    const { historyBytes, sizeBytes } = stored;
+    // The sizes differ if the history file was replaced or lost since Raft learned of the snapshot.
+    return wantsHistory && historyBytes !== undefined && sizeBytes === snapshot.sizeBytes
+      ? { last, hash, sizeBytes, historyBytes }
+      : { last, hash, sizeBytes: stateBytesOf(stored) };
+  }
+
+  read(snapshot: SentSnapshot, offset: number, count: number, done: ErrorFirstResultCallback<Buffer>): void {
+    const name = nameOf(snapshot);
+    this.#readAt.set(name, this.#disk.now());
+    const stateBytes = stateBytesOf(snapshot);
+    const historyAt = Math.max(0, offset - stateBytes);
+    const historyCount = snapshot.historyBytes === undefined ? 0 : Math.max(0, offset + count - stateBytes - historyAt);
+    this.#readFile(name, offset, count - historyCount, (error, state) => {
+      if (error !== null) return done(error, null);
+      this.#readFile(historyFileName(name), historyAt, historyCount, (historyError, history) => {
+        // The next attempt sends the snapshot alone.
+        if (history?.length !== historyCount) this.#sizes.set(name, this.offer(snapshot, false));
+        if (historyError === null) done(null, Buffer.concat([state, history]));
+        else done(historyError, null);
+      });
+    });
+  }
+
+  verify(snapshot: SnapshotContentId, done: ErrorFirstCallback): void {
+    const name = nameOf(snapshot);
+    const load = { disk: this.#disk, path: `${this.#dir}/${name}`, clusterId: this.#clusterId, restores: false };
+    readVerifiedSnapshotFile(load, (error, _loaded) => {
+      const isDamaged = (error instanceof StorageError && error.kind === 'corrupt') || systemErrorCodeOf(error) === 'EIO';
+      if (isDamaged) this.#damaged.add(name);
+      done(isDamaged ? error : null);
+    });
+  }
+
+  receive(piece: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
+    if (this.#waiting.length >= MAX_WAITING) {
+      done(null, { next: this.#expected(piece.snapshot), loaded: null });
+      return;
+    }
+    this.#waiting.push(() =>
+      this.#take(piece, (...result) => {
+        this.#receiving = false;
+        done(...result);
+        this.#receiveNext();
+      }),
+    );
+    this.#receiveNext();
+  }
+
+  retire(done: ErrorFirstResultCallback<LogIndex>): void {
+    const now = this.#disk.now();
+    const usable = this.#names.filter((name) => !this.#damaged.has(name) || name === this.#names.at(-1));
+    const retained = usable.slice(-LIMITS.snapshotsKept);
+    const gone = this.#names
+      .filter((name) => !retained.includes(name))
+      .filter((name) => now - (this.#readAt.get(name) ?? Number.NEGATIVE_INFINITY) > IN_USE_MS);
+    this.#names = this.#names.filter((name) => !gone.includes(name));
+    for (const name of gone) {
+      this.#readAt.delete(name);
+      this.#damaged.delete(name);
+      this.#sizes.delete(name);
+    }
+    const steps = gone.flatMap((name) => [
+      (next: ErrorFirstCallback) => this.#disk.unlink(`${this.#dir}/${name}`, next),
+      // There may be no history file. One that is left over is deleted at the next start.
+      (next: ErrorFirstCallback) => this.#disk.unlink(`${this.#dir}/${historyFileName(name)}`, () => next(null)),
+    ]);
+    // Log index up to which the log may be removed: that of the oldest kept snapshot. With only one snapshot the whole log is
+    // kept, since it is needed if that snapshot becomes corrupt.
+    const oldest = retained.length < LIMITS.snapshotsKept ? 0 : Number((retained[0] ?? '').slice(0, 16));
+    runInSequence([...steps, (next) => this.#disk.syncDir(this.#dir, next)], (error) => {
+      if (error === null) done(null, asLogIndex(oldest));
+      else done(error, null);
+    });
+  }
+
+  #receiveNext(): void {
+    if (this.#receiving) return;
+    const next = this.#waiting.shift();
+    if (next === undefined) return;
+    this.#receiving = true;
+    next();
+  }
+
+  #expected(snapshot: SentSnapshot): number {
+    if (this.#incoming === null) return 0;
+    const { next, snapshot: begun } = this.#incoming;
+    const isSame = nameOf(begun) === nameOf(snapshot) && begun.hash === snapshot.hash;
+    return isSame && begun.historyBytes === snapshot.historyBytes ? next : 0;
+  }
+
+  #take({ snapshot, offset, data }: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
+    const expected = this.#expected(snapshot);
+    const fits = offset === expected && offset + data.length <= snapshot.sizeBytes && data.length > 0;
+    if (!fits) done(null, { next: expected, loaded: null });
+    else if (offset > 0 && this.#incoming !== null) this.#append(this.#incoming, data, done);
+    else this.#abandon(() => this.#append(this.#begin(snapshot), data, done));
+  }
+
+  #begin(snapshot: SentSnapshot): Incoming {
+    const state = new IncomingFile(this.#disk, `${this.#dir}/${INCOMING}`);
+    const history = new IncomingFile(this.#disk, `${this.#dir}/${INCOMING_HISTORY}`);
+    this.#incoming = { snapshot, state, history, historyError: null, next: 0 };
+    return this.#incoming;
+  }
+
+  #append(incoming: Incoming, data: Buffer, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
+    const { history, snapshot, state } = incoming;
+    const stateCount = Math.max(0, stateBytesOf(snapshot) - incoming.next);
+    const advance = (): void => {
+      incoming.next += data.length;
+      if (incoming.next < snapshot.sizeBytes) done(null, { next: incoming.next, loaded: null });
+      else this.#complete(incoming, done);
+    };
+    state.append(data.subarray(0, stateCount), (error) => {
+      if (error !== null) return this.#abandon(() => done(error, null));
+      if (incoming.historyError !== null) return advance();
+      history.append(data.subarray(stateCount), (historyError) => {
+        incoming.historyError = historyError;
+        if (historyError === null) advance();
+        else history.discard(advance);
+      });
+    });
+  }
+
+  /** Completes a snapshot received from the leader: syncs the files, verifies them and renames them. */
+  #complete(incoming: Incoming, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
+    const { snapshot, state } = incoming;
+    const { path } = state;
+    const failed = (error: Error): void => this.#abandon(() => done(error, null));
+    const verified = ({ machine, snapshot: stored }: LoadedSnapshot): void => {
+      if (machine === null || nameOf(stored) !== nameOf(snapshot) || stored.hash !== snapshot.hash) {
+        failed(
+          new StorageError({ kind: 'corrupt', file: path, offset: null, detail: 'this is not the snapshot that was announced' }),
+        );
+        return;
+      }
+      this.#incoming = null;
+      this.#completeHistory(incoming, machine, (outcome) =>
+        this.#name(INCOMING, withHistory(stored, outcome), (error, named) => {
+          if (error === null) done(null, { next: 0, loaded: { snapshot: named, machine } });
+          else done(error, null);
+        }),
+      );
+    };
+    state.finish((syncError) => {
+      if (syncError !== null) return failed(syncError);
+      const load = { disk: this.#disk, path, clusterId: this.#clusterId, restores: true, sessionLimits: this.#sessionLimits };
+      readVerifiedSnapshotFile(load, onResult(failed, verified));
+    });
+  }
+
+  #completeHistory(incoming: Incoming, machine: KvMachine, done: (outcome: HistoryOutcome) => void): void {
+    const { history, historyError, snapshot } = incoming;
+    if (snapshot.historyBytes === undefined || historyError !== null) {
+      done(historyError === null ? {} : { historyError });
+      return;
+    }
+    history.finish((error) => {
+      if (error !== null) return history.discard(() => done({ historyError: error }));
+      loadHistory({ disk: this.#disk, path: history.path, clusterId: this.#clusterId }, machine, (outcome) => {
+        if (outcome.historyBytes === undefined) history.discard(() => done(outcome));
+        else this.#nameHistory(INCOMING_HISTORY, snapshot, outcome.historyBytes, done);
+      });
+    });
+  }
+
+  #abandon(done: () => void): void {
+    const incoming = this.#incoming;
+    this.#incoming = null;
+    if (incoming === null) done();
+    else incoming.state.discard(() => incoming.history.discard(done));
+  }
+
+  #readFile(name: string, offset: number, count: number, done: ErrorFirstResultCallback<Buffer>): void {
+    const read = (file: DiskFile): void => file.read(offset, count, (...result) => file.close(() => done(...result)));
+    const fail = (error: Error): void => done(error, null);
+    if (count === 0) done(null, Buffer.alloc(0));
+    else this.#disk.open(`${this.#dir}/${name}`, onResult(fail, read));
+  }
+
+  /** Writes a temporary file and reads it back. It is deleted after an error, and if the snapshot is cancelled. */
+  #writeFile(name: string, content: FileContent, taking: Taking, done: ErrorFirstResultCallback<StoredSnapshot | null>): void {
+    const path = `${this.#dir}/${name}`;
+    const fail = (error: Error): void => this.#disk.unlink(path, () => done(error, null));
+    const verify = (written: StoredSnapshot): void =>
+      readVerifiedSnapshotFile({ disk: this.#disk, path, clusterId: this.#clusterId, restores: false }, (error, loaded) => {
+        if (error !== null) fail(error);
+        else if (loaded.snapshot.hash !== written.hash) fail(new Error(`${path}: another snapshot was read back`));
+        else done(null, written);
+      });
+    const write = (file: DiskFile): void => {
+      taking.writer = new SnapshotFileWriter(file, taking.head, content);
+      if (taking.isCancelled) taking.writer.cancel();
+      taking.writer.run(this.#clusterId, (error, written) =>
+        file.close((closeError) => {
+          const failure = error ?? closeError;
+          if (failure !== null) fail(failure);
+          else if (written === null) this.#disk.unlink(path, () => done(null, null));
+          else verify(written);
+        }),
+      );
+    };
+    this.#disk.create(path, onResult(fail, write));
+  }
+
+  /** This name must be durable before the snapshot's name, or a crash could leave the snapshot without its history. */
+  #nameHistory(
+    temporary: string,
+    snapshot: SnapshotContentId,
+    historyBytes: number,
+    done: (outcome: HistoryOutcome) => void,
+  ): void {
+    this.#rename(temporary, historyFileName(nameOf(snapshot)), (historyError) =>
+      done(historyError === null ? { historyBytes } : { historyError }),
+    );
+  }
+
+  /** Gives a written snapshot its final file name, which makes it valid. */
+  #name(temporary: string, snapshot: SnapshotWithHistory, done: ErrorFirstResultCallback<SnapshotWithHistory>): void {
+    const name = nameOf(snapshot);
+    if (snapshot.historyError !== undefined) this.onHistoryLost(snapshot.historyError);
+    this.#rename(temporary, name, (error) => {
+      if (error !== null) return done(error, null);
+      this.#names = [...this.#names.filter((each) => each !== name), name].sort();
+      this.#sizes.set(name, snapshot);
+      this.#damaged.delete(name);
+      if (this.#newest === null || snapshot.last.index >= this.#newest.last.index) this.#newest = snapshot;
+      done(null, snapshot);
+    });
+  }
+
+  #rename(from: string, to: string, done: ErrorFirstCallback): void {
+    const steps = [
+      (next: ErrorFirstCallback) => this.#disk.rename(`${this.#dir}/${from}`, `${this.#dir}/${to}`, next),
+      (next: ErrorFirstCallback) => this.#disk.syncDir(this.#dir, next),
+    ];
+    runInSequence(steps, done);
+  }
+}
+
+const nameOf = ({ last }: SnapshotContentId): string => snapshotFileName(last.index, last.term);
+
+/** Returns the names of complete snapshots among the file names in `names`, the oldest first. */
+export const filterSnapshotFileNames = (names: readonly string[]): readonly string[] => names.filter(isSnapshotFileName).sort();

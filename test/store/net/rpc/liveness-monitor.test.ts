@@ -1,0 +1,74 @@
+import { EventEmitter } from 'node:events';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { WebSocket } from 'ws';
+import { realClock } from '../../../../src/base/clock.ts';
+import { LivenessMonitor } from '../../../../src/store/net/rpc/liveness-monitor.ts';
+
+const EVERY_MS = 10;
+
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+/** A connection whose other end never answers, and the number of pings that it was sent. */
+function watched(measures: boolean, leastMs?: () => number) {
+  const socket = Object.assign(new EventEmitter(), { readyState: 1, OPEN: 1, ping: vi.fn() });
+  const onDead = vi.fn();
+  const options = { clock: realClock, everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead };
+  const liveness = new LivenessMonitor(socket as unknown as WebSocket, options);
+  const round = (): number => {
+    vi.advanceTimersByTime(EVERY_MS);
+    return socket.ping.mock.calls.length;
+  };
+  return { liveness, onDead, round, socket };
+}
+
+describe('a sign of life', () => {
+  it('is asked for in every round where round trips are measured', () => {
+    const { liveness, round } = watched(true);
+    for (const pings of [2, 3, 4]) {
+      liveness.heard();
+      expect(round()).toBe(pings);
+    }
+    liveness.stop();
+  });
+
+  it('is not asked for, elsewhere, of one that was just heard', () => {
+    const { liveness, onDead, round } = watched(false);
+    for (let rounds = 0; rounds < 3; rounds += 1) {
+      liveness.heard();
+      expect(round()).toBe(1);
+    }
+    expect([round(), round()]).toEqual([2, 3]);
+    expect(onDead).not.toHaveBeenCalled();
+    round();
+    expect(onDead).toHaveBeenCalledOnce();
+    liveness.stop();
+  });
+});
+
+it('pings less often while the node is crowded', () => {
+  let leastMs = 3 * EVERY_MS;
+  const { liveness, round } = watched(true, () => leastMs);
+  expect([round(), round(), round()]).toEqual([1, 1, 2]);
+  leastMs = 0;
+  liveness.heard();
+  expect([round(), round(), round(), round()]).toEqual([2, 2, 3, 4]);
+  liveness.stop();
+});
+
+it('pings from within a long turn, in which no timer runs and no ping is answered', () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const { liveness, socket } = watched(true);
+  const pingsAt = (busyMs: number): number => {
+    now.mockReturnValue(busyMs);
+    liveness.pingIfLate(busyMs);
+    return socket.ping.mock.calls.length;
+  };
+  expect([0.9, 1, 1.9, 2].map((rounds) => pingsAt(rounds * EVERY_MS))).toEqual([1, 2, 2, 3]);
+  liveness.stop();
+});
