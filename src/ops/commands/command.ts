@@ -1,6 +1,7 @@
 /** The one description of a command. The command line, the shell, the console, help and completion all read it. */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { KeyRange } from '../../client/transaction.ts';
 import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
@@ -138,7 +139,21 @@ export interface CommandResult {
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
   readonly table?: CommandResultTable;
+  /** What the command wrote, for the console's undo. Absent if it cannot be undone. */
+  readonly written?: readonly WrittenKeys[];
 }
+
+/** The keys that one revision changed. */
+export interface WrittenKeys {
+  readonly revision: number;
+  readonly keys: readonly { readonly key: string; readonly exists: boolean }[];
+  /** Ranges in which the revision deleted every key. */
+  readonly deletedRanges?: readonly KeyRange[];
+}
+
+export const writtenKey = (key: string, revision: number, exists: boolean): readonly WrittenKeys[] => [
+  { revision, keys: [{ key, exists }] },
+];
 
 /** Printed while the command still runs. With `json` null, it does not appear in JSON output. */
 export type PartialCommandResult = Required<Pick<CommandResult, 'lines' | 'json' | 'raw'>> & Pick<CommandResult, 'notice'>;

@@ -45,7 +45,7 @@ const NO_SUCH: readonly (readonly [RegExp, string])[] = [
   [/^mget$/, "txn 'get a' 'get b' reads several keys at one revision"],
   [/^mset(nx)?$/, "txn 'put a 1' 'put b 2' writes several keys in one step"],
   [/^getdel$/, "txn 'get KEY' 'del KEY' reads and deletes in one step"],
-  [/^(rename(nx)?|copy)$/, "get the value, then txn 'value(OLD) = VALUE' then 'put NEW VALUE' 'del OLD'"],
+  [/^renamenx$/, 'rename OLD NEW replaces no key unless you add --overwrite'],
   [
     /^(h(m?[gs]et|getall|del|keys|vals|exists|len|incrby)|[lr](push|pop)|l(range|len)|[sz](add|rem|card)|smembers|zrange|xadd|type)$/,
     'a value is text or bytes; give each field or member a key under one prefix, and list them with range --prefix P',

@@ -39,6 +39,8 @@ export async function openExportTarget(path: string, out: TextSink, signal: Abor
   }
 }
 
+export const openExportFile = (path: string): Promise<ExportTarget> => fileTarget(path, null);
+
 async function done(): Promise<void> {}
 
 /** Resolves the symbolic links in an export's path to their target, even if the target does not exist yet. */

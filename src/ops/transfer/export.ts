@@ -1,5 +1,8 @@
 /** `export FILE`: writes all keys in the order of their bytes, as they were at one revision. */
 
+import { lstatSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { asRevision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
@@ -8,13 +11,14 @@ import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.t
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import { EXPORT_FORMATS } from '../commands/program-commands.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { type ExportFormat, needsAllKeysBeforeExport, needsEscaping, selectExportLayout } from './export-formats.ts';
-import { type ExportTarget, isStandardOutputPath, openExportTarget } from './export-target.ts';
+import { type ExportTarget, isStandardOutputPath, openExportFile, openExportTarget } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from './revision-reader.ts';
 
@@ -58,6 +62,32 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   } finally {
     interrupt.done();
     await driver.close();
+  }
+}
+
+/** Writes keys that are already read, in the format of the name's extension. Resolves with the absolute path. */
+export async function exportToNewFile(name: string, kvs: readonly KeyValue[], signal: AbortSignal): Promise<string> {
+  const [path, format] = [resolve(name), formatFor(name, null)];
+  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
+    throw new UsageError(`${path} exists`, { next: 'choose another name' });
+  async function* pages(): ReturnType<Pages> {
+    for (let at = 0; at < kvs.length; at += LIMITS.rangeRows)
+      yield {
+        kvs: kvs.slice(at, at + LIMITS.rangeRows),
+        count: kvs.length,
+        more: at + LIMITS.rangeRows < kvs.length,
+        revision: asRevision(0),
+      };
+  }
+  const target = await openExportFile(path);
+  try {
+    await writePages({ format, target }, pages, true, null);
+    signal.throwIfAborted();
+    await target.finish();
+    return path;
+  } catch (error) {
+    await target.discard();
+    throw error;
   }
 }
 
@@ -118,10 +148,10 @@ async function copy(invocation: CliCommandInvocation<'export'>, work: ExportJob)
 }
 
 async function writePages(
-  { format, target }: ExportJob,
+  { format, target }: Pick<ExportJob, 'format' | 'target'>,
   pages: Pages,
   isPinned: boolean,
-  progress: ProgressBar,
+  progress: ProgressBar | null,
 ): Promise<ExportTotals> {
   const hasSpecial = needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages));
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
@@ -143,7 +173,7 @@ async function writePages(
     oversized += page.kvs.filter(
       ({ value }) => 3 * value.length > LIMITS.valueBytes && storedByteLength(value) > LIMITS.valueBytes,
     ).length;
-    progress.update({ done: keys, total, count: keys, noun: 'keys' });
+    progress?.update({ done: keys, total, count: keys, noun: 'keys' });
   }
   await target.write(shape.tail);
   return { keys, leased, oversized, revision: isPinned ? revision : null };

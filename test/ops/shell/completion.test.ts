@@ -26,7 +26,8 @@ describe('complete', () => {
   });
 
   it('offers aliases only if no command name matches', async () => {
-    expect(await offers('se')).toEqual(['set', 'setnx', 'setex']);
+    expect(await offers('se')).toEqual(['search']);
+    expect(await offers('set')).toEqual(['set', 'setnx', 'setex']);
     expect(await offers('exi')).toEqual(['exists']);
     expect(await offers('exists us')).toEqual(['"user 3"', 'user:']);
     expect(await offers('mov')).toEqual(['move-leader']);

@@ -11,7 +11,14 @@ import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
 import { readRangePages, toKeyBounds } from '../../../client/range-pages.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
 import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
-import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  defineCommand,
+  type WrittenKeys,
+  writtenKey,
+} from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { prefixFromGlobPattern } from './key-pattern.ts';
@@ -89,6 +96,7 @@ async function deleteKey(context: CommandContext, args: Args, key: string): Prom
     lines: [`(integer) ${deleted ? 1 : 0}`],
     raw: deleted ? '1\n' : '0\n',
     json: { deleted, revision },
+    ...(deleted && { written: writtenKey(key, revision, false) }),
     exit: deleted ? 0 : 3,
     trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${elapsedSince(started)}`,
   };
@@ -105,19 +113,29 @@ async function deleteUnchangedKey(context: CommandContext, args: Args, key: stri
     ...(changedAt === null ? {} : { modRevision: changedAt }),
   };
   const trailer = `rev ${answer.revision}  ${elapsedSince(started)}`;
-  if (changedAt === null) return { lines: ['(integer) 1'], raw: '1\n', json, exit: 0, trailer };
+  if (changedAt === null)
+    return { lines: ['(integer) 1'], raw: '1\n', json, exit: 0, trailer, written: writtenKey(key, answer.revision, false) };
   const why = changedAt === 0 ? 'there is no such key' : `the key was changed at rev ${changedAt}`;
   return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
 }
+
+type DeletePart = (part: KeyRange) => ReturnType<KvClient['deleteRange']>;
 
 async function deleteRange(context: CommandContext, args: Args, range: KeyRange): Promise<CommandResult> {
   const started = performance.now();
   const store = requireTransactionalStore(context);
   const options = callOptions(context, args);
+  const written: WrittenKeys[] = [];
+  const deletePart: DeletePart = async (part) => {
+    const result = await store.deleteRange(part, options);
+    if (result.deleted > 0) written.push({ revision: result.revision, keys: [], deletedRanges: [part] });
+    return result;
+  };
   const { deleted, revision } = await (args.flags.inBatches
-    ? deleteInBatches(store, range, options)
-    : store.deleteRange(range, options).catch(explainTooManyKeys));
+    ? deleteInBatches(store, range, options, deletePart)
+    : deletePart(range).catch(explainTooManyKeys));
   return {
+    written,
     lines: [`(integer) ${deleted}`],
     raw: `${deleted}\n`,
     json: { deleted, revision },
@@ -140,6 +158,7 @@ async function deleteInBatches(
   store: KvClient,
   range: KeyRange,
   options: CallOptions,
+  deletePart: DeletePart,
 ): Promise<{ readonly deleted: number; readonly revision: number }> {
   const { end, ...bounds } = toKeyBounds(range);
   let { start } = bounds;
@@ -153,7 +172,7 @@ async function deleteInBatches(
     }
     if (last === null) return { deleted, revision };
     const next = smallestKeyAfter(last);
-    deleted += (await store.deleteRange({ start, end: next }, options)).deleted;
+    deleted += (await deletePart({ start, end: next })).deleted;
     start = next;
   }
 }

@@ -10,14 +10,23 @@ import type { RetryUnknownOptions } from '../../../client/call.ts';
 import type { RetriedWrite, Written } from '../../../client/kv-client.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandParamSpec,
+  type CommandSpec,
+  defineCommand,
+  writtenKey,
+} from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { COPY_COMMANDS } from './copy-commands.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
 import { previewKeyChange } from './key-preview.ts';
 import { LEASE_COMMAND } from './lease-command.ts';
 import { ELECTION_CLAIM_COMMAND, LOCK_COMMAND, LOCKS_COMMAND } from './lock-commands.ts';
 import { buildKeyValueTable, KEYS_COMMAND, RANGE_COMMAND } from './range-commands.ts';
+import { SEARCH_COMMAND } from './search-command.ts';
 import { TRANSACTION_COMMAND } from './transaction-command.ts';
 import { leaseFlag, parseLeaseId, requireTransactionalStore, ttlFlag } from './transactional-store.ts';
 import { PREFIX_USAGE_COMMAND } from './usage-command.ts';
@@ -57,6 +66,7 @@ const put = defineCommand({
     const ending = lease === null ? '' : `  lease ${lease.id}${lease.ttlMs === null ? '' : `, ${formatDuration(lease.ttlMs)}`}`;
     return {
       lines: ['OK'],
+      written: writtenKey(key, written.revision, true),
       json: {
         revision: written.revision,
         index: written.index,
@@ -159,6 +169,7 @@ const cas = defineCommand({
     const current = answer.current === null ? '(nil)' : formatStoredValue(answer.current);
     const hasBytes = answer.current !== null && isNonUtf8ByteText(answer.current);
     return {
+      ...(answer.swapped && { written: writtenKey(getRequiredArgument(args, 'key'), answer.revision, true) }),
       lines: answer.swapped ? ['OK'] : [`(unchanged) the value is ${current}`],
       json: {
         swapped: answer.swapped,
@@ -213,6 +224,8 @@ export const KEY_VALUE_COMMAND_SPECS: readonly CommandSpec[] = [
   DELETE_COMMAND,
   RANGE_COMMAND,
   KEYS_COMMAND,
+  SEARCH_COMMAND,
+  ...COPY_COMMANDS,
   PREFIX_USAGE_COMMAND,
   cas,
   TRANSACTION_COMMAND,

@@ -4,7 +4,7 @@ import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import type { KeyRange, TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
-import { type CommandResult, defineCommand } from '../command.ts';
+import { type CommandResult, defineCommand, type WrittenKeys } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { describeKeys, previewRangeDelete } from './key-preview.ts';
 import { formatRangeLines } from './range-commands.ts';
@@ -52,11 +52,29 @@ export const TRANSACTION_COMMAND = defineCommand({
       lines: [verdict, ...numberResults(results.map((result, at) => formatStepResult(steps[at], result)))],
       raw: `${verdict}\n${results.map((result, at) => rawStepResult(steps[at], result)).join('')}`,
       json: { succeeded, revision, results: results.map(stepResultToJson) },
+      written: listWritten(steps, results, revision),
       exit: succeeded ? 0 : 3,
       trailer: `${succeeded ? '' : 'a comparison did not hold  '}rev ${revision}  ${formatElapsedTime(performance.now() - started)}`,
     } satisfies CommandResult;
   },
 });
+
+function listWritten(
+  steps: readonly TransactionStep[],
+  results: readonly TransactionStepResult[],
+  revision: number,
+): readonly WrittenKeys[] {
+  const existsByKey = new Map<string, boolean>();
+  const ranges: KeyRange[] = [];
+  for (const [at, step] of steps.entries()) {
+    if ('put' in step) existsByKey.set(step.put, true);
+    if (!('delete' in step) || !results[at]?.deleted) continue;
+    if (typeof step.delete === 'string') existsByKey.set(step.delete, false);
+    else ranges.push(step.delete);
+  }
+  const keys = [...existsByKey].map(([key, exists]) => ({ key, exists }));
+  return keys.length + ranges.length === 0 ? [] : [{ revision, keys, deletedRanges: ranges }];
+}
 
 /** What either branch may do to single keys. */
 function describeSingleChanges(statements: readonly string[]): readonly string[] {

@@ -1,0 +1,75 @@
+/** The `search` command: the console's search, for the shell and for scripts. */
+
+import { escapeForTerminal } from '../../../base/safe.ts';
+import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { readRangePages } from '../../../client/range-pages.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
+import { defineCommand } from '../command.ts';
+import { getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
+import { flag } from '../flag.ts';
+import { excerptAround, type KeyMatch, parseKeySearch } from './key-search.ts';
+
+const CONTEXT_UNITS = 24;
+
+interface Found {
+  readonly key: string;
+  readonly modRevision: number;
+  readonly in: 'name' | 'value';
+  readonly excerpt: string | null;
+}
+
+export const SEARCH_COMMAND = defineCommand({
+  name: 'search',
+  group: 'keys and values',
+  summary: 'Find keys by words in their names or values, or by a pattern; exit code 3 when nothing matched.',
+  params: [
+    {
+      name: 'text',
+      kind: 'text',
+      summary: 'words that must all occur; a word with * is a pattern for the name, and !word excludes',
+      required: true,
+      isPhrase: true,
+    },
+  ],
+  flags: { limit: flag.integer('stop after this many matches; 0 for all').default(1_000), ...READ_FLAGS },
+  examples: ['search ann@example.org', "search 'users/*/mail'", "search 'config/* smtp !test'"],
+  effect: 'reads',
+  run: async (context, args) => {
+    const { prefix, needsValues, match } = parseKeySearch(getRequiredArgument(args, 'text'));
+    const limit = args.flags.limit || Number.POSITIVE_INFINITY;
+    const matches: Found[] = [];
+    let [searched, revision, more] = [0, 0, false];
+    const query = { prefix, keysOnly: !needsValues };
+    for await (const page of readRangePages(context.driver.kv, query, readOptions(context, args), undefined, true)) {
+      revision = page.revision;
+      for (const kv of page.kvs) {
+        const why = match(kv);
+        more = why !== null && matches.length === limit;
+        if (more) break;
+        searched += 1;
+        if (why !== null) matches.push(describeMatch(kv, why));
+      }
+      if (more) break;
+    }
+    const lines = matches.map(({ key, excerpt }) => `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`);
+    const notice = `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`;
+    return {
+      lines: lines.length === 0 ? ['(no match)'] : lines,
+      raw: lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
+      json: { matches, searched, more, revision },
+      table: { columns: ['KEY', 'IN', 'EXCERPT'], rows: matches.map((each) => [each.key, each.in, each.excerpt ?? '']) },
+      exit: matches.length === 0 ? 3 : 0,
+      trailer: more ? notice : `${formatWithCommas(matches.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
+      ...(more && { notice }),
+    };
+  },
+});
+
+function describeMatch({ key, value, modRevision }: KeyValue, why: KeyMatch): Found {
+  if (why.value === null) return { key, modRevision, in: 'name', excerpt: null };
+  const { isCut, before, found, after } = excerptAround(value, why.value, CONTEXT_UNITS, CONTEXT_UNITS);
+  const excerpt = `${isCut ? '...' : ''}${before}${found}${after}${why.value[1] + after.length < value.length ? '...' : ''}`;
+  // A slice would keep the whole value in memory.
+  return { key, modRevision, in: 'value', excerpt: Buffer.from(excerpt).toString() };
+}

@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { FakeDriver } from '../../../support/fake-driver.ts';
+import { connect } from '../../../support/one-node-client.ts';
+
+it('copies and renames, and asks for a flag before it overwrites or takes several transactions', async () => {
+  const { kv } = connect((serve) => serve());
+  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: new AbortController().signal };
+  for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, Uint8Array.of(0xff, i));
+  for (const [line, exit, text] of [
+    ['copy a/100 one', 0, 'Copied "a/100".'],
+    ['rename a/101 one', 3, 'would replace 1 key'],
+    ['rename a/101 one --overwrite', 0, 'Renamed'],
+    ['rename a/101 two', 3, 'no such key'],
+    ['rename one one', 2, 'both an old and a new name'],
+    ['rename a/ b/ --prefix', 2, '--in-batches'],
+    ['rename a/ b/ --prefix --in-batches', 0, 'Renamed 69 keys.'],
+  ] as const) {
+    const result = await runShellLine(line, context);
+    expect([result.exit, result.lines.join()], line).toEqual([exit, expect.stringContaining(text)]);
+  }
+  expect((await kv.range({ prefix: 'a/' })).count).toBe(0);
+  expect([...((await kv.getBytes('one')) ?? []), ...((await kv.getBytes('b/169')) ?? [])]).toEqual([0xff, 101, 0xff, 169]);
+});
