@@ -89,7 +89,7 @@ export const FILTER: Binding = {
   action: 'filter',
   keys: ['/'],
   hint: 'filter',
-  summary: 'Filter the list: keys by prefix, all others by words. !word excludes.',
+  summary: 'Filter the list by words; in Keys, search names and values. !word excludes.',
   run: (state) => {
     const filter = viewOf(state).filters?.[0];
     return filter === undefined ? state : show(state, 'filter', { filter });

@@ -15,6 +15,7 @@ import { filterPrompt } from './filter/filter.ts';
 import { helpPage } from './help/help.ts';
 import { keyPage } from './key/key.ts';
 import { keyTree } from './key-tree/key-tree.ts';
+import { keyAction } from './keys/action.ts';
 import { keysView } from './keys/keys.ts';
 import { leasesView } from './leases/leases.ts';
 import { lessonDock } from './lesson/lesson.ts';
@@ -56,6 +57,7 @@ export const PANES = register({
     keyPage,
     keyTree,
     valueEditor,
+    keyAction,
   ],
   docks: [narrationDock, lessonDock],
 });

@@ -39,6 +39,10 @@ export interface Filter {
   readonly label: string;
   get(state: State): string;
   set(state: State, text: string): State;
+  /** Examples of what to type, for the footer. */
+  readonly examples?: readonly Hint[];
+  /** Stops a search that still runs, and keeps its results. Null if none runs. */
+  stop?(state: State): State | null;
 }
 
 export interface Copied {

@@ -24,7 +24,7 @@ import { FAKE_NOW } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 
 /** Letters that no binding has, one for each action that can have another key. */
-const GREEK = 'αβγδεζηθικλμνξοπρστυφχψωΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩбгджзийлпцчшщъыьэюяБГДЖЗИЙЛПЦЧШЩЪЫЬЭЮЯ';
+const GREEK = 'αβγδεζηθικλμνξοπρστυφχψωΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩбгджзийлпцчшщъыьэюяБГДЖЗИЙЛПЦЧШЩЪЫЬЭЮЯаеёкмнорстуфхАЕЁКМНОРСТУФХ';
 const letterOf = new Map(REBINDABLE_ACTIONS.map((action, i) => [action, [...GREEK][i] ?? '']));
 
 function withKeys(choices: ReadonlyMap<string, string>, columns = 200): State {

@@ -7,6 +7,7 @@ import { applyValueEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } fro
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
 import { keyName, QUESTION_DEAD_MS } from '../../input/key-input.ts';
+import { addToJournal } from '../../state/key-journal.ts';
 import { type EditorOutcome, startTask } from '../../state/messages.ts';
 import { type Overlay, ownState } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
@@ -125,7 +126,10 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
     const listed = changeEntry(addEntry(isOpen ? closed(state) : state, commandOf(edit)), state.nextId, { result });
     return recordChange(notify(listed, `Saved ${name}   rev ${revision}`), `${edit.purpose} ${name}`);
   };
-  if (outcome.type === 'saved') return succeed(outcome.revision);
+  if (outcome.type === 'saved') {
+    const written = [{ revision: outcome.revision, keys: [{ key: edit.key, exists: true }] }];
+    return addToJournal(succeed(outcome.revision), `${edit.purpose} ${name}`, written);
+  }
   // A second attempt after an unknown outcome finds its own value.
   if (outcome.type === 'conflict' && outcome.current?.value === edit.line.text) return succeed(outcome.current.modRevision);
   const problem = outcome.type === 'failed' ? outcome.problem : describeConflict(outcome.current);

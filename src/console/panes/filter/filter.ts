@@ -32,13 +32,11 @@ export const filterPrompt: Overlay<FilterPrompt> = {
     },
   },
   statusLine: (_, { filter, line }, width, glyphs) => renderPromptLine(` ${filter.label}: `, line, width, glyphs),
-  hints: () => [
-    ['Enter', 'apply'],
-    ['Esc', 'cancel'],
-  ],
+  hints: (_, { filter }) => [['Enter', 'apply'], ['Esc', 'cancel'], ...(filter.examples ?? [])],
   onKey: (state, own, key) => {
     const filterBy = (text: string): State => (own.filter.get(state) === text ? state : own.filter.set(state, text));
-    if (keyName(key) === 'escape') return closed(filterBy(own.before));
+    if (keyName(key) === 'escape') return closed(own.filter.stop?.(state) ?? filterBy(own.before));
+    if (keyName(key) === 'down') return closed(state);
     // A filter is not a command, so a paste needs no quotes.
     const typed = key.type === 'paste' ? ({ type: 'text', text: key.text.trim().replace(/\s/g, ' ') } as const) : key;
     const { state: line, effect } = applyLineEditorInput(own.line, typed, []);

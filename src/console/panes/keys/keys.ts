@@ -20,21 +20,69 @@ import { RATE_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { sizeClass } from '../../drawing/layout.ts';
 import { loadDetail } from '../../state/key-detail.ts';
+import { addToJournal, keyJournal } from '../../state/key-journal.ts';
 import { canReadKeys } from '../../state/key-moment.ts';
 import { loadLeases } from '../../state/leases.ts';
 import { isStoreNewer } from '../../state/load.ts';
 import { type Binding, type Filter, show, type View } from '../../state/pane.ts';
 import { isRewound, notify, refuseChange, type State } from '../../state/state.ts';
-import { keyList, keyUnderCursor, loadPage, moveToKey, restartList } from './pages.ts';
+import { beginAction } from './action.ts';
+import { isKey } from './folders.ts';
+import { isScanned, type KeyList, keyList, loadPage, restartList } from './pages.ts';
+import { isScanning, loadResults, stopScan } from './results.ts';
+import { nextOrderAfter } from './scan.ts';
+import { closeFolder, keyUnderCursor, marks, openFolder, rowUnderCursor, toggleFolder, toggleMark, treeList } from './tree.ts';
 import { keysOfThePast, layoutOf, renderKeysView } from './view.ts';
 
-const nameFilter = (label: 'prefix' | 'search'): Filter => ({
-  label,
-  get: (state) => keyList.get(state)[label],
-  set: (state, text) => (keyList.get(state)[label] === text ? state : restartList(state, { [label]: text })),
-});
+const changeList = (state: State, change: Partial<KeyList>): State =>
+  restartList(state, { startsClosed: null, toggled: new Set(), ...change });
 
-const SEARCH = nameFilter('search');
+/** The tree of keys sets it, and so does a user who may not read all keys. */
+const PREFIX: Filter = {
+  label: 'prefix',
+  get: (state) => keyList.get(state).prefix,
+  set: (state, prefix) => changeList(state, { prefix, search: '' }),
+};
+
+function stopIfScanning(state: State): State | null {
+  const keys = keyList.get(state);
+  return isScanned(keys) && isScanning(keys) ? stopScan(state) : null;
+}
+
+/** A pattern that is only a prefix, such as `user:*`, needs no scan, and lists any number of keys. */
+const SEARCH: Filter = {
+  label: 'search names and values',
+  examples: [
+    ['user:*', 'prefix'],
+    ['a/*/b', 'pattern'],
+    ['!word', 'excludes'],
+  ],
+  stop: stopIfScanning,
+  get: (state) => {
+    const { prefix, search } = keyList.get(state);
+    return prefix === '' ? search : `${prefix}*`;
+  },
+  set: (state, text) =>
+    changeList(state, /^[^\s*?!]+\*$/.test(text) ? { prefix: text.slice(0, -1), search: '' } : { prefix: '', search: text }),
+};
+
+const openSearch = (state: State): State =>
+  show(state, 'filter', { filter: keyList.get(state).failure?.isDenied === true ? PREFIX : SEARCH });
+
+function nextOrder(state: State): State {
+  const order = nextOrderAfter(keyList.get(state).order);
+  return notify(restartList(state, { order }), `Ordered by ${order}.`);
+}
+
+/** Esc first stops a scan, and then clears the marks. */
+function goBack(state: State, run: (state: State) => State): State {
+  return stopIfScanning(state) ?? (marks.get(state).selections.length > 0 ? marks.reset(state) : run(state));
+}
+
+function openRow(state: State): State {
+  const row = rowUnderCursor(state);
+  return row === undefined || keyUnderCursor(state) ? onKey(state, (kv) => openKey(state, kv)) : toggleFolder(state, row);
+}
 
 function onKey(state: State, run: (kv: KeyValue) => State): State {
   const kv = keyUnderCursor(state);
@@ -58,10 +106,11 @@ const OWN_KEYS: readonly Binding[] = [
     action: 'search-keys',
     keys: ['s'],
     hint: null,
-    summary: 'Search within the names of the keys below the prefix, by words. !word excludes.',
-    run: (state) => show(state, 'filter', { filter: SEARCH }),
+    summary: 'Search the names and values of all keys, as / does. user:* is a pattern, and !word excludes.',
+    run: openSearch,
   },
-  { ...bind('new-key', 'n', 'Add a key: opens the command line with put.', newKey), hint: 'new', isOffered: canChange },
+  { ...bind('mark-key', 'space', 'Mark or unmark the key or folder under the cursor.', toggleMark), hint: 'mark' },
+  bind('new-key', 'n', 'Add a key: opens the command line with put.', newKey),
   {
     action: 'edit-key',
     keys: ['e'],
@@ -88,10 +137,23 @@ const OWN_KEYS: readonly Binding[] = [
     action: 'delete-key',
     keys: ['x'],
     hint: 'delete',
-    summary: 'Delete the key under the cursor: opens the command line with its del. In the lease list: revoke the lease.',
+    summary: 'Delete the marked keys, or the key or folder under the cursor. In the lease list: revoke the lease.',
     isOffered: canChange,
-    run: changing((state, { key }) => openCommandLine(state, `del ${quoteWordIfNeeded(key)}`)),
+    run: (state) => beginAction(state, 'delete'),
   },
+  bind('copy-keys', 'c', 'Copy the marked keys, or the key or folder under the cursor.', (state) => beginAction(state, 'copy')),
+  bind('rename-keys', 'R', 'Rename or move the marked keys, or the key or folder under the cursor.', (state) =>
+    beginAction(state, 'rename'),
+  ),
+  bind('export-keys', 'X', 'Export the marked keys, or the key or folder under the cursor, to a new file.', (state) =>
+    beginAction(state, 'export'),
+  ),
+  bind('undo-key-change', 'U', "Undo this console's last change to keys, unless they were changed since.", (state) =>
+    beginAction(state, 'undo'),
+  ),
+  bind('order-keys', 'o', 'Order the keys by name, size or last change.', nextOrder),
+  { ...bind('open-folder', 'l', 'Open the folder under the cursor.', openFolder), keys: ['l', 'right'] },
+  { ...bind('close-folder', 'h', 'Close the folder at the cursor.', closeFolder), keys: ['h', 'left'] },
   {
     action: 'key-usage',
     keys: ['t'],
@@ -109,7 +171,7 @@ const OWN_KEYS: readonly Binding[] = [
 ];
 
 const hasLeases = (state: State): boolean =>
-  state.moment === null && keyList.get(state).rows.some(({ lease }) => lease !== undefined);
+  state.moment === null && keyList.get(state).rows.some((item) => isKey(item) && item.lease !== undefined);
 
 export const keysView: View = {
   id: 'keys',
@@ -129,23 +191,21 @@ export const keysView: View = {
     ...TRAVEL_KEYS,
     LAST_VIEW,
   ],
-  filters: [nameFilter('prefix'), SEARCH],
+  filters: [PREFIX, SEARCH],
   isLong: true,
-  list: (state) => {
-    const { pendingCursor, cursor, total } = keyList.get(state);
-    return {
-      cursor: pendingCursor ?? cursor,
-      count: total,
-      page: layoutOf(state.size).list - 2,
-      select: (to) => moveToKey(state, to),
-    };
+  list: (state) => ({ ...treeList(state), page: layoutOf(state.size).list - 3 }),
+  intercept: (state, action, run) => {
+    if (action === 'filter') return openSearch(state);
+    return action === 'back' ? goBack(state, run) : run(state);
   },
-  open: (state) => onKey(state, (kv) => openKey(state, kv)),
+  hints: (_, usual) => usual.map(([key, text]) => [key, text === FILTER.hint ? 'search' : text]),
+  open: openRow,
   copy: (state) => copiedValue(keyUnderCursor(state)?.value),
   render: (state, area, glyphs) =>
     canReadKeys(state) ? renderKeysView(state, area, glyphs) : keysOfThePast(state, area.width, glyphs),
   load: (before) => {
-    const state = loadPage(hasLeases(before) ? loadLeases(before, false) : before);
+    const loadRows = isScanned(keyList.get(before)) ? loadResults : loadPage;
+    const state = loadRows(hasLeases(before) ? loadLeases(before, false) : before);
     const kv = state.overlay === null && sizeClass(state.size) === 'L' ? keyUnderCursor(state) : undefined;
     return kv === undefined ? state : loadDetail(state, kv.key);
   },
@@ -153,5 +213,10 @@ export const keysView: View = {
     const { failure, revision } = keyList.get(state);
     return failure !== null || isStoreNewer(state, revision) || hasLeases(state) ? 1_000 : null;
   },
-  update: (state, _, before) => (isRewound(state, before) ? restartList(state) : state),
+  update: (state, message, before) => {
+    if (isRewound(state, before)) return restartList(keyJournal.reset(state));
+    const noted = message.type === 'finished' ? addToJournal(state, message.change ?? '', message.result.written ?? []) : state;
+    const hasChanged = keyJournal.get(noted) !== keyJournal.get(before) && keyList.get(noted).loadedAt !== null;
+    return hasChanged ? keyList.set(noted, { isOutdated: true }) : noted;
+  },
 };

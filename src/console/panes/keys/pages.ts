@@ -8,15 +8,30 @@ import type { ReadFailure } from '../../state/load.ts';
 import { isStoreNewer, type Loading, load, NOT_LOADED, reloadMs } from '../../state/load.ts';
 import { slot } from '../../state/slot.ts';
 import type { State } from '../../state/state.ts';
-import { type PageRequest, type PageResult, readPage, type SearchProgress } from './read-page.ts';
+import { isKey, type ListItem } from './folders.ts';
+import { nameAfter, type Page, type PageRequest, readPage } from './read-page.ts';
+import type { KeyOrder, Scan } from './scan.ts';
 
-/** The loaded part of the sorted list: `rows[0]` is at position `first` among all keys with the prefix. */
+/** The loaded part of the sorted list: `rows[0]` is at position `first` among all keys with the prefix. A closed
+ * folder takes one position, so `first` and `total` are upper bounds until the folders outside of `rows` are read. */
 export interface KeyList extends Loading {
   readonly prefix: string;
-  /** Words that the names must contain. */
   readonly search: string;
-  readonly searched: SearchProgress | null;
-  readonly rows: readonly KeyValue[];
+  readonly order: KeyOrder;
+  /** For a search or another order than by name: its progress, and the keys that are shown. */
+  readonly scan: Scan | null;
+  readonly found: readonly KeyValue[];
+  readonly hasAllResults: boolean;
+  readonly isStopped: boolean;
+  readonly startsClosed: boolean | null;
+  readonly toggled: ReadonlySet<string>;
+  readonly hasClosedFolders: boolean;
+  /** The open folder under the cursor. `cursor` is then the position of its first item. */
+  readonly openFolder: string | null;
+  /** The rows are read again at once, since the user has changed a key or a folder. */
+  readonly isOutdated: boolean;
+  readonly keyCount: number;
+  readonly rows: readonly ListItem[];
   readonly first: number;
   readonly total: number;
   readonly cursor: number;
@@ -36,7 +51,17 @@ export const keyList = slot<KeyList>({
   ...NOT_LOADED,
   prefix: '',
   search: '',
-  searched: null,
+  order: 'name',
+  scan: null,
+  found: [],
+  hasAllResults: false,
+  isStopped: false,
+  startsClosed: null,
+  toggled: new Set(),
+  hasClosedFolders: false,
+  openFolder: null,
+  isOutdated: false,
+  keyCount: 0,
   rows: [],
   first: 0,
   total: 0,
@@ -63,15 +88,13 @@ const isPolled = ({ status }: State): boolean => status.polling !== undefined;
 
 const pageRows = (state: State): number => (isPolled(state) ? POLLED_ROWS : PAGE_ROWS);
 
-export function keyUnderCursor(state: State): KeyValue | undefined {
-  const { rows, cursor, first } = keyList.get(state);
-  return rows[cursor - first];
-}
+/** The store can list keys only by name, and find them only by prefix. */
+export const isScanned = ({ search, order }: KeyList): boolean => search !== '' || order !== 'name';
 
 /** Drops the loaded rows, so that the list is loaded from its start. */
 export function restartList(state: State, change: Partial<KeyList> = {}): State {
-  const { prefix, search, at } = keyList.get(state);
-  return keyList.reset(state, { prefix, search, at, ...change });
+  const { prefix, search, order, startsClosed, toggled, at } = keyList.get(state);
+  return keyList.reset(state, { prefix, search, order, startsClosed, toggled, at, ...change });
 }
 
 export function moveToKey(state: State, to: number): State {
@@ -92,56 +115,62 @@ export function loadPage(shown: State): State {
   if (keys.loading !== null) return state;
   if (keys.loadedAt === null) return request(state, 'from', keys.prefix, pageRows(state));
   const [first, last] = [keys.rows[0], keys.rows.at(-1)];
-  // A search is repeated less often the more keys it reads.
-  const isDue = state.now - keys.loadedAt >= reloadMs(state) + (keys.searched?.keys ?? 0) / 2;
-  const hasChanged = keys.at === null && isStoreNewer(state, keys.revision);
+  const isDue = keys.isOutdated || state.now - keys.loadedAt >= reloadMs(state);
+  const hasChanged = keys.isOutdated || (keys.at === null && isStoreNewer(state, keys.revision));
   if (keys.failure !== null || first === undefined || last === undefined)
     return isDue && (keys.failure !== null || hasChanged) ? request(state, 'from', keys.prefix, pageRows(state)) : state;
+  const start = keys.first === 0 ? keys.prefix : first.key;
+  if (keys.isOutdated) return request(state, 'around', start, keys.cursor - keys.first + pageRows(state));
   const end = keys.first + keys.rows.length;
   // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
   const limit = keys.pendingCursor === null ? pageRows(state) : MAX_ROWS / 2;
-  if (end < keys.total && keys.cursor >= end - PREFETCH_ROWS) return request(state, 'after', last.key, limit);
+  if (end < keys.total && keys.cursor >= end - PREFETCH_ROWS) return request(state, 'after', nameAfter(last), limit);
   if (keys.first > 0 && keys.cursor < keys.first + PREFETCH_ROWS) return request(state, 'before', first.key, limit);
   if (!hasChanged || !isDue) return state;
   const count = Math.max(pageRows(state), isPolled(state) ? keys.cursor - keys.first + POLLED_ROWS : keys.rows.length);
-  return request(state, 'around', keys.first === 0 ? keys.prefix : first.key, count);
+  return request(state, 'around', start, count);
 }
 
 /** At another moment the list is loaded again, with the cursor at the same position. */
-function atMoment(state: State): State {
+export function atMoment(state: State): State {
   const [at, keys] = [shownRevisions(state)?.revision ?? null, keyList.get(state)];
   return keys.at === at ? state : restartList(state, { at, pendingCursor: (keys.pendingCursor ?? keys.cursor) || null });
 }
 
 function request(state: State, kind: PageRequest['kind'], key: string, limit: number): State {
-  const { prefix, search, at } = keyList.get(state);
-  return load(state, keyList, {
+  const { prefix, startsClosed, toggled, at } = keyList.get(state);
+  return load(keyList.set(state, { isOutdated: false }), keyList, {
     name: 'keys',
-    run: ({ driver, signal }) => readPage(driver, { prefix, search, kind, key, limit, at }, signal),
-    done: (later, page) => keyList.set(later, page.ok ? applyPage(keyList.get(later), kind, page) : { failure: page.failure }),
+    run: ({ driver, signal }) => readPage(driver.kv, { prefix, startsClosed, toggled, kind, key, limit, at }, signal),
+    done: (later, read) =>
+      keyList.set(
+        later,
+        'problem' in read ? { failure: read } : { ...applyPage(keyList.get(later), kind, read.result), stale: read.stale },
+      ),
   });
 }
 
-function applyPage(
-  keys: KeyList,
-  kind: PageRequest['kind'],
-  { result, stale, searched }: PageResult & { ok: true },
-): Partial<KeyList> {
-  const { kvs, count, revision } = result;
-  const placed = positionPage(keys, kind, kvs, count);
+function applyPage(keys: KeyList, kind: PageRequest['kind'], page: Page): Partial<KeyList> {
+  const { items, count, revision, startsClosed } = page;
+  const placed = positionPage(keys, kind, items, count);
   const { found, deletedKey } = kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
-  const wanted = found >= 0 ? placed.first + found : (keys.pendingCursor ?? keys.cursor);
+  // Rows before the loaded ones, or at the end, correct the positions that were estimated.
+  let shift = kind === 'end' ? placed.total - keys.total : 0;
+  if (kind === 'before') shift = placed.first + items.length - keys.first;
+  const pending = keys.pendingCursor === null ? null : Math.max(0, keys.pendingCursor + shift);
+  const wanted = found >= 0 ? placed.first + found : (pending ?? keys.cursor + shift);
   const cursor = Math.max(0, placed.first, Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1));
-  const isOnTheWay =
-    keys.pendingCursor !== null && keys.pendingCursor !== cursor && keys.pendingCursor < placed.total && kvs.length > 0;
+  const isOnTheWay = pending !== null && pending !== cursor && pending < placed.total && items.length > 0;
+  const isWholeRange = kind === 'from' || kind === 'end' || (kind === 'around' && keys.first === 0);
   return {
     ...placed,
     revision,
-    stale,
-    searched: searched ?? null,
+    startsClosed,
+    keyCount: isWholeRange ? page.keyCount : keys.keyCount,
+    hasClosedFolders: keys.hasClosedFolders || !items.every(isKey),
     failure: null,
     cursor,
-    pendingCursor: isOnTheWay ? keys.pendingCursor : null,
+    pendingCursor: isOnTheWay ? pending : null,
     deletedKey,
   };
 }

@@ -1,18 +1,16 @@
-/** Reads one page of the key list. The store finds only prefixes, so a search reads the names page by page. */
+/** Reads one page of the key list. It skips the keys of closed folders, and only counts them. */
 
-import { asRevision } from '../../../base/brand.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
-import { readRangePages } from '../../../client/range-pages.ts';
-import type { ClusterDriver } from '../../../ops/cluster/driver.ts';
 import type { RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../store/kv/key-order.ts';
-import { matchesWords } from '../../state/filter.ts';
 import { type ReadFailure, readOrStale } from '../../state/load.ts';
+import { foldKeys, isKey, type ListItem } from './folders.ts';
 
 export interface PageRequest {
   readonly prefix: string;
-  /** Text that the names of the keys must contain. If not empty, one page has all results. */
-  readonly search: string;
+  /** Null until the first page shows how many keys there are. */
+  readonly startsClosed: boolean | null;
+  readonly toggled: ReadonlySet<string>;
   /** The rows relative to `key`. `from` includes it, `end` is the end of the list, and `around` reloads the shown rows. */
   readonly kind: 'from' | 'after' | 'before' | 'end' | 'around';
   readonly key: string;
@@ -21,66 +19,59 @@ export interface PageRequest {
   readonly at: number | null;
 }
 
-export interface SearchProgress {
-  readonly keys: number;
-  readonly isComplete: boolean;
+export interface Page {
+  readonly items: readonly ListItem[];
+  /** The items, and the keys beyond them. Closed folders among those make the list shorter once they are read. */
+  readonly count: number;
+  /** All keys of the requested range. */
+  readonly keyCount: number;
+  readonly revision: number;
+  readonly startsClosed: boolean;
 }
 
-export type PageResult =
-  | { readonly ok: true; readonly result: RangeResult; readonly stale: boolean; readonly searched?: SearchProgress }
-  | { readonly ok: false; readonly failure: ReadFailure };
+/** Folders start closed in a list with more keys than this. */
+const MAX_OPEN_KEYS = 100;
+/** A large folder is often followed by another, of which only one key is needed. */
+const KEYS_AFTER_FOLDER = 20;
 
-/** An engine may count all remaining keys for each page, so a long search would load it heavily. */
-const MAX_SEARCHED_KEYS = { own: 1_000_000, polled: 20_000 };
+type Bounds = Pick<RangeQuery, 'start' | 'end'>;
 
-function queryOf({ prefix, kind, key, limit }: PageRequest): Partial<RangeQuery> {
-  const end = prefix === '' ? null : prefixRangeEnd(prefix);
-  switch (kind) {
-    case 'from':
-    case 'around':
-      return { start: key, end, limit };
-    case 'after':
-      return { start: smallestKeyAfter(key), end, limit };
-    case 'before':
-      return { start: prefix, end: key, limit, reverse: true };
-    case 'end':
-      return { start: prefix, end, limit, reverse: true };
+function boundsOf({ prefix, kind, key }: PageRequest): Bounds {
+  if (kind === 'before') return { start: prefix, end: key };
+  return { start: kind === 'end' ? prefix : key, end: prefix === '' ? null : prefixRangeEnd(prefix) };
+}
+
+/** The first name after an item and all that it contains. */
+export const nameAfter = (item: ListItem): string =>
+  (isKey(item) ? null : prefixRangeEnd(item.key)) ?? smallestKeyAfter(item.key);
+
+async function readItems(kv: KvClient, request: PageRequest, options: ReadOptions): Promise<Page> {
+  const isReverse = request.kind === 'before' || request.kind === 'end';
+  const read = (bounds: Bounds, limit: number): Promise<RangeResult> =>
+    kv.range({ ...bounds, limit, ...(isReverse && { reverse: true }) }, options);
+  const all = boundsOf(request);
+  let page = await read(all, request.limit);
+  const { count: keyCount, revision } = page;
+  const startsClosed = request.startsClosed ?? keyCount > MAX_OPEN_KEYS;
+  const items: ListItem[] = [];
+  const withKeysLeft = (left: number): Page => ({ items, count: items.length + left, keyCount, revision, startsClosed });
+  for (;;) {
+    items.push(...foldKeys(page.kvs, { ...request, startsClosed }));
+    const [last, left, wanted] = [items.at(-1), page.count - page.kvs.length, request.limit - items.length];
+    if (last === undefined || page.kvs.length === 0 || !page.more) return withKeysLeft(left);
+    // A page of keys alone is short only if its values are large.
+    if (isKey(last) && (wanted <= 0 || items.every(isKey))) return withKeysLeft(left);
+    const rest = isReverse ? { ...all, end: last.key } : { ...all, start: nameAfter(last) };
+    page = await read(rest, isKey(last) ? wanted : KEYS_AFTER_FOLDER);
+    if (!isKey(last)) items[items.length - 1] = { ...last, keyCount: last.keyCount + Math.max(0, left - page.count) };
+    if (wanted <= 0) return withKeysLeft(page.count);
   }
 }
 
-const MAX_MATCHES = 200;
-const PAGE_ROWS = 1_000;
-const PARALLEL_READS = 16;
-
-/** Stops after `MAX_MATCHES` matches, or after `maxKeys` names. */
-async function searchKeys(
+export function readPage(
   kv: KvClient,
-  { prefix, search, maxKeys }: { readonly prefix: string; readonly search: string; readonly maxKeys: number },
-  options: ReadOptions,
-): Promise<{ readonly result: RangeResult; readonly searched: SearchProgress }> {
-  const names: string[] = [];
-  let [keys, isComplete] = [0, true];
-  let revision: number | null = null;
-  for await (const page of readRangePages(kv, { prefix, keysOnly: true, limit: maxKeys }, options, PAGE_ROWS, false)) {
-    revision ??= page.revision;
-    keys += page.kvs.length;
-    names.push(...page.kvs.map(({ key }) => key).filter((key) => matchesWords(key, search)));
-    isComplete = !page.more && names.length <= MAX_MATCHES;
-    if (names.length >= MAX_MATCHES) break;
-  }
-  const kvs = [];
-  for (let at = 0; at < Math.min(names.length, MAX_MATCHES); at += PARALLEL_READS) {
-    const part = names.slice(at, Math.min(at + PARALLEL_READS, MAX_MATCHES));
-    kvs.push(...(await Promise.all(part.map((key) => kv.get(key, options)))).flatMap((found) => found.kv ?? []));
-  }
-  return { result: { kvs, count: kvs.length, more: false, revision: asRevision(revision ?? 0) }, searched: { keys, isComplete } };
-}
-export async function readPage(driver: ClusterDriver, request: PageRequest, signal: AbortSignal): Promise<PageResult> {
-  const maxKeys = driver.status().polling === undefined ? MAX_SEARCHED_KEYS.own : MAX_SEARCHED_KEYS.polled;
-  const read = await readOrStale(driver.kv, request.at, async (kv, options) =>
-    request.search === ''
-      ? { result: await kv.range(queryOf(request), { ...options, signal }) }
-      : searchKeys(kv, { ...request, maxKeys }, { ...options, signal }),
-  );
-  return 'problem' in read ? { ok: false, failure: read } : { ok: true, ...read.result, stale: read.stale };
+  request: PageRequest,
+  signal: AbortSignal,
+): Promise<{ readonly result: Page; readonly stale: boolean } | ReadFailure> {
+  return readOrStale(kv, request.at, (from, options) => readItems(from, request, { ...options, signal }));
 }

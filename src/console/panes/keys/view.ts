@@ -3,20 +3,21 @@
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
-import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
-import { summarizeValue, valueRows } from '../../drawing/json-rows.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { canChange } from '../../actions/keys.ts';
+import { valueRows } from '../../drawing/json-rows.ts';
 import { type Area, innerArea, type Size, sizeClass } from '../../drawing/layout.ts';
 import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
-import { dim, fitRows, type Row, sideBySide, span, textRow } from '../../drawing/rows.ts';
-import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
+import { dim, fitRows, type Row, sideBySide, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { type Keymap, keyFor } from '../../input/keymap.ts';
+import { keyFor } from '../../input/keymap.ts';
 import { findDetail } from '../../state/key-detail.ts';
-import type { ReadFailure } from '../../state/load.ts';
 import type { State } from '../../state/state.ts';
-import { renderReplicas, renderTimeLeft } from '../../widgets/key-parts.ts';
-import { type KeyList, keyList, keyUnderCursor } from './pages.ts';
+import { renderReplicas } from '../../widgets/key-parts.ts';
+import { isKey } from './folders.ts';
+import { listRows } from './list-view.ts';
+import { keyList } from './pages.ts';
+import { keyUnderCursor, rowUnderCursor } from './tree.ts';
 
 /** Layout of the keys view: the key list, and under or beside it the value of the selected key. */
 interface Layout {
@@ -50,58 +51,6 @@ export function renderKeysView(state: State, { width, height }: Area, glyphs: Gl
   return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, glyphs)];
 }
 
-function adviceOn({ isDenied }: ReadFailure, { keymap }: State): string {
-  if (!isDenied) return 'Trying again every second.';
-  return `Press ${keyFor(keymap, 'filter')} and type a prefix that this user may read.`;
-}
-
-function listRows(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  const keys = keyList.get(state);
-  const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(keys, state.keymap));
-  if (keys.failure !== null)
-    return [title, textRow(` ${keys.failure.problem}`, 'bad'), textRow(` ${adviceOn(keys.failure, state)}`, 'dim')];
-  if (keys.rows.length === 0) return [title, ...emptyRows(keys, state.keymap)];
-  const columns: Columns<KeyValue> = [
-    column('KEY', 100, ({ key }, isSelected) => textRow(sanitizeUntrustedText(key, width), isSelected ? 'bold' : 'plain'), {
-      shrinkTo: Math.floor(width * 0.4),
-    }),
-    keys.rows.some(({ lease }) => lease !== undefined) && rightColumn('LEFT', 70, ({ lease }) => renderTimeLeft(state, lease)),
-    rightColumn('REV', 60, ({ modRevision }) => String(modRevision), DIM),
-    rightColumn('VER', 40, ({ version }) => String(version), DIM),
-    rightColumn('SIZE', 50, ({ value }) => formatByteSize(storedByteLength(value)), DIM),
-    column('VALUE', 80, ({ value }) => summarizeValue(value, width), { shrinkTo: 10 }),
-  ];
-  return [title, ...listTable(keys.rows, columns, keys, { width, height: height - 1 }, glyphs)];
-}
-
-function titleOf(keys: KeyList): string {
-  if (keys.loadedAt === null) return 'KEYS';
-  return keys.total === 0 ? 'KEYS 0' : `KEYS ${formatWithCommas(keys.cursor + 1)} of ${formatWithCommas(keys.total)}`;
-}
-
-function remarkOf(keys: KeyList, keymap: Keymap): Row {
-  const parts: readonly Row[] = [
-    ...(keys.prefix === '' ? [] : [[dim('prefix '), span(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
-    ...(keys.search === '' ? [] : [[dim('search '), span(sanitizeUntrustedText(keys.search, 24), 'key')]]),
-    ...(keys.searched?.isComplete === false ? [[span('there may be more', 'warn')]] : []),
-    ...(keys.at === null ? [] : [[span(`as of rev ${keys.at}`, 'warn')]]),
-    ...(keys.stale ? [[span('stale: read from one node, no majority', 'warn')]] : []),
-  ];
-  // The footer has no room for these keys.
-  const hint = (action: string, text: string): Row => [span(keyFor(keymap, action), 'key'), dim(` ${text}`)];
-  const shown = parts.length > 0 ? parts : [hint('search-keys', 'search'), hint('key-usage', 'tree'), hint('leases', 'leases')];
-  return shown.flatMap((part, i): Row => (i === 0 ? part : [span('  '), ...part]));
-}
-
-function emptyRows(keys: KeyList, keymap: Keymap): readonly Row[] {
-  if (keys.loadedAt === null) return [textRow(keys.search === '' ? ' Loading the first keys' : ' Searching', 'dim')];
-  if (keys.searched !== null)
-    return [textRow(` No match in ${formatCountWithNoun(keys.searched.keys, 'name')}. Esc clears the search.`, 'dim')];
-  if (keys.at !== null && keys.prefix === '') return [textRow(' The store was empty.', 'dim')];
-  if (keys.prefix !== '') return [textRow(' No key has this prefix. Esc clears the filter.', 'dim')];
-  return [[dim(' The store is empty. Press '), span(keyFor(keymap, 'new-key'), 'key'), dim(' to add a key.')]];
-}
-
 /** Draws the value of the selected key and, on large screens, also the key's state on each node. */
 function valueAndNodes(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const kv = keyUnderCursor(state);
@@ -113,7 +62,7 @@ function valueAndNodes(state: State, width: number, height: number, glyphs: Glyp
 
 function valuePane(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const kv = keyUnderCursor(state);
-  if (kv === undefined) return [panelTitle('VALUE', width, glyphs)];
+  if (kv === undefined) return folderPane(state, width, glyphs);
   const { kind, rows, cut } = valueRows(kv.value, Math.max(8, width - 2));
   const size = formatByteSize(storedByteLength(kv.value));
   const title = panelTitle(`VALUE ${kind === 'empty' ? '(empty)' : kind}`, width, glyphs, [dim(size)]);
@@ -128,6 +77,20 @@ function valuePane(state: State, width: number, height: number, glyphs: Glyphs):
   const more = rows.length > room || cut;
   if (!more || shown.length === 0) return [title, ...about, ...shown];
   return [title, ...about, ...shown.slice(0, -1), [dim(` ${glyphs.ellipsis} `), span('Enter', 'key'), dim(' shows more')]];
+}
+
+function folderPane(state: State, width: number, glyphs: Glyphs): readonly Row[] {
+  const row = rowUnderCursor(state);
+  if (row === undefined) return [panelTitle('VALUE', width, glyphs)];
+  const count = row.item === null || isKey(row.item) ? [] : [dim(formatCountWithNoun(row.item.keyCount, 'key'))];
+  const subject = keyList.get(state).search === '' ? 'all keys in it' : 'the matches in it';
+  const hint = (action: string, text: string): Row => [span(` ${keyFor(state.keymap, action).padEnd(6)}`, 'key'), dim(text)];
+  return [
+    panelTitle(`FOLDER ${sanitizeUntrustedText(row.key, width)}`, width, glyphs, count),
+    hint('open', row.item === null ? 'closes it' : 'opens it'),
+    hint('mark-key', `marks ${subject}`),
+    ...(canChange(state) ? [hint('rename-keys', `renames ${subject}`), hint('delete-key', `deletes ${subject}`)] : []),
+  ];
 }
 
 export function keysOfThePast({ replay }: State, width: number, glyphs: Glyphs): readonly Row[] {

@@ -40,7 +40,22 @@ function runOnLease(state: State, line: (id: number | string) => string): State 
   return lease === undefined ? notify(state, 'No lease under the cursor.') : runLine(state, line(lease.id), 'key');
 }
 
-const FOR_KEYS: readonly string[] = ['new-key', 'edit-key', 'edit-in-editor', 'restore-version', 'search-keys', 'key-usage'];
+const FOR_KEYS: readonly string[] = [
+  'new-key',
+  'edit-key',
+  'edit-in-editor',
+  'restore-version',
+  'search-keys',
+  'key-usage',
+  'mark-key',
+  'copy-keys',
+  'rename-keys',
+  'export-keys',
+  'undo-key-change',
+  'order-keys',
+  'open-folder',
+  'close-folder',
+];
 
 export const leasesView: View = {
   id: 'leases',

@@ -1,0 +1,189 @@
+/** Draws the list of keys and folders, with the progress of a search and the reason why each row matches. */
+
+import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
+import { storedByteLength } from '../../../base/text/stored-value.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { excerptAround, parseKeySearch, type TextRange } from '../../../ops/commands/keys/key-search.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
+import { canChange } from '../../actions/keys.ts';
+import { summarizeValue } from '../../drawing/json-rows.ts';
+import { panelTitle } from '../../drawing/panel.ts';
+import { dim, fitRows, type Row, type Span, span, textRow, truncateRow } from '../../drawing/rows.ts';
+import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { type Keymap, keyFor } from '../../input/keymap.ts';
+import type { ReadFailure } from '../../state/load.ts';
+import type { State } from '../../state/state.ts';
+import { renderTimeLeft } from '../../widgets/key-parts.ts';
+import { isKey, type TreeRow } from './folders.ts';
+import { isScanned, type KeyList, keyList } from './pages.ts';
+import { isScanning } from './results.ts';
+import { nextOrderAfter } from './scan.ts';
+import { isMarked, marks, treeOf } from './tree.ts';
+
+/** A lower list has no room for the row of further keys. */
+const MIN_HEIGHT_FOR_HINTS = 8;
+const UNITS_BEFORE_MATCH = 6;
+
+export function listRows(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
+  const keys = keyList.get(state);
+  const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(state));
+  if (keys.failure !== null)
+    return [title, textRow(` ${keys.failure.problem}`, 'bad'), textRow(` ${adviceOn(keys.failure, state)}`, 'dim')];
+  const head = isScanned(keys) ? [title, truncateRow(progressRow(keys, glyphs), width, glyphs.ellipsis)] : [title];
+  if (keys.rows.length === 0) return [...head, ...emptyRows(keys, state.keymap)];
+  const foot = height < MIN_HEIGHT_FOR_HINTS ? [] : [truncateRow(actionHints(state), width, glyphs.ellipsis)];
+  const area = { width, height: height - head.length - foot.length };
+  const { rows, cursor } = treeOf(state);
+  const table = listTable(
+    rows,
+    columnsOf(state, width, glyphs),
+    { cursor: keys.first + cursor, first: keys.first },
+    area,
+    glyphs,
+  );
+  return [...head, ...fitRows(table, area.height), ...foot];
+}
+
+const matchSpan = (text: string): Span => ({ ...span(text, 'warn'), inverse: true });
+
+const ofKey =
+  (cell: (kv: KeyValue) => Row | string) =>
+  ({ item }: TreeRow): Row | string =>
+    item !== null && isKey(item) ? cell(item) : '';
+
+function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow> {
+  const { rows, search } = keyList.get(state);
+  const { match } = parseKeySearch(search);
+  const hasMarks = marks.get(state).selections.length > 0;
+  const name = (row: TreeRow, isSelected: boolean): Row => {
+    const { item, depth } = row;
+    const lead = [span(hasMarks ? `${isMarked(state, row) ? glyphs.leader : ' '} ` : '', 'key'), span('  '.repeat(depth))];
+    if (item !== null && isKey(item)) return [...lead, ...nameSpans(row, match(item)?.name ?? null, isSelected, width)];
+    const count = item === null ? '' : ` (${formatWithCommas(item.keyCount)})`;
+    return [
+      ...lead,
+      dim(item === null ? '- ' : '+ '),
+      span(sanitizeUntrustedText(row.key.slice(row.parent.length), width), 'bold'),
+      dim(count),
+    ];
+  };
+  const value = (kv: KeyValue): Row | string => {
+    const range = match(kv)?.value ?? null;
+    if (range === null) return summarizeValue(kv.value, width);
+    const { isCut, before, found, after } = excerptAround(kv.value, range, UNITS_BEFORE_MATCH, width);
+    return [dim(isCut ? glyphs.ellipsis : ''), span(before), matchSpan(found), span(after)];
+  };
+  return [
+    column('KEY', 100, name, { shrinkTo: Math.floor(width * 0.4) }),
+    rows.some((item) => isKey(item) && item.lease !== undefined) &&
+      rightColumn(
+        'LEFT',
+        70,
+        ofKey(({ lease }) => renderTimeLeft(state, lease)),
+      ),
+    rightColumn(
+      'REV',
+      60,
+      ofKey(({ modRevision }) => String(modRevision)),
+      DIM,
+    ),
+    search === '' &&
+      rightColumn(
+        'VER',
+        40,
+        ofKey(({ version }) => String(version)),
+        DIM,
+      ),
+    rightColumn(
+      'SIZE',
+      50,
+      ofKey((kv) => formatByteSize(storedByteLength(kv.value))),
+      DIM,
+    ),
+    column('VALUE', 80, ofKey(value), { shrinkTo: 10 }),
+  ];
+}
+
+/** A key is shown without its folder, unless the match is in that part or nothing else is left. */
+function nameSpans({ key, parent }: TreeRow, range: TextRange | null, isSelected: boolean, width: number): Row {
+  const from = key === parent || (range !== null && range[0] < parent.length) ? 0 : parent.length;
+  const plain = (text: string): Span => span(sanitizeUntrustedText(text, width), isSelected ? 'bold' : 'plain');
+  if (range === null) return [plain(key.slice(from))];
+  return [plain(key.slice(from, range[0])), matchSpan(key.slice(...range)), plain(key.slice(range[1]))];
+}
+
+function progressRow(keys: KeyList, glyphs: Glyphs): Row {
+  const { scan, search, order, found, isStopped } = keys;
+  const { matched = 0, scanned = 0, total = 0 } = scan ?? {};
+  const read = `${formatWithCommas(scanned)} of ${formatCountWithNoun(total, 'key')}`;
+  const matches = formatCountWithNoun(matched, 'match', 'matches');
+  const orderText = { name: '', size: 'largest first', 'last change': 'last changed first' }[order];
+  const parts: string[] = [];
+  if (isScanning(keys)) parts.push(scan === null ? 'Reading' : `Read ${read}`, search === '' ? '' : matches, 'Esc stops');
+  else if (isStopped) parts.push(`Stopped after ${read}`, search === '' ? '' : matches);
+  else {
+    parts.push(`${search === '' ? '' : `${matches} in `}${formatCountWithNoun(total, 'key')}`);
+    if (found.length < matched) parts.push(`${formatWithCommas(found.length)} shown`);
+  }
+  const text = [...parts, orderText].filter((part) => part !== '').join(` ${glyphs.dot} `);
+  return textRow(` ${text}`, scan?.next === null ? 'dim' : 'warn');
+}
+
+function adviceOn({ isDenied }: ReadFailure, { keymap }: State): string {
+  if (!isDenied) return 'Trying again every second.';
+  return `Press ${keyFor(keymap, 'filter')} and type a prefix that this user may read.`;
+}
+
+function titleOf(keys: KeyList): string {
+  if (keys.loadedAt === null) return 'KEYS';
+  if (keys.total === 0) return 'KEYS 0';
+  if (isScanned(keys) ? !keys.rows.every(isKey) : keys.hasClosedFolders)
+    return `KEYS ${formatWithCommas(isScanned(keys) ? keys.found.length : keys.keyCount)}`;
+  return `KEYS ${formatWithCommas(keys.cursor + 1)} of ${formatWithCommas(keys.total)}`;
+}
+
+const hint = ({ keymap }: State, action: string, text: string): Row => [span(keyFor(keymap, action), 'key'), dim(` ${text}`)];
+
+const joined = (parts: readonly Row[]): Row => parts.flatMap((part, i): Row => (i === 0 ? part : [span('  '), ...part]));
+
+/** The footer has no room for these keys. */
+function actionHints(state: State): Row {
+  const changes = [
+    hint(state, 'new-key', 'new'),
+    hint(state, 'rename-keys', 'rename'),
+    hint(state, 'copy-keys', 'copy'),
+    hint(state, 'undo-key-change', 'undo'),
+  ];
+  return [
+    span(' '),
+    ...joined([
+      hint(state, 'order-keys', `order by ${nextOrderAfter(keyList.get(state).order)}`),
+      ...(canChange(state) ? changes : []),
+      hint(state, 'export-keys', 'export'),
+    ]),
+  ];
+}
+
+function remarkOf(state: State): Row {
+  const [keys, { selections }] = [keyList.get(state), marks.get(state)];
+  const parts: readonly Row[] = [
+    ...(selections.length === 0 ? [] : [[span(`${selections.length} marked`, 'key')]]),
+    ...(keys.prefix === '' ? [] : [[dim('prefix '), span(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
+    ...(keys.search === '' ? [] : [[dim('search '), span(sanitizeUntrustedText(keys.search, 24), 'key')]]),
+    ...(keys.at === null ? [] : [[span(`as of rev ${keys.at}`, 'warn')]]),
+    ...(keys.stale ? [[span('stale: read from one node, no majority', 'warn')]] : []),
+  ];
+  return joined(parts.length > 0 ? parts : [hint(state, 'key-usage', 'tree'), hint(state, 'leases', 'leases')]);
+}
+
+function emptyRows(keys: KeyList, keymap: Keymap): readonly Row[] {
+  if (isScanned(keys) && isScanning(keys)) return [];
+  if (keys.loadedAt === null) return [textRow(' Loading the first keys', 'dim')];
+  if (keys.search !== '') return [textRow(' No name or value matches. Esc clears the search.', 'dim')];
+  if (keys.isStopped) return [];
+  if (keys.at !== null && keys.prefix === '') return [textRow(' The store was empty.', 'dim')];
+  if (keys.prefix !== '') return [textRow(' No key has this prefix. Esc clears the filter.', 'dim')];
+  return [[dim(' The store is empty. Press '), span(keyFor(keymap, 'new-key'), 'key'), dim(' to add a key.')]];
+}

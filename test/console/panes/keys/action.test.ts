@@ -1,0 +1,122 @@
+/** Actions on keys and their undo, against the real state machine with its history. */
+
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { State } from '../../../../src/console/state/state.ts';
+import { ConsoleSession } from '../../../support/console-session.ts';
+import { FakeDriver } from '../../../support/fake-driver.ts';
+import { connect } from '../../../support/one-node-client.ts';
+
+const START = { 'a/1': 'one', 'a/2': 'two', b: 'three' };
+
+async function inKeys(start: Record<string, string> = START, changes: Partial<State> = {}) {
+  const { kv } = connect((serve) => serve());
+  for (const [key, value] of Object.entries(start)) await kv.put(key, value);
+  const session = new ConsoleSession(changes, { ...new FakeDriver(), kv });
+  await session.press('4');
+  const stored = async () => Object.fromEntries((await kv.range({})).kvs.map(({ key, value }) => [key, value]));
+  return { kv, session, stored };
+}
+
+it('shows a rename of a folder, applies it in one revision, and undoes it', async () => {
+  const { kv, session, stored } = await inKeys();
+  expect(await session.press('k', 'R', 'ctrl-u', 'c', 'enter')).toMatch(/RENAME 2 keys(.|\n)*a\/2 . c\/2/);
+  expect(await stored()).toEqual(START);
+  expect(await session.press('enter')).toContain('Renamed 2 keys. U undoes it.');
+  expect((await kv.get('c/2')).revision).toBe(4);
+  expect(await stored()).toEqual({ b: 'three', 'c/1': 'one', 'c/2': 'two' });
+  await session.press('U', 'enter');
+  expect(await stored()).toEqual(START);
+});
+
+it('undoes a deletion of marked keys, a command and an edit, one after another', async () => {
+  const { session, stored } = await inKeys();
+  await session.press('e', '!', 'enter', ':', 'put a/1 typed', 'enter', 'space', 'j', 'space', 'x', 'enter');
+  expect(await stored()).toEqual({ 'a/2': 'two' });
+  for (const value of ['typed', 'one!', 'one']) {
+    await session.press('U', 'enter');
+    expect(await stored()).toEqual({ ...START, 'a/1': value });
+  }
+  expect(await session.press('U')).toContain('no change');
+});
+
+it('touches no key that was changed after the preview, or after the change to undo', async () => {
+  const { kv, session, stored } = await inKeys();
+  await session.press('k', 'x');
+  await kv.put('a/2', 'newer');
+  expect(await session.press('enter')).toContain('Nothing was changed. Reason: "a/2" was changed');
+  await session.press('escape', 'x', 'enter');
+  await kv.put('a/1', 'theirs');
+  expect(await session.press('U')).toContain('"a/1" was changed since');
+  expect(await stored()).toEqual({ 'a/1': 'theirs', b: 'three' });
+});
+
+it('overwrites only at its own key', async () => {
+  const { session, stored } = await inKeys();
+  expect(await session.press('c', 'ctrl-u', 'b', 'enter', 'enter')).toContain('would overwrite 1 existing key');
+  expect(await stored()).toEqual(START);
+  await session.press('O');
+  expect(await stored()).toEqual({ ...START, b: 'one' });
+});
+
+it('announces several transactions, says how far it got, and undoes that part', async () => {
+  const start = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`a/${100 + i}`, 'v']));
+  const { kv, session, stored } = await inKeys(start);
+  expect(await session.press('x')).toContain('it takes 2');
+  await kv.put('a/299', 'v');
+  expect(await session.press('enter')).toContain('Deleted 128 of 200 keys, up to "a/227".');
+  await session.press('escape', 'U', 'enter');
+  expect(await stored()).toEqual(start);
+});
+
+it('only exports in a read-only console, and replaces no file', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'raftkv-keys-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const { session } = await inKeys(START, { writable: false });
+  vi.useRealTimers();
+  for (const key of ['x', 'c', 'R', 'U']) expect(await session.press(key, 'escape', key)).toContain('Read-only');
+  await session.press('k');
+  for (const outcome of ['Exported 2 keys', 'exists']) {
+    await session.press('X', 'ctrl-u', join(dir, 'a.json'), 'enter');
+    await expect.poll(() => session.text, { timeout: 20_000 }).toContain(outcome);
+  }
+  expect(JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))).toEqual({ 'a/1': 'one', 'a/2': 'two' });
+});
+
+it.each(['del --prefix a/', 'del --prefix a/ --in-batches', "txn 'del a/ --prefix' 'put b new' 'put c new' 'del missing'"])(
+  'undoes the command %s',
+  async (line) => {
+    const { session, stored } = await inKeys();
+    await session.press(':', line, 'enter', 'y', 'escape', '4');
+    expect(await stored()).not.toHaveProperty('a/1');
+    await session.press('U', 'enter');
+    expect(await stored()).toEqual(START);
+    expect(await session.press('U')).toContain('no change');
+  },
+);
+
+it('goes past a change whose lease has expired', async () => {
+  const { kv, session, stored } = await inKeys();
+  const { id } = await kv.grantLease(600_000);
+  await kv.put('leased', 'v', { lease: id });
+  await session.press('e', '!', 'enter', ':', 'del leased', 'enter');
+  await kv.revokeLease(id);
+  expect(await session.press('U')).toContain('the lease of "leased" has expired');
+  await session.press('escape', 'U', 'enter');
+  expect(await stored()).toEqual(START);
+});
+
+it('keeps the folders inside of a folder that was found by a search', async () => {
+  const { session, stored } = await inKeys({ 'a/x/1': 'wanted', 'a/y/1': 'wanted', 'a/z': 'other' });
+  await session.press('/', 'wanted', 'enter', 'k', 'k', 'R', 'ctrl-u', 'b', 'enter', 'enter');
+  expect(await stored()).toEqual({ 'b/x/1': 'wanted', 'b/y/1': 'wanted', 'a/z': 'other' });
+});
+
+it('lets no key or value control the terminal', async () => {
+  const hostile = '\x1b[2J\x9b\u202e\r\x07';
+  const { session } = await inKeys({ [`${hostile}/${hostile}found`]: `${hostile}found${hostile}` });
+  for (const key of ['/', 'found', 'enter', 'k', 'space', 'c', 'new', 'enter', 'enter', 'x', 'enter', 'U', 'enter', 'o', 'e'])
+    expect(await session.press(key), key).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
+});
