@@ -16,6 +16,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['overload', 'overload/run.ts'],
   ['reads', 'reads.ts'],
   ['report', 'report.ts'],
+  ['search', 'search.ts'],
   ['snapshot', 'snapshot.ts'],
   ['start', 'start.ts'],
   ['structures', 'structures/compare.ts'],

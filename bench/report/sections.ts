@@ -41,6 +41,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
     counts: [{ command: 'counts --operations 2000', seconds: 8 }],
     reads: [{ command: `reads ${timing}`, seconds: 16 + 6 * load }],
     console: [{ command: `console ${trials} --seconds ${rounds * seconds}`, seconds: 35 + rounds * (1 + 3 * seconds) }],
+    search: [{ command: `search ${trials} --keys ${Math.ceil(keys / 10)},${keys}`, seconds: 5 + millions * (60 + 20 * rounds) }],
     components: [
       { command: 'wire --calls 5000', times: rounds, seconds: 10 },
       { command: 'apply', seconds: 10 },
