@@ -10,13 +10,18 @@ import type { HardState } from './stored-state.ts';
 interface PendingWrite {
   readonly seq: number;
   readonly handedAt: Millis;
-  readonly persist: boolean;
+  /** The time from which the disk counts as stuck if this batch is not confirmed. */
+  readonly dueAt: Millis;
+  readonly bytes: number;
   readonly hardState: HardState | null;
   /** The log on disk equals that in memory up to here once this batch is written. Decreases with a truncation. */
   through: LogIndex;
 }
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
+/** A batch gets `stallMs` once more for each such amount that must be written with or before it, up to `MAX_STALL_PERIODS`. */
+const BYTES_PER_STALL_PERIOD = 512 * 1_024;
+const MAX_STALL_PERIODS = 10;
 
 export class Durability {
   readonly #stallMs: number;
@@ -25,11 +30,12 @@ export class Durability {
   #durableIndex: LogIndex;
   #handedState: HardState;
   #handedIndex: LogIndex;
+  #outstandingBytes = 0;
   #lacksRoom = false;
   /** Whether log entries are held back from writing, since the disk is full. */
   #holdsBack = false;
 
-  /** Begins with the state recovered from disk. The disk counts as stuck if a write takes longer than `stallMs`. */
+  /** Begins with the state recovered from disk. The disk counts as stuck if a small write takes longer than `stallMs`. */
   constructor(hardState: HardState, lastIndex: LogIndex, stallMs: number) {
     this.#hardState = hardState;
     this.#handedState = hardState;
@@ -59,8 +65,7 @@ export class Durability {
 
   /** Time from which the disk counts as stuck if its oldest unconfirmed write is not confirmed; Infinity if there is none. */
   get stalledFrom(): Millis {
-    const oldest = this.#outstanding.find(({ persist }) => persist);
-    return oldest === undefined ? NEVER : asMillis(oldest.handedAt + this.#stallMs);
+    return this.#outstanding.find(({ dueAt }) => dueAt !== NEVER)?.dueAt ?? NEVER;
   }
 
   /** When the batch that is confirmed next was handed out; null if there is none. */
@@ -88,13 +93,18 @@ export class Durability {
     this.#handedIndex = lastIndex;
     if (batch === null && !this.isBehind) return;
     const hardState = batch?.hardState ?? null;
-    this.#outstanding.push({ seq, handedAt: now, persist: batch !== null, hardState, through: lastIndex });
+    const bytes = batch?.entries.reduce((sum, { data }) => sum + data.length, 0) ?? 0;
+    this.#outstandingBytes += bytes;
+    const periods = Math.min(MAX_STALL_PERIODS, 1 + Math.floor(this.#outstandingBytes / BYTES_PER_STALL_PERIOD));
+    const dueAt = batch === null ? NEVER : asMillis(now + periods * this.#stallMs);
+    this.#outstanding.push({ seq, handedAt: now, dueAt, bytes, hardState, through: lastIndex });
   }
 
   /** Notes that Ready number `seq` is durable on disk. */
   confirm(seq: number): void {
     const oldest = this.#outstanding.shift();
     assert(oldest !== undefined && oldest.seq === seq, 'Readys are confirmed one by one, in order', () => [oldest?.seq, seq]);
+    this.#outstandingBytes -= oldest.bytes;
     if (oldest.hardState !== null) this.#hardState = oldest.hardState;
     if (oldest.through <= this.#durableIndex) return;
     this.#durableIndex = oldest.through;

@@ -90,6 +90,26 @@ describe('durability', () => {
     durability.confirm(3);
     expect(durability.stalledFrom).toBe(1_900);
   });
+
+  // The bug: a burst of large values on slow disks made one leader after another step down.
+  it('allows more time for large writes, up to a bound', () => {
+    const durability = new Durability(START, at(0), 1_000);
+    const large = (index: number, length: number) => {
+      const batch = batchTo(index);
+      return { ...batch, entries: batch.entries.map((entry) => ({ ...entry, data: 'x'.repeat(length) })) };
+    };
+    durability.handOut(1, asMillis(0), large(1, 1_000_000), at(1));
+    durability.handOut(2, asMillis(0), large(2, 1_000_000), at(2));
+    durability.handOut(3, asMillis(0), large(3, 9_000_000), at(3));
+    const deadlines = [1, 2, 3].map((seq) => {
+      const { stalledFrom } = durability;
+      durability.confirm(seq);
+      return stalledFrom;
+    });
+    expect(deadlines).toEqual([2_000, 4_000, 10_000]);
+    durability.handOut(4, asMillis(500), large(4, 10), at(4));
+    expect(durability.stalledFrom).toBe(1_500);
+  });
 });
 
 describe('election timer', () => {
