@@ -103,6 +103,7 @@ async function startParts(host: NodeHost, loaded: LoadedNodeConfig, hooks: Parts
     node = new NodeParts(host, loaded, { opened, recovered, memory }, log, hooks, startedAt);
     await node.open();
     const { entries, hardState, snapshot, tornBytes } = recovered;
+    for (const file of recovered.damagedSnapshots ?? []) log('warn', 'a damaged snapshot was moved to quarantine', { file });
     const from = snapshot?.snapshot.last.index ?? 0;
     log('info', 'serving', {
       port: node.port,

@@ -53,6 +53,8 @@ export interface RecoveredNodeState {
   readonly commitHint: LogIndex;
   /** Bytes of an unfinished, never acknowledged last batch that were cut off and kept aside; 0 after a clean end. */
   readonly tornBytes: number;
+  /** The file names of damaged snapshots that were moved to quarantine. */
+  readonly damagedSnapshots?: readonly string[];
   readonly damage: LogDamageReport | null;
 }
 

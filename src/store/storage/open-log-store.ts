@@ -160,6 +160,7 @@ function recoveredOf(
     entries,
     commitHint: asLogIndex(Math.max(commitHint, snapshot?.last.index ?? 0)),
     tornBytes: torn === null ? 0 : torn.to - torn.from,
+    ...(found.damaged.length > 0 && { damagedSnapshots: found.damaged }),
     damage: null,
   };
 }

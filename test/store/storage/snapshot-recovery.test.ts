@@ -170,7 +170,9 @@ describe('a start', () => {
     take(disk, log, 60);
     const next = disk.afterProcessCrash();
     next.flip(whole(next).at(-1) ?? '', 100, 3);
-    expect(summary(opened(next))).toMatchObject({ snapshot: 40, last: 80, damaged: false });
+    const store = opened(next);
+    expect(summary(store)).toMatchObject({ snapshot: 40, last: 80, damaged: false });
+    expect(store.recovered.damagedSnapshots).toHaveLength(1);
     expect(next.paths().filter((path) => path.startsWith('/data/quarantine/'))).toHaveLength(1);
     expect(whole(next)).toHaveLength(1);
   });
