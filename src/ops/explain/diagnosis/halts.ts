@@ -6,7 +6,7 @@ import type { PeerConnectionStatus } from '../../../store/replica/ports.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { addressOf, hostOf, isLocal, onMachines, recoverFromLostDisks, refillNodes, startNodes } from './remedies.ts';
+import { addressOf, backUp, hostOf, isLocal, onMachines, recoverFromLostDisks, refillNodes, startNodes } from './remedies.ts';
 import { isReporting, type ReportingNode, reportOn } from './reports.ts';
 
 type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
@@ -23,12 +23,11 @@ export function findHalts(cluster: ClusterStatus): readonly Finding[] {
     ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
     ...haltedBy('log-conflict').map(describeConflict),
     ...outdated.map((node) => describeOutdated(cluster, node)),
+    ...nodes.filter((node) => isOfOtherHistory(cluster, node)).map((node) => describeOtherHistory(cluster, node)),
     ...copies,
     ...nodes.flatMap((node) => findRefilledDisk(cluster, node)),
   ];
 }
-
-const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);
 
 /** Whether the voters that have not lost data can form a majority, once they all run. */
 function hasWholeMajority(cluster: ClusterStatus): boolean {
@@ -102,6 +101,30 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
     cluster.leader === null ? [] : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
   const remedy = hasWholeMajority(cluster) ? [...start, ...byOperator] : recoverFromLostDisks(cluster);
   return { ...HALTED, nodes: [id], text, evidence, remedy };
+}
+
+/**
+ * A disk with writes of its own, such as one from a rehearsal, takes the other disks for outdated. Its node therefore ignores their
+ * verdicts and does not halt.
+ */
+function isOfOtherHistory(cluster: ClusterStatus, { id, status }: ReportingNode): boolean {
+  const leader = cluster.nodes.find((node) => node.id === cluster.leader);
+  const refused = leader && reportOn(leader, id)?.refusedCopy;
+  const isInPlace = refused?.kind === 'older' && locate(refused.copy, refused.member) === locate(refused.member, refused.copy);
+  return isInPlace && status.halted === undefined && status.leader === null && !status.repairing;
+}
+
+function describeOtherHistory(cluster: ClusterStatus, { id }: ReportingNode): Finding {
+  return {
+    ...HALTED,
+    nodes: [id],
+    text: `${id} does not serve: its disk is from another history of the cluster, such as a rehearsal on a copy.`,
+    evidence: [`The leader ${cluster.leader} refuses it, since it does not continue the disk that ${id} had before.`],
+    remedy: [
+      onMachines(cluster, [id], 'stop the node, put its own data folder back, and start it again'),
+      ...[backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when: 'if that folder is lost' })),
+    ],
+  };
 }
 
 /** Clones have the same URL, so the address from which each one connected distinguishes them. */

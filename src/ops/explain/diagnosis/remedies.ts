@@ -92,3 +92,5 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
     ...(cluster.operatorDir === undefined ? [] : [runCommand('sync', id)]),
   ];
 }
+
+export const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);

@@ -44,6 +44,15 @@ describe('a halted node', () => {
 });
 
 describe('the cause of a failed connection', () => {
+  // The bug: a node on the folder of a long rehearsal was reported as cut off, and doctor exited 0.
+  it('is another history if the leader refuses a disk whose node does not halt', () => {
+    const member = { url: 'wss://host3:7000/', ip: '10.0.0.3' };
+    const refused = withLinksToN3(remote, { connected: false, refusedCopy: { kind: 'older', copy: member, member } });
+    expect(examine(withNode(refused, 'n3', {}, { leader: null, role: 'pre-candidate', links: [] }))).toMatchObject([
+      { kind: 'halted', severity: 'error', nodes: ['n3'], fix: expect.stringMatching(/own data folder back.*backup n3.backup/) },
+    ]);
+  });
+
   it('is a copy if peers refuse one, with both addresses', () => {
     const [copy, member] = [
       { url: 'wss://host3:7000/', ip: '10.0.0.9' },

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { asNodeId } from '../../../../src/base/brand.ts';
+import { asNodeId, asRevision } from '../../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { rememberLife } from '../../../../src/ops/cluster/files/life-file.ts';
 import { judgeStop } from '../../../../src/ops/explain/can-stop.ts';
@@ -24,6 +24,11 @@ it.each([
   const cluster = clusterWith(lives, expected);
   expect(examine(cluster)).toMatchObject([{ kind: 'other-life', severity: 'error', nodes, fix: expect.stringMatching(fix) }]);
   expect(judgeStop(cluster, [asNodeId('n2')]).canStop).toBe(false);
+});
+
+it('saves what was written to the empty store before it is left', () => {
+  const written = withNode(clusterWith([NEW, NEW, NEW], OLD), 'n2', {}, { keys: 80, revision: asRevision(1_000_000) });
+  expect(examine(written)[0]?.fix).toMatch(/^if you need what was written.*backup n2.backup --from n2.*mount its data volume/);
 });
 
 it('finds nothing on a node that has no life yet', () => {
