@@ -13,7 +13,10 @@ import { isLinearizableByRevision } from './suggested-order.ts';
 
 export type LinearizabilityVerdict = 'linearizable' | 'not-linearizable' | 'gave-up';
 
-/** For all searches of one history together: some seconds of work. At the limit, unfinished searches are given up. */
+/**
+ * The number of states that all searches of one history may visit together, in some seconds. Unfinished searches are then given
+ * up.
+ */
 export const MAX_SEARCH_STATES = 5_000_000;
 
 /** Counterexample to linearizability: a group of keys, and the longest valid order found for its operations. */
@@ -39,31 +42,38 @@ interface Task {
   search: LinearizationSearch | null;
 }
 
-/** States visited in a group's first turn. Each later turn is four times as long, so no group delays the others. */
-const FIRST_TURN = 20_000;
-const TURN_GROWTH = 4;
-/** States visited before `advance` returns: about ten milliseconds of work. */
+/** The number of states that a group may visit in the first round. Each later round allows four times as many. */
+const FIRST_ROUND_STATES = 20_000;
+const ROUND_GROWTH = 4;
+/** The number of states that are visited before `advance` returns: about ten milliseconds of work. */
 const SLICE_STATES = 20_000;
 /** Memory of all postponed searches together, in 4-byte words. A search that would exceed it is given up. */
 const MAX_WORDS = 134_217_728;
 /** States visited only to draw a violation that is already proven. */
 const TIMELINE_BUDGET = 200_000;
 
+/**
+ * Runs the check in slices, so that a caller can show progress or stop. Call `advance` until it returns false, and then `report`.
+ *
+ * The first slice applies the quick rules. The key groups that remain are searched in rounds. Each group may visit a limited
+ * number of states in a round, and is postponed to the next round if that does not decide it. So one hard group cannot hide a
+ * violation in an easy one.
+ */
 export class LinearizabilityChecker {
   readonly #history: readonly RecordedOperation[];
   readonly #groups: readonly KeyGroup[];
   readonly #undecided: KeyGroup[] = [];
   #violations: ConsistencyViolation[] = [];
   #revisions: RevisionConsistencyReport | null = null;
-  #round: Task[] = [];
-  #later: Task[] = [];
-  #turn = FIRST_TURN;
-  #turnLeft = FIRST_TURN;
+  #thisRound: Task[] = [];
+  #postponed: Task[] = [];
+  #statesPerGroup = FIRST_ROUND_STATES;
+  #statesLeftForGroup = FIRST_ROUND_STATES;
   #budget: number;
   #states = 0;
   #settled = 0;
   #culprit: Counterexample | null = null;
-  #done = false;
+  #isDone = false;
 
   constructor(history: readonly RecordedOperation[], options: { readonly budget?: number } = {}) {
     this.#history = history;
@@ -78,15 +88,15 @@ export class LinearizabilityChecker {
 
   /** Continues the linearizability check for about ten milliseconds. Returns false once it is complete. */
   advance(): boolean {
-    if (this.#done) return false;
+    if (this.#isDone) return false;
     if (this.#revisions === null) this.#begin();
     else this.#search();
-    return !this.#done;
+    return !this.#isDone;
   }
 
   /** Returns the result of the linearizability check. Call it only after `advance` has returned false. */
   report(): LinearizabilityReport {
-    assert(this.#done, 'a report comes after the check');
+    assert(this.#isDone, 'a report comes after the check');
     const withoutViolation = this.#undecided.length > 0 ? 'gave-up' : 'linearizable';
     return {
       verdict: this.#violations.length > 0 ? 'not-linearizable' : withoutViolation,
@@ -105,21 +115,21 @@ export class LinearizabilityChecker {
     this.#violations = [...quick, ...this.#revisions.violations];
     const [first] = quick;
     if (first !== undefined) {
-      this.#draw(first);
+      this.#findOrderForTimeline(first);
       return;
     }
     const open = this.#groups.filter((group) => !isLinearizableByRevision(group));
     this.#settled = this.#groups.length - open.length;
-    this.#round = open.map((group) => ({ group, search: null }));
+    this.#thisRound = open.map((group) => ({ group, search: null }));
   }
 
-  /** Called after a quick rule has proven a violation. Searches on only for the longest valid order, to draw it. */
-  #draw(violation: ConsistencyViolation): void {
+  /** Called after a quick rule has proven a violation. It searches only for the longest valid order, which the timeline shows. */
+  #findOrderForTimeline(violation: ConsistencyViolation): void {
     // A stale read, which the caller permitted, may also violate a rule. It belongs to no key group, so there is no order to draw
     // for it.
     const [culprit] = violation.operations;
     const group = this.#groups.find(({ operations }) => culprit !== undefined && operations.includes(culprit));
-    this.#done = true;
+    this.#isDone = true;
     if (group === undefined) return;
     const search = new LinearizationSearch(group);
     const found = search.run(Math.min(this.#budget, TIMELINE_BUDGET));
@@ -129,59 +139,59 @@ export class LinearizabilityChecker {
   }
 
   #search(): void {
-    const [task] = this.#round;
+    const [task] = this.#thisRound;
     if (task === undefined) {
       this.#nextRound();
       return;
     }
     task.search ??= new LinearizationSearch(task.group);
     const before = task.search.visited;
-    const found = task.search.run(Math.min(SLICE_STATES, this.#turnLeft, this.#budget));
+    const found = task.search.run(Math.min(SLICE_STATES, this.#statesLeftForGroup, this.#budget));
     const visited = task.search.visited - before;
     this.#states += visited;
     this.#budget -= visited;
-    this.#turnLeft -= visited;
+    this.#statesLeftForGroup -= visited;
     if (found === 'not-linearizable') this.#recordViolation(task.group, longestOrder(task.group, task.search.best()));
     else if (found !== 'open') this.#settle(task, found === 'full');
     else if (this.#budget <= 0) this.#giveUpAll();
-    else if (this.#turnLeft <= 0) this.#postpone(task);
+    else if (this.#statesLeftForGroup <= 0) this.#postpone(task);
   }
 
   #settle(task: Task, gaveUp: boolean): void {
     if (gaveUp) this.#undecided.push(task.group);
     this.#settled += 1;
-    this.#round.shift();
-    this.#turnLeft = this.#turn;
+    this.#thisRound.shift();
+    this.#statesLeftForGroup = this.#statesPerGroup;
   }
 
   #postpone(task: Task): void {
-    this.#round.shift();
-    this.#turnLeft = this.#turn;
-    this.#later.push(task);
-    const words = this.#later.reduce((sum, { search }) => sum + (search?.words ?? 0), 0);
+    this.#thisRound.shift();
+    this.#statesLeftForGroup = this.#statesPerGroup;
+    this.#postponed.push(task);
+    const words = this.#postponed.reduce((sum, { search }) => sum + (search?.words ?? 0), 0);
     if (words <= MAX_WORDS) return;
-    this.#later.pop();
+    this.#postponed.pop();
     this.#undecided.push(task.group);
     this.#settled += 1;
   }
 
   #nextRound(): void {
-    this.#round = this.#later;
-    this.#later = [];
-    this.#turn *= TURN_GROWTH;
-    this.#turnLeft = this.#turn;
-    if (this.#round.length === 0) this.#done = true;
+    this.#thisRound = this.#postponed;
+    this.#postponed = [];
+    this.#statesPerGroup *= ROUND_GROWTH;
+    this.#statesLeftForGroup = this.#statesPerGroup;
+    if (this.#thisRound.length === 0) this.#isDone = true;
   }
 
   #giveUpAll(): void {
-    this.#undecided.push(...[...this.#round, ...this.#later].map(({ group }) => group));
-    this.#done = true;
+    this.#undecided.push(...[...this.#thisRound, ...this.#postponed].map(({ group }) => group));
+    this.#isDone = true;
   }
 
   #recordViolation(group: KeyGroup, order: PartialLinearization): void {
     this.#culprit = { group, order };
     this.#violations.unshift(orderViolation(group, order));
-    this.#done = true;
+    this.#isDone = true;
   }
 }
 
@@ -205,7 +215,8 @@ function longestOrder(group: KeyGroup, found: PartialLinearization): PartialLine
 
 function orderViolation({ keys, operations }: KeyGroup, { placed, blocked, state }: PartialLinearization): ConsistencyViolation {
   const culprit = blocked === null ? undefined : operations[blocked];
-  const far = `the longest order has ${placed.length} of ${operations.length} operations`;
-  const then = culprit === undefined ? '' : `; then ${formatModelState(state)}, and ${describeOperation(culprit)} must come next`;
-  return { rule: 'no-order', keys, text: `${far}${then}`, operations: culprit === undefined ? [] : [culprit] };
+  const extent = `the longest order has ${placed.length} of ${operations.length} operations`;
+  const contradiction =
+    culprit === undefined ? '' : `; then ${formatModelState(state)}, and ${describeOperation(culprit)} must come next`;
+  return { rule: 'no-order', keys, text: `${extent}${contradiction}`, operations: culprit === undefined ? [] : [culprit] };
 }

@@ -1,4 +1,9 @@
-/** The one description of a command. The command line, the shell, the console, help and completion all read it. */
+/**
+ * The one description of a command. The command line, the shell, the console, help and completion all read it.
+ *
+ * A command is declared with `defineCommand` and listed in registry.ts. Its arguments are parsed by this description, and gate.ts
+ * decides from its effect whether it may run. The command itself then only works with the driver and returns its result.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { KeyRange } from '../../client/transaction.ts';

@@ -1,6 +1,10 @@
 /**
- * The state machine of the key-value store. It applies committed commands one after the other, with the same result on
- * every replica.
+ * The state machine of the key-value store: keys, leases, sessions and the recent history.
+ *
+ * The replica calls `apply` for each committed command, in the order of the log. The result depends only on the log, so every
+ * replica reaches the same state and the same `hash`. A command with a session passes through the session table first, so that a
+ * retry is not applied twice. All key changes of one command share one revision. The other methods read the state; the caller
+ * must make sure that it is recent enough (`Replica.read`).
  */
 
 import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClockTime } from '../../base/brand.ts';
@@ -58,7 +62,7 @@ export interface AppliedCommandResult {
   readonly changes: readonly KeyChange[];
 }
 
-export interface KvStateMachineParts {
+export interface KvMachineParts {
   readonly versions: VersionedKeyStore;
   readonly sessions: SessionTable;
   /** Hash of the store's whole state, which replicas compare. `versions`, `sessions` and `leases` add their parts to it. */
@@ -70,7 +74,7 @@ export interface KvStateMachineParts {
   readonly usesEtcd: boolean;
 }
 
-export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvStateMachineParts {
+export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvMachineParts {
   const sum = new StateHashSum();
   const versions = new VersionedKeyStore(LIMITS.pinnedVersions, sum);
   const sessions = new SessionTable(limits, sum);
@@ -100,7 +104,7 @@ export class KvMachine {
   #history: KvHistory;
 
   /** Creates the key-value state machine: empty, or with the state that was restored from a snapshot (snapshot.ts). */
-  constructor(restored: KvStateMachineParts = createEmptyParts()) {
+  constructor(restored: KvMachineParts = createEmptyParts()) {
     this.#versions = restored.versions;
     this.#sessions = restored.sessions;
     this.#sum = restored.sum;
@@ -147,7 +151,7 @@ export class KvMachine {
     return this.#userCompactedBelow !== null;
   }
 
-  /** The same for commands of etcd's API (`needsEtcdFeature`). */
+  /** Whether a command of etcd's API (`needsEtcdFeature`) was ever applied, which implies that all members support them. */
   get usesEtcd(): boolean {
     return this.#usesEtcd;
   }
@@ -189,7 +193,7 @@ export class KvMachine {
 
   /** Throws RpcError COMPACTED below `compactedBelow`, and INVALID_PARAMS above `revision`. */
   getAt(key: string, at: Revision): StoredKeyValue | null {
-    this.#checkKnown(at);
+    this.#checkRevisionAvailable(at);
     return this.#history.at(key, this.#versions.get(key), at);
   }
 
@@ -199,7 +203,7 @@ export class KvMachine {
 
   /** Reads a range of keys as they were at revision `at`; throws like `getAt`. */
   rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
-    this.#checkKnown(at);
+    this.#checkRevisionAvailable(at);
     return readRangeAtRevision(this.#versions, this.#history, query, limits, at);
   }
 
@@ -242,12 +246,12 @@ export class KvMachine {
 
   /** Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use. */
   view(range: KeyRangeBounds, at: Revision): RevisionView {
-    this.#checkKnown(at);
+    this.#checkRevisionAvailable(at);
     return new RevisionView(this.#versions, this.#history, range, at);
   }
 
   /** The live parts, for a snapshot. Writes can continue, because the snapshot pins the current revision. */
-  parts(): KvStateMachineParts {
+  parts(): KvMachineParts {
     return {
       versions: this.#versions,
       sessions: this.#sessions,
@@ -259,7 +263,7 @@ export class KvMachine {
     };
   }
 
-  /** Of the whole state, sessions included, in [0, 2^53). It is updated with each change, so reading it is cheap. */
+  /** The hash of the whole state, sessions included, in [0, 2^53). It is updated with each change, so reading it is cheap. */
   hash(): number {
     return hashWithRevision(this.#sum, this.#revision);
   }
@@ -282,7 +286,7 @@ export class KvMachine {
     return hashWithRevision(sum, this.#revision);
   }
 
-  #checkKnown(at: Revision): void {
+  #checkRevisionAvailable(at: Revision): void {
     const { compactedBelow } = this;
     if (at > this.#revision) {
       throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is in the future; the newest is ${this.#revision}` });
@@ -297,7 +301,7 @@ export class KvMachine {
 
   #writeOnce(request: SessionRequestId, command: Write, origin: KeyChangeOrigin): AppliedCommandResult {
     let changes = NO_CHANGES;
-    const reply = this.#sessions.once(origin.index, request, () => {
+    const reply = this.#sessions.applyOnce(origin.index, request, () => {
       const applied = this.#write(command, origin);
       changes = applied.changes;
       return applied.reply;
@@ -308,21 +312,21 @@ export class KvMachine {
   #write(command: Write, origin: KeyChangeOrigin): AppliedCommandResult {
     switch (command.type) {
       case 'put': {
-        const changes = this.#commit([this.#put(command.key, command.value, origin)]);
+        const changes = this.#recordRevision([this.#put(command.key, command.value, origin)]);
         return { reply: { type: 'put', revision: this.#revision }, changes };
       }
       case 'delete': {
         const change = this.#delete(command.key, origin);
-        const changes = change === null ? NO_CHANGES : this.#commit([change]);
+        const changes = change === null ? NO_CHANGES : this.#recordRevision([change]);
         return { reply: { type: 'delete', deleted: change !== null, revision: this.#revision }, changes };
       }
       case 'cas':
-        return this.#swap(command, origin);
+        return this.#compareAndSwap(command, origin);
       case 'transaction':
         return this.#transact(command, origin);
       case 'etcd-transaction':
         if (this.#revision === 0) {
-          this.#revision = this.#next;
+          this.#revision = this.#nextRevision;
           this.#history.addEmptyFirst();
         }
         return this.#transact(command, origin);
@@ -339,10 +343,10 @@ export class KvMachine {
     }
   }
 
-  #swap({ key, expect, value }: Extract<Write, { type: 'cas' }>, origin: KeyChangeOrigin): AppliedCommandResult {
+  #compareAndSwap({ key, expect, value }: Extract<Write, { type: 'cas' }>, origin: KeyChangeOrigin): AppliedCommandResult {
     const kv = this.#versions.get(key);
     if (kv === null ? expect === null : unitsOf(kv.value) === expect?.length && kv.value.toString() === expect) {
-      const changes = this.#commit([this.#put(key, value, origin)]);
+      const changes = this.#recordRevision([this.#put(key, value, origin)]);
       return { reply: { type: 'cas', swapped: true, current: value, revision: this.#revision }, changes };
     }
     return { reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.#revision }, changes: NO_CHANGES };
@@ -353,7 +357,7 @@ export class KvMachine {
   }
 
   #evaluate(command: AnyTransaction): EvaluatedTransaction | KvCommandRefusalReason {
-    return evaluateTransaction({ versions: this.#versions, leases: this.#leases, next: this.#next }, command);
+    return evaluateTransaction({ versions: this.#versions, leases: this.#leases, next: this.#nextRevision }, command);
   }
 
   #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
@@ -366,7 +370,7 @@ export class KvMachine {
       const change = kv === null ? this.#delete(key, origin) : this.#put(key, kv.value, origin, kv.lease);
       if (change !== null) changes.push(change);
     }
-    this.#commit(changes);
+    this.#recordRevision(changes);
     return { reply: { type: 'transaction', succeeded, revision: this.#revision, results, ...branches }, changes };
   }
 
@@ -375,8 +379,8 @@ export class KvMachine {
     // Each replica may hold a lease's keys in another order, but all must make the same changes.
     const keys = lease === undefined ? [] : this.#versions.inOrder(lease.keys);
     this.#leases.compact(this.#history.heldAfter);
-    this.#leases.remove(id, this.#next);
-    const changes = this.#commit(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
+    this.#leases.remove(id, this.#nextRevision);
+    const changes = this.#recordRevision(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
     const reply = { type: 'revoked' as const, revoked: lease !== undefined, deleted: changes.length, revision: this.#revision };
     return { reply, changes };
   }
@@ -396,13 +400,13 @@ export class KvMachine {
     this.#sum.add(hashTransactionMarker(revision));
   }
 
-  get #next(): Revision {
+  get #nextRevision(): Revision {
     return asRevision(this.#revision + 1);
   }
 
   /** Writes a key. This is a change even if the value stays the same. The key is detached from its previous lease. */
   #put(key: string, value: StoredValue, origin: KeyChangeOrigin, lease = 0): KeyChange {
-    const revision = this.#next;
+    const revision = this.#nextRevision;
     const { kv, previous } = this.#versions.put(key, value, revision, lease);
     if (previous?.lease !== undefined) this.#leases.detach(previous.lease, kv.key);
     if (lease !== 0) this.#leases.attach(lease, kv.key);
@@ -413,7 +417,7 @@ export class KvMachine {
 
   /** Deletes a key from the store, and detaches it from its lease. Returns null if the key does not exist. */
   #delete(key: string, origin: KeyChangeOrigin): KeyChange | null {
-    const revision = this.#next;
+    const revision = this.#nextRevision;
     const previous = this.#versions.delete(key, revision);
     if (previous === null) return null;
     if (previous.lease !== undefined) this.#leases.detach(previous.lease, previous.key);
@@ -421,9 +425,9 @@ export class KvMachine {
   }
 
   /** Adds the command's key changes to the history as the next revision. Without changes, the revision stays the same. */
-  #commit(changes: readonly KeyChange[]): readonly KeyChange[] {
+  #recordRevision(changes: readonly KeyChange[]): readonly KeyChange[] {
     if (changes.length === 0) return NO_CHANGES;
-    this.#revision = this.#next;
+    this.#revision = this.#nextRevision;
     this.#history.add(changes);
     return changes;
   }

@@ -1,4 +1,9 @@
-/** Client sessions (dissertation §6.3): the applied writes of each client and their replies, so that a retry is not applied again. */
+/**
+ * Client sessions (dissertation §6.3). The table keeps the reply to each write of a client, so that a retry is not applied again.
+ *
+ * The state machine calls `open` for a new session, and `applyOnce` for each write with a session and a sequence number. Each
+ * write also says up to which number the client has received its replies, and the table drops those.
+ */
 
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply, SessionRequestId } from './commands.ts';
@@ -70,7 +75,7 @@ export class SessionTable {
   open(index: number): KvCommandReply {
     for (const leastRecentlyUsed of this.#sessions.values()) {
       if (this.#sessions.size < this.#limits.sessions) break;
-      this.#drop(leastRecentlyUsed);
+      this.#dropSession(leastRecentlyUsed);
     }
     this.#sum.add(hashClientSession(index, index, 0));
     this.#add(index, index, 0);
@@ -81,7 +86,7 @@ export class SessionTable {
    * Applies each client request once. For a new request it calls `apply` and keeps the reply; for a retry, it returns the kept
    * reply. A request is answered 'session-expired', and not applied, if its session is unknown or its reply was dropped.
    */
-  once(index: number, request: SessionRequestId, apply: () => KvCommandReply): KvCommandReply {
+  applyOnce(index: number, request: SessionRequestId, apply: () => KvCommandReply): KvCommandReply {
     const session = this.#sessions.get(request.session);
     if (session === undefined) return EXPIRED;
     this.#copyForSnapshots(session);
@@ -107,14 +112,14 @@ export class SessionTable {
   }
 
   /** Copies only the session ids at first, and later each session that changes before the snapshot is disposed of. */
-  cut(): ClientSessionTableSnapshot {
+  snapshot(): ClientSessionTableSnapshot {
     const ids = [...this.#sessions.keys()];
-    const cut: OpenSnapshot = { ids, newest: ids.reduce((most, id) => Math.max(most, id), 0), copies: new Map() };
-    this.#snapshots.add(cut);
+    const snapshot: OpenSnapshot = { ids, newest: ids.reduce((most, id) => Math.max(most, id), 0), copies: new Map() };
+    this.#snapshots.add(snapshot);
     return {
-      size: cut.ids.length,
-      records: () => this.#recordsOf(cut),
-      [Symbol.dispose]: () => void this.#snapshots.delete(cut),
+      size: snapshot.ids.length,
+      records: () => this.#recordsOf(snapshot),
+      [Symbol.dispose]: () => void this.#snapshots.delete(snapshot),
     };
   }
 
@@ -135,9 +140,9 @@ export class SessionTable {
     this.#sessions.set(id, { id, usedAt, forgotten, replies: new Map() });
   }
 
-  #drop(session: Session): void {
+  #dropSession(session: Session): void {
     this.#copyForSnapshots(session);
-    for (const sequence of session.replies.keys()) this.#forget(session, sequence);
+    for (const sequence of session.replies.keys()) this.#dropReply(session, sequence);
     this.#sum.remove(hashClientSession(session.id, session.usedAt, session.forgotten));
     this.#sessions.delete(session.id);
   }
@@ -162,7 +167,7 @@ export class SessionTable {
     const earlier = session.replies.get(sequence);
     if (earlier !== undefined) return earlier;
     const reply = apply();
-    this.#remember(session, sequence, reply);
+    this.#keepReply(session, sequence, reply);
     return reply;
   }
 
@@ -173,13 +178,13 @@ export class SessionTable {
     // A client usually acknowledges only one or two more replies. After a large jump, it is faster to check each kept reply than
     // each sequence number.
     if (upTo - forgotten <= replies.size) {
-      for (let sequence = forgotten + 1; sequence <= upTo; sequence += 1) this.#forget(session, sequence);
+      for (let sequence = forgotten + 1; sequence <= upTo; sequence += 1) this.#dropReply(session, sequence);
     } else {
-      for (const sequence of replies.keys()) if (sequence <= upTo) this.#forget(session, sequence);
+      for (const sequence of replies.keys()) if (sequence <= upTo) this.#dropReply(session, sequence);
     }
   }
 
-  #remember(session: Session, sequence: number, reply: KvCommandReply): void {
+  #keepReply(session: Session, sequence: number, reply: KvCommandReply): void {
     const units = estimateReplyUtf16Units(reply);
     // The session always remembers that a request was applied, but keeps its reply only while the replies of all sessions
     // together are within the size limit.
@@ -192,10 +197,10 @@ export class SessionTable {
     // sequence numbers up to it.
     const lowest = Math.min(...session.replies.keys());
     session.forgotten = Math.max(session.forgotten, lowest);
-    this.#forget(session, lowest);
+    this.#dropReply(session, lowest);
   }
 
-  #forget(session: Session, sequence: number): void {
+  #dropReply(session: Session, sequence: number): void {
     const reply = session.replies.get(sequence);
     if (reply === undefined) return;
     this.#replyUnits -= estimateReplyUtf16Units(reply);

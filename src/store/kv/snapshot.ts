@@ -8,7 +8,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { HistoryEncoder } from './history-records.ts';
 import { smallestKeyAfter } from './key-order.ts';
 import type { Lease } from './lease-table.ts';
-import { createEmptyParts, KvMachine, type KvStateMachineParts } from './machine.ts';
+import { createEmptyParts, KvMachine, type KvMachineParts } from './machine.ts';
 import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './session-table.ts';
 import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
 import { hashEtcdMarker, hashTransactionMarker, hashWithRevision } from './state-parts.ts';
@@ -23,7 +23,7 @@ export interface SnapshotCountsAndHash {
 
 /** A chunk ends within a session only above this size, so that all releases write ordinary sessions alike. */
 const MAX_SESSION_CHUNK_BYTES = 2 * LIMITS.snapshotChunkBytes;
-const NOT_YET = Buffer.alloc(0);
+const EMPTY_CHUNK = Buffer.alloc(0);
 
 /** The chunks of one snapshot. Dispose of it after use: until then the store keeps old versions for it. */
 export interface SnapshotChunkSource extends Disposable {
@@ -39,10 +39,14 @@ export interface SnapshotChunkSource extends Disposable {
 }
 
 export function createSnapshotChunkSource(machine: KvMachine, chunkBytes: number): SnapshotChunkSource {
-  return new PinnedCut(machine, chunkBytes);
+  return new PinnedChunkSource(machine, chunkBytes);
 }
 
-class PinnedCut implements SnapshotChunkSource {
+/**
+ * Reads the state of one revision while writes continue. The constructor pins that revision. `next` then encodes the sessions,
+ * the keys and the leases, in that order, and disposing releases the pin.
+ */
+class PinnedChunkSource implements SnapshotChunkSource {
   readonly counts: SnapshotCountsAndHash;
   readonly history: HistoryEncoder | null;
   readonly #versions: VersionedKeyStore;
@@ -50,15 +54,15 @@ class PinnedCut implements SnapshotChunkSource {
   readonly #chunkBytes: number;
   readonly #writer = new SnapshotChunkEncoder();
   readonly #walk: ReturnType<VersionedKeyStore['packedWalkAt']>;
-  readonly #sessionCut: ClientSessionTableSnapshot;
+  readonly #sessionSnapshot: ClientSessionTableSnapshot;
   readonly #sessions: Iterator<ClientSessionRecord>;
   #sessionsDone = false;
   /** The replies of the current session that are not written yet, last first. They may fill many chunks. */
   #replies: ClientSessionRecord['replies'][number][] = [];
   /** The writing of a large reply that has paused. */
-  #unfinished: Iterator<void> | null = null;
+  #unfinishedReply: Iterator<void> | null = null;
   /** The key at which the snapshot's scan of the store continues; null after the last key. */
-  #from: string | null = '';
+  #nextKey: string | null = '';
   readonly #userCompactedBelow: Revision | null;
   readonly #usesEtcd: boolean;
   readonly #leases: readonly Lease[];
@@ -72,39 +76,39 @@ class PinnedCut implements SnapshotChunkSource {
     this.#chunkBytes = chunkBytes;
     this.#pin = versions.pin(at, true);
     this.#walk = versions.packedWalkAt(this.#pin);
-    this.#sessionCut = sessions.cut();
-    this.#sessions = this.#sessionCut.records();
+    this.#sessionSnapshot = sessions.snapshot();
+    this.#sessions = this.#sessionSnapshot.records();
     this.#leases = [...leases.all.values()];
     this.#userCompactedBelow = userCompactedBelow;
     this.#usesEtcd = parts.usesEtcd;
-    this.counts = { keys: versions.newest.size, sessions: this.#sessionCut.size, hash: hashWithRevision(sum, at) };
+    this.counts = { keys: versions.newest.size, sessions: this.#sessionSnapshot.size, hash: hashWithRevision(sum, at) };
     this.history = machine.history.compactedBelow < at ? new HistoryEncoder(machine, chunkBytes) : null;
     this.#writer.state(at);
   }
 
   next(): Buffer | null {
-    if (this.#unfinished !== null) {
-      if (this.#unfinished.next().done === true) this.#unfinished = null;
-      return NOT_YET;
+    if (this.#unfinishedReply !== null) {
+      if (this.#unfinishedReply.next().done === true) this.#unfinishedReply = null;
+      return EMPTY_CHUNK;
     }
     while (this.#writer.size < this.#chunkBytes && !this.#sessionsDone) {
-      this.#takeSession();
+      this.#writeSession();
       // A large reply is encoded in its own turns, and framed in the next.
-      if (this.#writer.size > LIMITS.turnBytes) return NOT_YET;
+      if (this.#writer.size > LIMITS.turnBytes) return EMPTY_CHUNK;
     }
-    while (this.#writer.size < this.#chunkBytes && this.#from !== null) {
-      if (!this.#takeKey(this.#from)) return NOT_YET;
+    while (this.#writer.size < this.#chunkBytes && this.#nextKey !== null) {
+      if (!this.#writeKey(this.#nextKey)) return EMPTY_CHUNK;
     }
-    while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length) this.#takeLease();
+    while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length) this.#writeLease();
     return this.#writer.size === 0 ? null : this.#writer.take();
   }
 
   [Symbol.dispose](): void {
     this.#versions.unpin(this.#pin);
-    this.#sessionCut[Symbol.dispose]();
+    this.#sessionSnapshot[Symbol.dispose]();
   }
 
-  #takeSession(): void {
+  #writeSession(): void {
     if (this.#replies.length === 0) {
       const { done, value } = this.#sessions.next();
       this.#sessionsDone = done === true;
@@ -114,12 +118,12 @@ class PinnedCut implements SnapshotChunkSource {
     }
     for (let reply = this.#replies.pop(); reply !== undefined; reply = this.#replies.pop()) {
       const writing = this.#writer.reply(...reply);
-      if (writing.next().done !== true) this.#unfinished = writing;
-      if (this.#unfinished !== null || this.#writer.size > MAX_SESSION_CHUNK_BYTES) return;
+      if (writing.next().done !== true) this.#unfinishedReply = writing;
+      if (this.#unfinishedReply !== null || this.#writer.size > MAX_SESSION_CHUNK_BYTES) return;
     }
   }
 
-  #takeLease(): void {
+  #writeLease(): void {
     const lease = this.#leases[this.#leasesDone];
     if (lease !== undefined) this.#writer.lease(lease.id, lease.ttlMs);
     else if (this.#userCompactedBelow !== null) this.#writer.transactions(this.#userCompactedBelow);
@@ -129,25 +133,27 @@ class PinnedCut implements SnapshotChunkSource {
   }
 
   /** Returns false if the scan paused after skipping many keys that are newer than the snapshot. */
-  #takeKey(from: string): boolean {
+  #writeKey(from: string): boolean {
     const packed = this.#walk(from, null);
     if (packed instanceof PausedKeyScan) {
-      this.#from = packed.from;
+      this.#nextKey = packed.from;
       return false;
     }
     if (packed !== null) this.#writer.key(packed);
-    this.#from = packed === null ? null : smallestKeyAfter(packed.key);
+    this.#nextKey = packed === null ? null : smallestKeyAfter(packed.key);
     return true;
   }
 }
 
+/** Builds a state machine from a snapshot. Call `add` for each chunk in order, and then `finish`, which verifies the result. */
 export class SnapshotRestorer {
-  readonly #parts: KvStateMachineParts;
+  readonly #parts: KvMachineParts;
   #revision: Revision | null = null;
   #session: number | null = null;
   #userCompactedBelow: Revision | null = null;
   #usesEtcd = false;
-  #hasOtherKeys = false;
+  /** Whether a key has a lease or a binary value. Only a store that has used extended commands can have such keys. */
+  #hasExtendedKeys = false;
 
   /** Begins with an empty state. `limits` apply to client sessions; the default is in base/limits.ts. */
   constructor(limits?: ClientSessionLimits) {
@@ -176,7 +182,7 @@ export class SnapshotRestorer {
         this.#checkState();
         versions.restore(key, record, chunk);
         if (record.lease !== 0) leases.attach(record.lease, key);
-        if (record.lease !== 0 || !record.isText) this.#hasOtherKeys = true;
+        if (record.lease !== 0 || !record.isText) this.#hasExtendedKeys = true;
       },
       transactions: (below) => {
         this.#checkState();
@@ -202,7 +208,7 @@ export class SnapshotRestorer {
     this.#parts.versions.restored();
     const lost = this.#parts.leases.findUnrestored();
     if (lost !== null) throw new RangeError(`a key is attached to lease ${lost}, which is missing`);
-    if (this.#hasOtherKeys && this.#userCompactedBelow === null) throw new RangeError('the transactions record is missing');
+    if (this.#hasExtendedKeys && this.#userCompactedBelow === null) throw new RangeError('the transactions record is missing');
     const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd };
     const machine = new KvMachine({ ...this.#parts, ...state });
     if (machine.size !== keys || machine.sessionCount !== sessions) {

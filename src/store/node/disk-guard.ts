@@ -35,7 +35,10 @@ import { maySetAside } from './refill-rule.ts';
 import { Suspension } from './suspension.ts';
 
 const CHECK_FILES_MS = 500;
-/** Only a node that crashes together with a peer forgets what that peer has acknowledged in this time. */
+/**
+ * The interval at which the peers' disk positions are saved. They are also saved when a connection ends, so only a node that
+ * crashes together with a peer forgets what that peer has acknowledged in this time.
+ */
 const SAVE_MS = 10_000;
 
 export interface DiskGuardOptions {
@@ -60,20 +63,20 @@ export class DiskGuard implements DiskGate {
   readonly #options: DiskGuardOptions;
   readonly #place: DataPlace;
   readonly #url: string;
-  readonly #process: string;
+  readonly #processId: string;
   readonly #files: FileWatch;
   readonly #suspension: Suspension;
-  /** The claims of the suspended nodes that have answered this node's calls. */
-  readonly #outdated = new Map<NodeId, DiskClaim>();
+  /** The claims of the suspended nodes that have answered this node's handshakes. */
+  readonly #outdatedClaims = new Map<NodeId, DiskClaim>();
   #timers: readonly CancelTimer[] = [];
-  #refills = false;
+  #isRefilling = false;
 
   constructor(options: DiskGuardOptions) {
     const { host, loaded, log, opened } = options;
     const { config, configuredMembers = config.members, dataDir } = loaded;
     this.#options = options;
     this.#place = { host, dataDir, clusterId: config.clusterId };
-    this.#process = createId(this.#place);
+    this.#processId = createId(this.#place);
     this.#url = configuredMembers.find(({ id }) => id === config.id)?.url ?? '';
     this.#files = new FileWatch(host.files, opened.neededFiles);
     this.#suspension = new Suspension(host.clock, (reason) => this.#suspend(reason));
@@ -135,7 +138,7 @@ export class DiskGuard implements DiskGate {
     if (halt !== null) this.#replica.halt(halt);
   }
 
-  /** Called when the replica has halted for good, because of something that this node has found itself. */
+  /** Called when the replica has halted permanently, because of something that this node has found itself. */
   halted(halt: Halt): void {
     this.#withdraw(halt);
     void this.#saveOwnDisk();
@@ -149,9 +152,9 @@ export class DiskGuard implements DiskGate {
 
   headers(peer: NodeId, url: string): Readonly<Record<string, string>> {
     const claim = { [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()) };
-    const outdated = sameUrl(url, this.#memberUrl(peer)) ? this.#outdated.get(peer) : undefined;
+    const outdated = sameUrl(url, this.#memberUrl(peer)) ? this.#outdatedClaims.get(peer) : undefined;
     if (outdated === undefined) return claim;
-    this.#outdated.delete(peer);
+    this.#outdatedClaims.delete(peer);
     const isSameLife = outdated.life === undefined || outdated.life === this.life.savedId;
     if (!isSameLife || !maySetAside(this.#replica, this.peers, peer, outdated)) return claim;
     return { ...claim, [DISK_HEADERS.mayRefill]: storesVerdicts(outdated) ? '1' : outdated.process };
@@ -166,12 +169,13 @@ export class DiskGuard implements DiskGate {
     const applicant = this.applicant(peer, route);
     const verdict = this.#verdictOn(peer, applicant);
     if (verdict === null) return null;
-    if (route.mayRefill === this.#process && isVerdict(this.#replica.halted?.cause)) this.#refill();
+    if (route.mayRefill === this.#processId && isVerdict(this.#replica.halted?.cause)) this.#refill();
     // A copy of an older release does not hang up, and would keep getting the messages of its member.
     if (route.claim === null && verdict.cause !== undefined) this.#options.transport().hangUp(peer, applicant.url);
     const { hint, ...refusal } = verdict;
     // A node that cannot take a verdict back gets one only from a serving majority.
-    const isWithheld = route.claim !== null && storesVerdicts(route.claim) && this.#servingStatus() === null;
+    const takesVerdictAsFinal = route.claim !== null && storesVerdicts(route.claim);
+    const isWithheld = takesVerdictAsFinal && this.#servingStatus() === null;
     return { hint, headers: { [DISK_HEADERS.refusal]: encodeDiskHeader({ ...(!isWithheld && refusal), by: this.#claim() }) } };
   }
 
@@ -179,7 +183,7 @@ export class DiskGuard implements DiskGate {
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
     if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) return 'serving';
     const { by, cause, url = this.#url } = refusal;
-    if (isVerdict(by.halt)) this.#outdated.set(peer, by);
+    if (isVerdict(by.halt)) this.#outdatedClaims.set(peer, by);
     // Release 0.4.0 refuses every halted node as older, without looking at its disk.
     if (wasHalted && storesVerdicts(by) && by.halt === undefined) return 'serving';
     // A disk from another history of the cluster takes all the others for outdated, and must not stop them.
@@ -217,7 +221,7 @@ export class DiskGuard implements DiskGate {
     const [lastEntry] = lastIndex > compactedIndex ? replica.entries(lastIndex, 1) : [];
     return {
       ...this.#options.opened.ownDisk.history,
-      process: this.#process,
+      process: this.#processId,
       url: this.#url,
       state: replica.disk.state,
       last: { term, index: lastIndex },
@@ -258,9 +262,11 @@ export class DiskGuard implements DiskGate {
   }
 
   #refill(): void {
-    // A person must see diverged data first, and a node whose files name no other member would lead alone with an empty disk.
-    if (this.#refills || this.#replica.states.isStopped || this.#options.loaded.config.members.length === 1) return;
-    this.#refills = true;
+    // A person must look at diverged data first.
+    if (this.#isRefilling || this.#replica.states.isStopped) return;
+    // With an empty disk, a node whose files name no other member would lead alone.
+    if (this.#options.loaded.config.members.length === 1) return;
+    this.#isRefilling = true;
     this.#options.onRefill();
   }
 

@@ -8,9 +8,9 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
   const { log, timer, term, votedFor, commitIndex } = state;
   const role = state.roleName(handler.role);
   const { votes, peers, transferTo } = handler;
-  const { isSilent, reason: waitsFor, awaitedPeers } = state.emptyDisk;
+  const { isHeldBack, reason: waitsFor, awaitedPeers } = state.emptyDisk;
   const { learners, outgoing, voters } = state.shownConfiguration;
-  const hasTimer = role !== 'leader' && role !== 'learner' && !isSilent;
+  const hasTimer = role !== 'leader' && role !== 'learner' && !isHeldBack;
   return {
     id: state.id,
     role,
@@ -24,7 +24,7 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
     snapshotIndex: state.snapshot?.last.index ?? asLogIndex(0),
     compactedIndex: log.offset.index,
     durableIndex: state.durability.durableIndex,
-    repairing: state.repairing || state.emptyDisk.isSilent,
+    repairing: state.repairing || state.emptyDisk.isHeldBack,
     ...(waitsFor === null ? {} : { waitsFor }),
     ...(awaitedPeers.length > 0 && { awaitedPeers }),
     election: hasTimer ? { elapsedMs: timer.elapsedMs(now), timeoutMs: timer.timeoutMs } : null,

@@ -1,6 +1,12 @@
 /**
- * The Raft core of one member, without I/O, clock or randomness. Inputs enter through `step`, `propose` and `readIndex`; effects
- * leave as one Ready. Time is an argument, compared only with deadlines.
+ * The Raft algorithm for one member, without I/O or a clock, so that tests and the simulator can run it in any order of events.
+ *
+ * In each turn, `Replica` passes inputs to `step`, `propose` and `readIndex`, and a tick if `deadline` has passed. These only
+ * change the state in memory. It then calls `ready` while `hasReady` is true, and executes each Ready. When the disk has written
+ * one, the replica reports that with the input `persisted`.
+ *
+ * This class applies the rules for terms and changes the role. The current role (roles/) handles everything else, and all roles
+ * share one `RaftState`.
  */
 
 import { assert, assertUnreachable } from '../../base/assert.ts';
@@ -58,7 +64,7 @@ export class RaftCore {
   /** Time at which the Raft core needs its next tick; Infinity for never. Ticks may come later or more often. */
   get deadline(): Millis {
     const { emptyDisk, hellos } = this.#state;
-    return asMillis(emptyDisk.isSilent ? hellos.deadline : Math.min(this.#role.deadline, hellos.deadline));
+    return asMillis(emptyDisk.isHeldBack ? hellos.deadline : Math.min(this.#role.deadline, hellos.deadline));
   }
 
   /** The list of voters that this member knows, which it sends to the other members. */
@@ -68,7 +74,7 @@ export class RaftCore {
 
   get peerView(): PeerView {
     const { emptyDisk, hellos, id, isAlone, memberList } = this.#state;
-    return { self: id, members: hellos.peers, list: memberList, decidesAlone: isAlone && !emptyDisk.hasQuestions };
+    return { self: id, members: hellos.peers, list: memberList, decidesAlone: isAlone && !emptyDisk.needsAnswers };
   }
 
   /** Whether a peer's list proves that this node has begun a second history of its cluster. */
@@ -86,7 +92,7 @@ export class RaftCore {
     return this.#state.hellos.knownFeatures;
   }
 
-  /** Why this node with an empty disk takes no part yet; null if it does. */
+  /** Why this node, whose disk is empty, does not take part in Raft yet; null if it does. */
   get waitsFor(): string | null {
     return this.#state.emptyDisk.reason;
   }
@@ -129,7 +135,7 @@ export class RaftCore {
     switch (input.type) {
       case 'tick':
         this.#state.hellos.tick();
-        if (!this.#state.emptyDisk.isSilent) this.#role.tick();
+        if (!this.#state.emptyDisk.isHeldBack) this.#role.tick();
         break;
       case 'message':
         this.#receive(input.message);
@@ -144,7 +150,7 @@ export class RaftCore {
         break;
       case 'peer-members':
         this.#state.peerLists.set(input.peer, input.list);
-        if (input.list === null) this.#state.hellos.onSilentMember(input.peer);
+        if (input.list === null) this.#state.hellos.onFirstReleaseMember(input.peer);
         this.#role.tick();
         break;
       case 'peer-closed':
@@ -201,7 +207,7 @@ export class RaftCore {
     return { ok: false, reason: 'not-leader', leader: this.#state.leaderHint };
   }
 
-  /** Begins a change of the cluster's members. `isForced`: permits also a change after which writes may stop for a while. */
+  /** Begins a change of the cluster's members. `isForced` also permits a change after which writes may stop for a while. */
   changeMembers(now: Millis, change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
     this.#advanceTo(now);
     return this.#role instanceof RaftLeader ? this.#role.changeMembers(change, isForced) : { ok: false, reason: 'not-leader' };
@@ -212,7 +218,7 @@ export class RaftCore {
     this.#state.requiredFeatures.add(feature);
   }
 
-  /** On a leader: a member that is not known to support `feature`, so entries must not use it yet; null if none. */
+  /** On a leader, returns a member that is not known to support `feature`. Entries may use it only once this is null. */
   memberWithout(feature: string): MemberWithoutFeature | null {
     return this.#role instanceof RaftLeader ? this.#role.memberWithout(feature) : null;
   }
@@ -232,7 +238,7 @@ export class RaftCore {
   /** Whether `addresses` has exactly the members of a committed configuration. */
   get areMembersCommitted(): boolean {
     const { commitIndex, emptyDisk, membership } = this.#state;
-    return membership.since <= commitIndex && !emptyDisk.hasQuestions;
+    return membership.since <= commitIndex && !emptyDisk.needsAnswers;
   }
 
   get isLeader(): boolean {
@@ -252,7 +258,8 @@ export class RaftCore {
   readIndex(now: Millis, path: LinearizableReadMode = 'leader'): ReadIndexResult {
     this.#advanceTo(now);
     const role = this.#role;
-    const mayAnswer = role instanceof RaftLeader || (path === 'here' && role instanceof RaftFollower && role.canForwardReads);
+    const canAskLeader = path === 'here' && role instanceof RaftFollower && role.canForwardReads;
+    const mayAnswer = role instanceof RaftLeader || canAskLeader;
     if (!mayAnswer) return { ok: false, leader: this.#state.leaderHint };
     this.#lastTicket += 1;
     if (path === 'lease' && role instanceof RaftLeader && role.holdsLease) role.grantByLease(this.#lastTicket);
@@ -294,7 +301,7 @@ export class RaftCore {
     return { last: { index, term: entry.term }, time: entry.time, ...membership.at(index) };
   }
 
-  /** Size of the log entry at `index`: UTF-16 units of its data; null for an entry that is not in the log. */
+  /** The size of the data of the log entry at `index`, in UTF-16 units; null for an entry that is not in the log. */
   unitsAt(index: LogIndex): number | null {
     return this.#state.log.unitsAt(index);
   }
@@ -320,13 +327,13 @@ export class RaftCore {
     if (message.type === 'state-hash' || !isWellFormedRaftMessage(message, state.id)) return;
     if (message.type === 'hello') {
       state.hellos.onHello(message);
-      state.emptyDisk.decide(message);
+      state.emptyDisk.onHello(message);
       this.#role.onHello(message);
       state.verdict = 'accepted';
       return;
     }
     state.verdict = 'empty-disk';
-    if (state.emptyDisk.isSilent) return;
+    if (state.emptyDisk.isHeldBack) return;
     if (message.type === 'vote-request') {
       answerVoteRequest(state, message);
       return;
@@ -381,6 +388,7 @@ export class RaftCore {
     this.#state.outbox.emit({ type: 'snapshot', index: snapshot.last.index, state: 'taken', peer: null });
   }
 
+  /** Ends this node's part in elections, because its state has diverged or it has halted. */
   #withdraw(input: Extract<RaftCoreInput, { readonly type: 'state-diverged' | 'halted' }>): void {
     const reason = input.type === 'halted' ? 'it has stopped serving' : 'its state differs from the majority';
     this.#state.hasDiverged = true;
@@ -389,6 +397,7 @@ export class RaftCore {
     if (!(this.#role instanceof RaftFollower)) this.#follow(this.#state.term, reason);
   }
 
+  /** Makes a leader a follower, so that the majority can elect a leader without the write for which they have no room. */
   #stepAside(): void {
     if (!(this.#role instanceof RaftLeader)) return;
     const { durability, electionMs, now, term, timer } = this.#state;
@@ -403,20 +412,20 @@ export class RaftCore {
 
   #follow(term: Term, reason: string): void {
     const state = this.#state;
-    const changes = !(this.#role instanceof RaftFollower);
-    if (changes) {
+    const changesRole = !(this.#role instanceof RaftFollower);
+    if (changesRole) {
       this.#role.leave();
       this.#role = new RaftFollower(state);
     }
     if (term > state.term) state.adoptTerm(term);
-    if (changes) state.emitRole('follower', reason);
+    if (changesRole) state.emitRole('follower', reason);
   }
 
   #campaign(stage: ElectionStage, reason: string): void {
     const state = this.#state;
-    state.forgetUnstored();
+    state.dropUnstoredEntries();
     // The dropped entries may have been the ones that made this node a voter, or that repaired its log.
-    if (!state.mayBeNeeded || state.lacksVote) {
+    if (!state.mayBeNeededAsLeader || state.lacksVote) {
       state.timer.restart(state.now);
       this.#follow(state.term, 'its disk has no room for the entries that it needs to lead');
       return;

@@ -1,6 +1,11 @@
 /**
- * Tracks how much of the Raft log and hard state is durable on this node's disk, while Readys are handed out and not yet all
- * confirmed.
+ * Tracks how much of the log and the hard state is on this node's disk. The core runs ahead of the disk, and may count only
+ * durable entries towards a commit, and only a durable vote towards an election.
+ *
+ * `ReadyAssembler` calls `handOut` for each Ready. The core later calls `confirm` when the disk has written that Ready, or
+ * `refuse` if its entries did not fit, in the order in which the Readys were handed out. After `refuse`, entries are held back
+ * until `tryAgain`. `RaftState` calls `truncate` and `restore` when the log in memory changes under writes that are still
+ * pending.
  */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, asMillis, type LogIndex, logIndexBefore, type Millis } from '../../base/brand.ts';
@@ -14,7 +19,7 @@ interface PendingWrite {
   readonly dueAt: Millis;
   readonly bytes: number;
   readonly hardState: HardState | null;
-  /** The log on disk equals that in memory up to here once this batch is written. Decreases with a truncation. */
+  /** Once this batch is written, the log on disk equals the log in memory up to this index. A truncation lowers it. */
   through: LogIndex;
 }
 
@@ -25,12 +30,12 @@ const MAX_STALL_PERIODS = 10;
 
 export class Durability {
   readonly #stallMs: number;
-  readonly #outstanding: PendingWrite[] = [];
+  readonly #pendingWrites: PendingWrite[] = [];
   #hardState: HardState;
   #durableIndex: LogIndex;
   #handedState: HardState;
   #handedIndex: LogIndex;
-  #outstandingBytes = 0;
+  #pendingBytes = 0;
   #lacksRoom = false;
   /** Whether log entries are held back from writing, since the disk is full. */
   #holdsBack = false;
@@ -65,12 +70,12 @@ export class Durability {
 
   /** Time from which the disk counts as stuck if its oldest unconfirmed write is not confirmed; Infinity if there is none. */
   get stalledFrom(): Millis {
-    return this.#outstanding.find(({ dueAt }) => dueAt !== NEVER)?.dueAt ?? NEVER;
+    return this.#pendingWrites.find(({ dueAt }) => dueAt !== NEVER)?.dueAt ?? NEVER;
   }
 
   /** When the batch that is confirmed next was handed out; null if there is none. */
   get oldestHandedAt(): Millis | null {
-    return this.#outstanding[0]?.handedAt ?? null;
+    return this.#pendingWrites[0]?.handedAt ?? null;
   }
 
   /** Whether log entries wait because the disk is full. */
@@ -83,28 +88,28 @@ export class Durability {
   }
 
   /** Whether a batch that was handed out for writing to disk is not confirmed yet. */
-  get isBehind(): boolean {
-    return this.#outstanding.length > 0;
+  get hasPendingWrites(): boolean {
+    return this.#pendingWrites.length > 0;
   }
 
   /** Registers a batch that was handed out for writing. An empty batch is confirmed with the one before it. */
   handOut(seq: number, now: Millis, batch: RaftPersistBatch | null, lastIndex: LogIndex): void {
     if (batch?.hardState) this.#handedState = batch.hardState;
     this.#handedIndex = lastIndex;
-    if (batch === null && !this.isBehind) return;
+    if (batch === null && !this.hasPendingWrites) return;
     const hardState = batch?.hardState ?? null;
     const bytes = batch?.entries.reduce((sum, { data }) => sum + data.length, 0) ?? 0;
-    this.#outstandingBytes += bytes;
-    const periods = Math.min(MAX_STALL_PERIODS, 1 + Math.floor(this.#outstandingBytes / BYTES_PER_STALL_PERIOD));
+    this.#pendingBytes += bytes;
+    const periods = Math.min(MAX_STALL_PERIODS, 1 + Math.floor(this.#pendingBytes / BYTES_PER_STALL_PERIOD));
     const dueAt = batch === null ? NEVER : asMillis(now + periods * this.#stallMs);
-    this.#outstanding.push({ seq, handedAt: now, dueAt, bytes, hardState, through: lastIndex });
+    this.#pendingWrites.push({ seq, handedAt: now, dueAt, bytes, hardState, through: lastIndex });
   }
 
   /** Notes that Ready number `seq` is durable on disk. */
   confirm(seq: number): void {
-    const oldest = this.#outstanding.shift();
+    const oldest = this.#pendingWrites.shift();
     assert(oldest !== undefined && oldest.seq === seq, 'Readys are confirmed one by one, in order', () => [oldest?.seq, seq]);
-    this.#outstandingBytes -= oldest.bytes;
+    this.#pendingBytes -= oldest.bytes;
     if (oldest.hardState !== null) this.#hardState = oldest.hardState;
     if (oldest.through <= this.#durableIndex) return;
     this.#durableIndex = oldest.through;
@@ -116,16 +121,16 @@ export class Durability {
    * handed out later will not fit either.
    */
   refuse(seq: number): void {
-    const oldest = this.#outstanding[0];
+    const oldest = this.#pendingWrites[0];
     if (oldest !== undefined) oldest.through = asLogIndex(0);
     this.confirm(seq);
     this.#lacksRoom = true;
     this.#holdsBack = true;
     this.#handedIndex = this.#durableIndex;
-    for (const each of this.#outstanding) if (each.through > this.#durableIndex) each.through = this.#durableIndex;
+    for (const each of this.#pendingWrites) if (each.through > this.#durableIndex) each.through = this.#durableIndex;
   }
 
-  /** Permits again to write the log entries that were held back on a full disk, since it may have free space. */
+  /** Allows another attempt to write the log entries that were held back, since the disk may have room now. */
   tryAgain(): void {
     this.#holdsBack = false;
   }
@@ -136,7 +141,7 @@ export class Durability {
     this.#handedIndex = last;
     this.#lacksRoom = false;
     this.#holdsBack = false;
-    for (const each of this.#outstanding) each.through = asLogIndex(0);
+    for (const each of this.#pendingWrites) each.through = asLogIndex(0);
   }
 
   /**
@@ -147,7 +152,7 @@ export class Durability {
     const lastValid = logIndexBefore(from);
     if (this.#durableIndex > lastValid) this.#durableIndex = lastValid;
     if (this.#handedIndex > lastValid) this.#handedIndex = lastValid;
-    for (const each of this.#outstanding) if (each.through > lastValid) each.through = lastValid;
+    for (const each of this.#pendingWrites) if (each.through > lastValid) each.through = lastValid;
     if (lastValid > this.#durableIndex) return;
     this.#lacksRoom = false;
     this.#holdsBack = false;

@@ -1,6 +1,9 @@
 /**
- * Decides when a node campaigns to become leader. The timeout is random, so that candidates seldom collide (Raft §5.2), and short
- * when the leader is known to be gone.
+ * Decides when a node campaigns to become leader. The timeout is random, so that candidates seldom collide (Raft §5.2).
+ *
+ * The timer only computes `deadline`; the roles compare it with the time. A follower calls `restart` whenever it hears the
+ * leader, and `hurry` when the leader's connection closes. A candidate calls `nextAttempt` for each campaign, and
+ * `restartForVote` when it has won the pre-vote. The core calls `allowForDisks` when the term or the vote has reached the disk.
  */
 import { asMillis, type Millis } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
@@ -18,7 +21,7 @@ export class ElectionTimer {
   #timeoutMs: Millis = asMillis(0);
   #bounds: readonly [fromMs: number, toMs: number];
   /** Number of campaigns since the leader's connection closed, while the election timeout is shortened; null if it is not. */
-  #hurried: number | null = null;
+  #hurriedAttempts: number | null = null;
   /** The time that slow disks add to the timeout. */
   #allowanceMs = 0;
   #termsWithoutLeader = 0;
@@ -46,7 +49,7 @@ export class ElectionTimer {
 
   /** Waits a whole new random election timeout, since a leader was heard or this node gave its vote to a candidate. */
   restart(now: Millis): void {
-    this.#hurried = null;
+    this.#hurriedAttempts = null;
     this.#arm(now, this.#electionMs, 2 * this.#electionMs);
   }
 
@@ -55,7 +58,7 @@ export class ElectionTimer {
    * at the same moment. It begins after `boundMs`, when no lease relies on this node's vote any more.
    */
   hurry(now: Millis, boundMs = 0): void {
-    this.#hurried = 0;
+    this.#hurriedAttempts = 0;
     this.#arm(now, boundMs, boundMs + this.#hurryMs);
   }
 
@@ -66,27 +69,27 @@ export class ElectionTimer {
    * slow the links are.
    */
   nextAttempt(now: Millis): void {
-    const shortest = this.#hurryMs * 2 ** (this.#hurried ?? 0);
-    if (this.#hurried === null || shortest >= this.#electionMs) {
+    const shortest = this.#hurryMs * 2 ** (this.#hurriedAttempts ?? 0);
+    if (this.#hurriedAttempts === null || shortest >= this.#electionMs) {
       this.restart(now);
       return;
     }
-    this.#hurried += 1;
+    this.#hurriedAttempts += 1;
     this.#arm(now, shortest, 2 * shortest);
   }
 
   /** Restarts the time limit of a campaign when it goes from the pre-vote to the vote. */
-  secondRound(now: Millis): void {
+  restartForVote(now: Millis): void {
     this.#arm(now, ...this.#bounds);
   }
 
   /** Notes that a term has begun whose leader is unknown. */
-  countTerm(): void {
+  onTermBegun(): void {
     this.#termsWithoutLeader += 1;
   }
 
   /** Notes that a leader is known. */
-  forgetTerms(): void {
+  onLeaderKnown(): void {
     this.#termsWithoutLeader = 0;
   }
 

@@ -4,8 +4,8 @@ import type { RaftState } from './state.ts';
 /** Whether this node could lead: it may be needed as leader, and neither lost entries nor a stuck disk, for example, prevent it. */
 export function isFitToLead(state: RaftState): boolean {
   return (
-    state.mayBeNeeded &&
-    !state.emptyDisk.isSilent &&
+    state.mayBeNeededAsLeader &&
+    !state.emptyDisk.isHeldBack &&
     !state.lacksVote &&
     !state.storageStalled &&
     !state.hasRival &&

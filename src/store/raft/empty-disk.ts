@@ -1,6 +1,11 @@
 /**
- * How a node with an empty or damaged disk gets its vote back. Votes and acknowledgements of the former disk may still count, so
- * the node asks the other members first. docs/decisions/0005-repair.md has the rules and their proof.
+ * Decides when a node with an empty or damaged disk gets its vote back. Other members may still count the votes and
+ * acknowledgements of its former disk, so the node asks them first. docs/decisions/0005-repair.md has the rules and their proof.
+ *
+ * A node with an empty disk starts out held back (`isHeldBack`). `RaftCore` passes each hello to `onHello`. Once all members have
+ * answered, the node either finds that the cluster is new and takes part at once, or begins a repair. It stays held back until
+ * `onPersisted` reports that this decision is on disk. During the repair, it copies the leader's log, and votes only for a
+ * candidate whose log `isCovered`. log-repair.ts decides when the repair ends.
  */
 import { asLogIndex, asTerm, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
 import { coveredBy, listLeaving, meetsEveryMajority, newestConfiguration, sortByLog } from './answers.ts';
@@ -45,11 +50,11 @@ export class EmptyDisk {
   /** Whether the node knows why its disk is empty: it is new, or has lost its data. Always true for a disk with data. */
   #isConfirmed: boolean;
   /** Whether the decision to repair is not on disk yet. After a restart the node could decide differently. */
-  #isUnwritten = false;
+  #isRepairUnwritten = false;
   /** The first hello round of the repair. Members answer it, and later ones, only once their term is on disk. */
   #repairRound = 0;
   /** The processes that answered the last hello round, if none of them had a log entry; null if one had. */
-  #withoutEntries: string | null = null;
+  #processesWithoutEntries: string | null = null;
   /** Whether no member had a log entry at some moment since this process started. */
   #hasSeenNoEntries = false;
   /** The first answer of the leader of each term. What it proves stays true when that node stops leading. */
@@ -65,18 +70,18 @@ export class EmptyDisk {
   }
 
   /** Whether the node must not take part in Raft yet: it answers only hellos, adopts no term and writes nothing. */
-  get isSilent(): boolean {
-    return !this.#isConfirmed || this.#isUnwritten;
+  get isHeldBack(): boolean {
+    return !this.#isConfirmed || this.#isRepairUnwritten;
   }
 
   /** Whether this node still needs answers from the other members, since its disk is empty or has lost entries. */
-  get hasQuestions(): boolean {
+  get needsAnswers(): boolean {
     return !this.#isConfirmed || this.#state.repairing;
   }
 
-  /** A change replaces the object. */
+  /** The nodes to ask beyond the configured members. A change replaces the object, so callers can compare by identity. */
   get contacts(): Contacts {
-    return this.hasQuestions ? this.#contacts : NO_CONTACTS;
+    return this.needsAnswers ? this.#contacts : NO_CONTACTS;
   }
 
   /**
@@ -85,7 +90,7 @@ export class EmptyDisk {
    */
   get wholeFrom(): LogIndex | null {
     if (this.#hasSeenNoEntries) return asLogIndex(0);
-    const leaders = this.#leaders;
+    const leaders = this.#recentLeaderAnswers;
     return leaders.length === 0 ? null : asLogIndex(Math.min(...leaders.map(({ lastIndex }) => lastIndex)));
   }
 
@@ -95,7 +100,7 @@ export class EmptyDisk {
    * terms in which the former disk acknowledged entries.
    */
   isCovered(last: LogEntryId): boolean {
-    if (coveredBy(last, this.#leaders).length > 0) return true;
+    if (coveredBy(last, this.#recentLeaderAnswers).length > 0) return true;
     const { hellos, repairFrom } = this.#state;
     const witnesses = coveredBy(last, hellos.answers).filter(
       ({ answers, disk, term }) => disk === 'whole' && term >= (repairFrom ?? 0) && (answers?.round ?? 0) >= this.#repairRound,
@@ -116,7 +121,7 @@ export class EmptyDisk {
   get awaitedPeers(): readonly NodeId[] {
     if (this.#isConfirmed) return [];
     const configuration = this.#configurationOf(this.#state.hellos.answers);
-    return isVoter(configuration, this.#state.id) ? this.#silent(configuration) : [];
+    return isVoter(configuration, this.#state.id) ? this.#unanswered(configuration) : [];
   }
 
   /** Explains in a sentence why the node does not take part in the cluster yet; null if it does. */
@@ -128,14 +133,14 @@ export class EmptyDisk {
       if (newestConfiguration(hellos.answers) === null) return `${id} waits until it is added to the cluster`;
       return configuration.learners.includes(id) ? `${id} waits for a leader` : `${id} is not a member of the cluster`;
     }
-    const silent = this.#silent(configuration);
-    if (silent.length > 0) return `${id} has an empty disk and waits for ${silent.join(', ')} to answer`;
-    if (this.#withoutEntries !== null || meetsEveryMajority(configuration, this.#intact))
-      return `${id} has an empty disk and is asking the other nodes again`;
+    const unanswered = this.#unanswered(configuration);
+    if (unanswered.length > 0) return `${id} has an empty disk and waits for ${unanswered.join(', ')} to answer`;
+    const mayDecideSoon = this.#processesWithoutEntries !== null || meetsEveryMajority(configuration, this.#intactAnswers);
+    if (mayDecideSoon) return `${id} has an empty disk and is asking the other nodes again`;
     const members = listMemberIds(configuration);
-    const empty = members.filter((member) => member === id || hellos.of(member)?.disk === 'empty');
+    const empty = members.filter((member) => member === id || hellos.lastAnswerFrom(member)?.disk === 'empty');
     if (!containsVoterMajority(configuration, new Set(empty))) {
-      const repairing = members.filter((member) => hellos.of(member)?.disk === 'repairing');
+      const repairing = members.filter((member) => hellos.lastAnswerFrom(member)?.disk === 'repairing');
       return `${id} has an empty disk and waits until a leader has repaired the log of ${repairing.join(', ')}`;
     }
     return (
@@ -145,40 +150,43 @@ export class EmptyDisk {
   }
 
   /** Processes a hello from another member, which may decide whether this node may take part. */
-  decide(hello: MemberHello): void {
-    if (!this.hasQuestions) return;
+  onHello(hello: MemberHello): void {
+    if (!this.needsAnswers) return;
     const { hellos, id, now, origin, timer } = this.#state;
     const configuration = this.#configurationOf(hellos.answers);
-    if (hello.leads && hellos.of(hello.from) === hello && !this.#leaderAnswers.has(hello.term))
-      this.#leaderAnswers.set(hello.term, hello);
+    const isAnswer = hellos.lastAnswerFrom(hello.from) === hello;
+    if (isAnswer && hello.leads && !this.#leaderAnswers.has(hello.term)) this.#leaderAnswers.set(hello.term, hello);
     this.#noteContacts();
     if (!this.#isConfirmed && !isVoter(configuration, id)) {
       // A learner that never had a vote gave no promise with a former disk, so it need not ask the other members.
-      if (hello.isFirstStart && hellos.of(hello.from) === hello) this.#isConfirmed = true;
+      if (isAnswer && hello.isFirstStart) this.#isConfirmed = true;
       else this.#reportReason();
       return;
     }
     this.#lookForEntries();
     if (this.#isConfirmed) return;
-    if (hellos.answers.length > 0 && this.#silent(configuration).length === 0) {
+    if (hellos.answers.length > 0 && this.#unanswered(configuration).length === 0) {
       const highest = Math.max(...hellos.answers.map(({ term }) => term));
       if (this.#hasSeenNoEntries && highest <= origin.term) this.#isConfirmed = true;
-      else if (this.#hasSeenNoEntries || (this.#withoutEntries === null && meetsEveryMajority(configuration, this.#intact)))
-        this.#repair(highest);
+      else if (
+        this.#hasSeenNoEntries ||
+        (this.#processesWithoutEntries === null && meetsEveryMajority(configuration, this.#intactAnswers))
+      )
+        this.#beginRepair(highest);
     }
     if (this.#isConfirmed) timer.restart(now);
     else this.#reportReason();
   }
 
   onPersisted(): void {
-    if (this.#state.durability.hardState.term > this.#state.origin.term) this.#isUnwritten = false;
+    if (this.#state.durability.hardState.term > this.#state.origin.term) this.#isRepairUnwritten = false;
   }
 
-  /** The nodes that may count a promise of the former disk, and have not answered. */
-  #silent(configuration: MembershipConfiguration): readonly NodeId[] {
+  /** The nodes that have not answered, and may still count a vote or an acknowledgement of the former disk. */
+  #unanswered(configuration: MembershipConfiguration): readonly NodeId[] {
     const { hellos, id } = this.#state;
     const recipients = [...listMemberIds(configuration), ...listLeaving(configuration, hellos.answers)];
-    return recipients.filter((member) => member !== id && hellos.of(member) === null);
+    return recipients.filter((member) => member !== id && hellos.lastAnswerFrom(member) === null);
   }
 
   /** If the most up-to-date log has no configuration, the members are those that the node was started with. */
@@ -187,12 +195,12 @@ export class EmptyDisk {
     return newestConfiguration(answers) ?? membership.at(commitIndex).configuration;
   }
 
-  get #intact(): readonly MemberHello[] {
+  get #intactAnswers(): readonly MemberHello[] {
     return this.#state.hellos.answers.filter(({ disk }) => disk === 'whole');
   }
 
   /** The answers of leaders that were elected no earlier than any leader of the former disk. */
-  get #leaders(): readonly MemberHello[] {
+  get #recentLeaderAnswers(): readonly MemberHello[] {
     const { repairFrom } = this.#state;
     return repairFrom === null ? [] : [...this.#leaderAnswers.values()].filter(({ term }) => term >= repairFrom - 1);
   }
@@ -204,8 +212,11 @@ export class EmptyDisk {
     // The newest configuration has no address of a leaving member, but an older one has.
     const addresses = Object.assign({}, ...sortByLog(answers).map(({ members }) => members?.configuration.addresses));
     // The only voter names no members while a change is uncommitted, and this node's files may not name that voter.
-    const strangers = answers.filter(({ from, lastIndex }) => lastIndex > origin.index && !membership.members.includes(from));
-    const ids = newest === null ? strangers.map(({ from }) => from) : [...listMemberIds(newest), ...listLeaving(newest, answers)];
+    const unlistedAnswers = answers.filter(
+      ({ from, lastIndex }) => lastIndex > origin.index && !membership.members.includes(from),
+    );
+    const ids =
+      newest === null ? unlistedAnswers.map(({ from }) => from) : [...listMemberIds(newest), ...listLeaving(newest, answers)];
     const contacts = ids.length === 0 ? NO_CONTACTS : { ids, addresses };
     if (JSON.stringify(contacts) === JSON.stringify(this.#contacts)) return;
     this.#contacts = contacts;
@@ -221,7 +232,7 @@ export class EmptyDisk {
     const { answers } = hellos;
     // If the cluster has changed its members, there was a log entry for it.
     if (log.lastIndex > origin.index || answers.some(({ lastIndex, members }) => lastIndex > origin.index || members !== null)) {
-      this.#withoutEntries = null;
+      this.#processesWithoutEntries = null;
       return;
     }
     if (!hellos.isRoundComplete) return;
@@ -229,14 +240,14 @@ export class EmptyDisk {
       .map(({ from, incarnation }) => `${from}/${incarnation}`)
       .toSorted()
       .join();
-    if (processes === this.#withoutEntries) this.#hasSeenNoEntries = true;
+    if (processes === this.#processesWithoutEntries) this.#hasSeenNoEntries = true;
     else hellos.requestAgain();
-    this.#withoutEntries = processes;
+    this.#processesWithoutEntries = processes;
   }
 
-  #repair(highest: number): void {
+  #beginRepair(highest: number): void {
     this.#isConfirmed = true;
-    this.#isUnwritten = true;
+    this.#isRepairUnwritten = true;
     this.#repairRound = this.#state.hellos.round + 1;
     this.#state.beginRepair(asTerm(highest));
     if (this.wholeFrom === null) this.seekWitnesses();

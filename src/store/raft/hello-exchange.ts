@@ -1,6 +1,11 @@
 /**
- * Exchange of hellos, in which members of the cluster describe themselves. Each process repeats its hello to every member until
- * it is answered, so lost messages, restarts and late connections have the same result.
+ * Members describe themselves to each other in hellos: their release, their features, the state of their disk and the end of
+ * their log. Leaders need this before they use a new feature, and a node with an empty disk needs it before it may vote.
+ *
+ * `RaftCore` calls `tick` at `deadline`, which sends a hello to each member that has not answered, with a growing interval. It
+ * calls `onHello` for each hello that arrives, which answers with a hello if the sender asked for one. An answer names the
+ * incarnation and the round of the hello that it answers, so it proves that it was sent after that round began. Lost messages,
+ * restarts and late connections therefore all have the same result: the question is repeated.
  */
 
 import { asMillis, asTerm, type Millis, type NodeId, type Term } from '../../base/brand.ts';
@@ -28,9 +33,14 @@ export interface RaftHelloSenderState {
   readonly leaderHint: NodeId | null;
   readonly log: RaftLog;
   readonly membership: MembershipHistory;
-  readonly emptyDisk: { readonly hasQuestions: boolean; readonly contacts: { readonly ids: readonly NodeId[] } };
+  readonly emptyDisk: { readonly needsAnswers: boolean; readonly contacts: { readonly ids: readonly NodeId[] } };
   readonly durability: Durability;
   readonly outbox: Outbox;
+}
+
+interface HelloFlags {
+  readonly wantsAnswer?: boolean;
+  readonly isFirstStart?: boolean;
 }
 
 export class HelloExchange {
@@ -44,9 +54,9 @@ export class HelloExchange {
   /** The newest hello of each member that answered a hello of this process. */
   readonly #answered = new Map<NodeId, MemberHello>();
   /** Round and disk state from the latest hello of each node, members and others. */
-  readonly #questions = new Map<NodeId, RaftHelloRoundId & Pick<MemberHello, 'disk'>>();
+  readonly #lastHellos = new Map<NodeId, RaftHelloRoundId & Pick<MemberHello, 'disk'>>();
   /** Members that run release 0.1.0: they have opened a connection without the facts that newer releases send. */
-  readonly #silent = new Set<NodeId>();
+  readonly #firstReleaseMembers = new Set<NodeId>();
   /** Time at which the hello is repeated to the members that have not answered; Infinity once all have. */
   #nextAt: Millis;
   #waitMs: number;
@@ -72,7 +82,7 @@ export class HelloExchange {
   }
 
   /** The latest hello with which `member` answered this process; null if it has not answered or runs release 0.1.0. */
-  of(member: NodeId): MemberHello | null {
+  lastAnswerFrom(member: NodeId): MemberHello | null {
     return this.#answered.get(member) ?? null;
   }
 
@@ -93,27 +103,27 @@ export class HelloExchange {
     return member === this.#state.id ? this.#features : (this.#known.get(member) ?? null);
   }
 
-  /** A change replaces the object. */
+  /** The features that each peer has reported. A change replaces the object, so callers can compare by identity. */
   get knownFeatures(): KnownFeatures {
     return this.#known;
   }
 
   /** Whether `member` last reported that its disk is empty or has lost entries. It may have recovered them since. */
   lacksEntries(member: NodeId): boolean {
-    return (this.#questions.get(member)?.disk ?? 'whole') !== 'whole';
+    return (this.#lastHellos.get(member)?.disk ?? 'whole') !== 'whole';
   }
 
   /** Whether `member` runs release 0.1.0, which sends no hello with facts about itself. */
-  isSilent(member: NodeId): boolean {
-    return this.#silent.has(member);
+  runsFirstRelease(member: NodeId): boolean {
+    return this.#firstReleaseMembers.has(member);
   }
 
   /** Notes that `member` runs release 0.1.0, which sends no hello. */
-  onSilentMember(member: NodeId): void {
-    this.#silent.add(member);
-    this.#questions.delete(member);
+  onFirstReleaseMember(member: NodeId): void {
+    this.#firstReleaseMembers.add(member);
+    this.#lastHellos.delete(member);
     if (this.#known.has(member)) this.#known = new Map([...this.#known].filter(([id]) => id !== member));
-    this.#forget(member);
+    this.#dropAnswer(member);
   }
 
   /** Number of the current hello round. A new round asks all members again. */
@@ -127,16 +137,16 @@ export class HelloExchange {
   }
 
   /** Whether every other node among `members` has answered a hello of this process. */
-  haveAll(members: readonly NodeId[]): boolean {
+  haveAllAnswered(members: readonly NodeId[]): boolean {
     return members.every((member) => member === this.#state.id || this.#answered.has(member));
   }
 
   tick(): void {
     const { electionMs, emptyDisk, now } = this.#state;
     if (now < this.#nextAt) return;
-    const recipients = emptyDisk.hasQuestions ? this.#others : this.#unanswered;
-    if (emptyDisk.hasQuestions && this.isRoundComplete) this.#round += 1;
-    for (const member of recipients) this.#send(member, true);
+    const recipients = emptyDisk.needsAnswers ? this.#others : this.#unanswered;
+    if (emptyDisk.needsAnswers && this.isRoundComplete) this.#round += 1;
+    for (const member of recipients) this.#send(member, { wantsAnswer: true });
     this.#nextAt = recipients.length === 0 ? NEVER : asMillis(now + this.#waitMs);
     this.#waitMs = Math.min(2 * electionMs, BACKOFF_FACTOR * this.#waitMs);
   }
@@ -163,35 +173,36 @@ export class HelloExchange {
   }
 
   /**
-   * Tells a learner with an empty disk that it never had a vote. A majority has confirmed this node as leader since the learner
-   * asked. That says nothing to a later process of the learner, which may have had a vote since.
+   * Tells a learner with an empty disk that it never had a vote. The leader calls this once a majority has confirmed its
+   * leadership after the learner asked. Only the incarnation that asked is told, because a later one may have had a vote since.
    */
   confirmFirstStart(learner: NodeId, incarnation: number): void {
-    if (this.#questions.get(learner)?.incarnation === incarnation) this.#send(learner, false, true);
+    if (this.#lastHellos.get(learner)?.incarnation === incarnation)
+      this.#send(learner, { wantsAnswer: false, isFirstStart: true });
   }
 
   /** Forgets that `peer` sends no hello, since its next process may run another release. */
   onPeerClosed(peer: NodeId): void {
-    this.#silent.delete(peer);
+    this.#firstReleaseMembers.delete(peer);
   }
 
   onPeerOpened(peer: NodeId): void {
-    if (this.#lacks(peer)) this.#send(peer);
+    if (this.#awaitsAnswer(peer)) this.#send(peer);
   }
 
   onHello(hello: MemberHello): void {
     if (this.#incarnation === null) return;
     const { answers, asks, disk, features, from, incarnation, round } = hello;
-    this.#questions.set(from, { incarnation, round, disk });
+    this.#lastHellos.set(from, { incarnation, round, disk });
     this.#noteFeatures(from, features);
-    this.#silent.delete(from);
+    this.#firstReleaseMembers.delete(from);
     if (answers?.incarnation === this.#incarnation) this.#answered.set(from, hello);
     // The hello comes from a new process of the member, so the answers of its former process are invalid.
-    else if (this.#answered.get(from)?.incarnation !== incarnation) this.#forget(from);
+    else if (this.#answered.get(from)?.incarnation !== incarnation) this.#dropAnswer(from);
     if (asks) this.#send(from);
   }
 
-  /** A changed report may be a late one of a former process. The answer to a new round comes from the process that runs. */
+  /** A hello with other features may be a delayed one from before the peer restarted. A new round finds out which is current. */
   #noteFeatures(member: NodeId, features: readonly string[]): void {
     const known = this.#known.get(member);
     if (known?.join() === features.join()) return;
@@ -202,7 +213,7 @@ export class HelloExchange {
     this.#nextAt = this.#state.now;
   }
 
-  #lacks(member: NodeId): boolean {
+  #awaitsAnswer(member: NodeId): boolean {
     return this.#answered.get(member)?.answers?.round !== this.#round;
   }
 
@@ -211,19 +222,19 @@ export class HelloExchange {
   }
 
   get #unanswered(): readonly NodeId[] {
-    return this.#others.filter((member) => this.#lacks(member));
+    return this.#others.filter((member) => this.#awaitsAnswer(member));
   }
 
-  #forget(member: NodeId): void {
+  #dropAnswer(member: NodeId): void {
     if (!this.#answered.delete(member)) return;
     this.#waitMs = this.#state.heartbeatMs;
     this.#nextAt = asMillis(this.#state.now + this.#waitMs);
   }
 
-  #send(to: NodeId, asks = this.#lacks(to), isFirstStart = false): void {
+  #send(to: NodeId, { wantsAnswer = this.#awaitsAnswer(to), isFirstStart = false }: HelloFlags = {}): void {
     if (this.#incarnation === null) return;
     const { disk, durability, electionMs, id: from, leaderHint, log, membership, outbox, term } = this.#state;
-    const question = this.#questions.get(to) ?? null;
+    const question = this.#lastHellos.get(to) ?? null;
     // The only voter reports no change that a crash could undo: it would later take that change for proof of a lost disk.
     const isTentative = this.#state.isAlone && membership.since > this.#state.commitIndex;
     // The receiver's log misses entries, perhaps also the one that names the members. The hello therefore includes them.
@@ -236,7 +247,7 @@ export class HelloExchange {
       incarnation: this.#incarnation,
       round: this.#round,
       answers: question === null ? null : { incarnation: question.incarnation, round: question.round },
-      asks,
+      asks: wantsAnswer,
       electionMs: asMillis(electionMs),
       disk,
       lastIndex: log.lastIndex,
@@ -247,8 +258,9 @@ export class HelloExchange {
       members: sendsMembers ? { since: membership.since, configuration: membership.current } : null,
       isFirstStart,
     };
-    // A node that repairs its log takes the term for a promise: this member acknowledges no more entries of earlier terms.
-    if (question?.disk === 'repairing' && durability.hardState.term < term) outbox.promise(hello);
+    // A node that repairs its log relies on this member to acknowledge no more entries of earlier terms. The term must therefore
+    // be on disk before the hello names it.
+    if (question?.disk === 'repairing' && durability.hardState.term < term) outbox.sendAfterPersist(hello);
     else outbox.send(hello);
   }
 }

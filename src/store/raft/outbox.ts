@@ -1,4 +1,8 @@
-/** Collects the effects of the Raft core since the last Ready. */
+/**
+ * Collects the effects of the Raft core since the last Ready. The roles add to it while they handle inputs, and `ReadyAssembler`
+ * empties it with `take`. The choice between `send` and `sendAfterPersist` is a matter of safety: a message that the receiver
+ * relies on, such as a vote, must not leave before the disk has what it reports.
+ */
 import type { LogIndex } from '../../base/brand.ts';
 import type { InstallSnapshot, RaftEvent, RaftMessage, ReadIndexTicket, SnapshotPieceToSend } from './messages.ts';
 import type { LogEntryId } from './stored-state.ts';
@@ -28,13 +32,13 @@ const emptyContents = (): Contents => ({
 export class Outbox {
   #contents = emptyContents();
 
-  /** Sends a message that promises nothing. It may leave before the Raft state is durable on disk. */
+  /** Sends a message that does not depend on the disk. It may leave before the Raft state is durable. */
   send(message: RaftMessage): void {
     this.#contents.messages.push(message);
   }
 
-  /** Sends a message that is a promise, such as a vote. It leaves only when all that the core has decided so far is durable. */
-  promise(message: RaftMessage): void {
+  /** Sends a message, such as a vote, only when everything that the core has decided so far is durable. */
+  sendAfterPersist(message: RaftMessage): void {
     this.#contents.messagesAfterPersist.push(message);
   }
 
@@ -42,15 +46,15 @@ export class Outbox {
     this.#contents.piecesToSend.push(piece);
   }
 
-  store(piece: InstallSnapshot): void {
+  storePiece(piece: InstallSnapshot): void {
     this.#contents.piecesReceived.push(piece);
   }
 
-  grant(tickets: readonly ReadIndexTicket[], index: LogIndex): void {
+  grantReads(tickets: readonly ReadIndexTicket[], index: LogIndex): void {
     for (const ticket of tickets) this.#contents.grantedReads.push({ ticket, index });
   }
 
-  fail(tickets: readonly ReadIndexTicket[]): void {
+  failReads(tickets: readonly ReadIndexTicket[]): void {
     this.#contents.failedReads.push(...tickets);
   }
 
@@ -65,8 +69,8 @@ export class Outbox {
   get isEmpty(): boolean {
     const { messages, messagesAfterPersist, piecesToSend, piecesReceived } = this.#contents;
     const { grantedReads, failedReads, truncated, events } = this.#contents;
-    const travelling = messages.length + messagesAfterPersist.length + piecesToSend.length + piecesReceived.length;
-    return travelling + grantedReads.length + failedReads.length + truncated.length + events.length === 0;
+    const transferCount = messages.length + messagesAfterPersist.length + piecesToSend.length + piecesReceived.length;
+    return transferCount + grantedReads.length + failedReads.length + truncated.length + events.length === 0;
   }
 
   take(): Contents {

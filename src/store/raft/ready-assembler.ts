@@ -1,4 +1,10 @@
-/** Assembles each Ready of the Raft core: what must be written, sent, applied and answered since the last one. */
+/**
+ * Assembles each Ready of the Raft core: what must be written, sent, applied and answered since the last one.
+ *
+ * `RaftCore` calls `next` while `hasNext` is true. Messages and events come from the outbox. The entries to write and to apply
+ * are not queued anywhere: they follow from how far the log was handed out before. The replica passes false for `takesCommitted`
+ * while it has a backlog, and the committed entries then stay in the log.
+ */
 import { asLogIndex, type LogIndex, logIndexAfter } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { isSameHardState } from './durability.ts';
@@ -36,8 +42,9 @@ export class ReadyAssembler {
     this.#seq += 1;
     const restore = this.#state.takeReset();
     const persist = this.#takePersist(restore);
-    // A Ready with only reads rarely writes to disk. It then needs no acknowledgement, which saves a turn of the core.
-    const waitsForDisk = this.#state.durability.isBehind;
+    // A Ready that waits for no write, such as one with only reads, gets no `seq`. The replica then does not confirm it, which
+    // saves a turn.
+    const waitsForDisk = this.#state.durability.hasPendingWrites;
     if (restore !== null) this.#deliveredIndex = restore.last.index;
     const out = this.#state.outbox.take();
     return {

@@ -1,4 +1,10 @@
-/** Raft state of one member that is independent of its role. The roles (follower, candidate, leader) read and change it. */
+/**
+ * The Raft state of one member that outlasts its role: the term, the vote, the log and the members. `RaftCore` creates it, and
+ * the follower, candidate and leader read and change it.
+ *
+ * Roles change the log only through `append`, `truncate`, `compact` and `restore`, which keep the membership and the record of
+ * durable entries in step with it. A role never replaces itself. It asks the core to do that through `become`.
+ */
 
 import { assert } from '../../base/assert.ts';
 import {
@@ -61,7 +67,7 @@ export class RaftState {
   now: Millis;
   /** Whether this node's state machine differs from that of the majority. Its log may differ too, so it must not vote. */
   hasDiverged = false;
-  /** The outcome of the newest message. A rule that may end its handling sets this first. */
+  /** What happened to the newest message. Each rule sets it before the check that may end the handling of the message. */
   verdict: MessageVerdict = 'accepted';
   /** Features that the replicated state needs. No member without them is given a vote. */
   readonly requiredFeatures = new Set<string>();
@@ -71,12 +77,12 @@ export class RaftState {
   #votedFor: NodeId | null;
   #commitIndex: LogIndex;
   readonly #leaderContact: LeaderContact;
-  readonly #binding: LeaderLeaseVoteRestriction;
-  readonly #replaced: ReplacedProposals;
+  readonly #voteRestriction: LeaderLeaseVoteRestriction;
+  readonly #replacedProposals: ReplacedProposals;
   /** The members' URLs in this node's own configuration file. They are used as long as the log has none. */
   readonly configuredAddresses: MembershipConfiguration['addresses'];
   /** Number of this node's latest read-index request to a leader. */
-  #lastRead: number;
+  #lastReadNumber: number;
   #repairFrom: Term | null;
   #snapshot: StoredSnapshot | null;
   /** Snapshot that has replaced the log in memory, but not yet on disk; null if there is none. */
@@ -92,7 +98,7 @@ export class RaftState {
     this.limits = { ...LIMITS, ...options.limits };
     this.#snapshot = options.snapshot ?? null;
     this.log = new RaftLog(entries, options.offset, this.#snapshot?.time);
-    this.#replaced = new ReplacedProposals(this.log, (id) => this.outbox.proposalDropped(id));
+    this.#replacedProposals = new ReplacedProposals(this.log, (id) => this.outbox.proposalDropped(id));
     this.origin = options.origin ?? BEFORE_FIRST_LOG_ENTRY;
     const last = this.#snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
     // The members in a snapshot of `restore` may be older than those of node.json.
@@ -114,10 +120,10 @@ export class RaftState {
     this.#leaderContact = new LeaderContact(now);
     const { incarnation, isNewCluster = false } = options;
     const isConfirmed = incarnation === undefined || isNewCluster || !this.isEmpty || this.isAlone;
-    this.#binding = new LeaderLeaseVoteRestriction(this.leaseMs > 0 ? electionMs : 0, hardState, now);
+    this.#voteRestriction = new LeaderLeaseVoteRestriction(this.leaseMs > 0 ? electionMs : 0, hardState, now);
     // The numbers of read-index requests start at a random value, so that answers to an earlier process of this node are not
     // taken for answers to this one.
-    this.#lastRead = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
+    this.#lastReadNumber = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
     this.#repairFrom = hardState.repairFrom;
     if (this.#repairFrom !== null) this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
     this.emptyDisk = new EmptyDisk(this, isConfirmed);
@@ -165,7 +171,7 @@ export class RaftState {
    * gone; 0 if none does.
    */
   get boundMs(): number {
-    return this.isAlone && this.membership.since <= this.#commitIndex ? 0 : this.#binding.leftMs(this.now);
+    return this.isAlone && this.membership.since <= this.#commitIndex ? 0 : this.#voteRestriction.leftMs(this.now);
   }
 
   /**
@@ -197,10 +203,10 @@ export class RaftState {
   }
 
   /**
-   * Removes log entries that found no space on a full disk, as a crash would do: nothing was promised for them. Otherwise a log
-   * for which no disk has space could prevent the election of a leader, or that leader's commits.
+   * Removes the log entries that did not fit on a full disk, as a crash would. This node has acknowledged none of them. If it
+   * kept them, a log for which no disk has room could prevent the election of a leader, or that leader's commits.
    */
-  forgetUnstored(): void {
+  dropUnstoredEntries(): void {
     const from = logIndexAfter(asLogIndex(Math.max(this.#commitIndex, this.durability.durableIndex)));
     if (this.durability.lacksRoom && from <= this.log.lastIndex) this.truncate(from);
   }
@@ -219,7 +225,7 @@ export class RaftState {
    * Whether the cluster may need this node as leader. A voter that was removed may still have to commit its own removal, if no
    * other node has that entry (dissertation §4.2.2).
    */
-  get mayBeNeeded(): boolean {
+  get mayBeNeededAsLeader(): boolean {
     return this.isNeededLearner || this.isVoter || this.membership.wasVoterSince(this.#commitIndex, this.id);
   }
 
@@ -243,7 +249,7 @@ export class RaftState {
   }
 
   get hardState(): HardState {
-    const { longestMs } = this.#binding;
+    const { longestMs } = this.#voteRestriction;
     const known = { term: this.#term, votedFor: this.#votedFor, repairFrom: this.#repairFrom };
     return longestMs === 0 ? known : { ...known, boundMs: longestMs };
   }
@@ -269,6 +275,7 @@ export class RaftState {
     return this.peerLists.hasRival(this.memberList);
   }
 
+  /** Whether the log goes beyond `origin`, the position at which every member of this cluster began. */
   get hasEntries(): boolean {
     return this.log.lastIndex > this.origin.index;
   }
@@ -282,6 +289,7 @@ export class RaftState {
     return this.repairing ? 'repairing' : 'whole';
   }
 
+  /** Whether this node is the only voter. */
   get isAlone(): boolean {
     const { outgoing, voters } = this.membership.current;
     return voters.length === 1 && outgoing.length === 0 && voters[0] === this.id;
@@ -310,8 +318,8 @@ export class RaftState {
     this.#term = newer;
     this.#votedFor = null;
     this.#leaderContact.forget();
-    this.timer.countTerm();
-    this.#binding.settle(this.now);
+    this.timer.onTermBegun();
+    this.#voteRestriction.settle(this.now);
   }
 
   castVote(candidate: NodeId): void {
@@ -326,15 +334,15 @@ export class RaftState {
   acknowledgeLeader(leader: NodeId): void {
     this.#leaderContact.acknowledge(leader, this.now);
     this.hasKnownLeader = true;
-    this.timer.forgetTerms();
-    if (leader === this.id) this.#replaced.lead(this.#term, this.#commitIndex);
-    else this.#binding.renew(this.now);
+    this.timer.onLeaderKnown();
+    if (leader === this.id) this.#replacedProposals.lead(this.#term, this.#commitIndex);
+    else this.#voteRestriction.renew(this.now);
   }
 
   /** Returns a number for a read-index request that no other request of this node has had. */
   nextRead(): number {
-    this.#lastRead += 1;
-    return this.#lastRead;
+    this.#lastReadNumber += 1;
+    return this.#lastReadNumber;
   }
 
   suspectLeader(): void {
@@ -365,7 +373,7 @@ export class RaftState {
   /** Removes the entries from index `from` on from this node's log, for example because the leader has other entries there. */
   truncate(from: LogIndex): void {
     assert(from > this.#commitIndex, 'what is committed is never truncated', () => [this.#commitIndex, from]);
-    this.#replaced.truncated(this.log.truncate(from));
+    this.#replacedProposals.truncated(this.log.truncate(from));
     this.membership.truncate(from);
     this.hellos.followMembers();
     this.durability.truncate(from);
@@ -393,9 +401,9 @@ export class RaftState {
     this.durability.restore(last.index);
     this.#snapshot = snapshot;
     this.#reset = snapshot;
-    this.#replaced.restored(last.index);
+    this.#replacedProposals.restored(last.index);
     this.#commitIndex = last.index;
-    this.#replaced.settle(last.index);
+    this.#replacedProposals.settle(last.index);
   }
 
   /** Returns the snapshot after which the log on disk must restart; null on the next calls. */
@@ -413,7 +421,7 @@ export class RaftState {
     assert(index <= this.log.lastIndex, 'only what is in the log is committed', () => [index, this.log.last]);
     if (index <= this.#commitIndex) return;
     this.#commitIndex = index;
-    this.#replaced.settle(index);
+    this.#replacedProposals.settle(index);
   }
 
   /**

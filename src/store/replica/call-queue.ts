@@ -1,4 +1,8 @@
-/** Queues client writes and reads until the replica's next turn, which passes them to the Raft core as one batch. */
+/**
+ * Queues client writes and reads between two turns of the replica, so that the Raft core gets them as one batch. The replica
+ * checks `isFull`, adds to `proposals` or `reads`, and calls `submitToCore` in its next turn. Calls that the core accepts move to
+ * `PendingReplies`. The others fail here, and have definitely not happened.
+ */
 
 import type { Millis } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
@@ -12,7 +16,7 @@ import type { ReplicaClock } from './ports.ts';
 
 export class CallQueue {
   readonly #core: RaftCore;
-  readonly #waiting: PendingReplies;
+  readonly #pendingReplies: PendingReplies;
   readonly #machine: () => Pick<KvMachine, 'hasUsedSequence'>;
   readonly #clock: ReplicaClock;
   readonly #limits: ReplicaQueueLimits;
@@ -21,12 +25,12 @@ export class CallQueue {
 
   constructor(
     core: RaftCore,
-    waiting: PendingReplies,
+    pendingReplies: PendingReplies,
     machine: () => Pick<KvMachine, 'hasUsedSequence'>,
     { clock, queueLimits = LIMITS }: Pick<ReplicaOptions, 'clock' | 'queueLimits'>,
   ) {
     this.#core = core;
-    this.#waiting = waiting;
+    this.#pendingReplies = pendingReplies;
     this.#machine = machine;
     this.#clock = clock;
     this.#limits = queueLimits;
@@ -34,11 +38,11 @@ export class CallQueue {
 
   isFull(queue: 'proposals' | 'reads'): boolean {
     if (queue === 'proposals') return this.proposals.length >= this.#limits.proposalQueue;
-    return this.reads.length + this.#waiting.reads >= this.#limits.readQueue;
+    return this.reads.length + this.#pendingReplies.reads >= this.#limits.readQueue;
   }
 
   /** Passes the queued client calls to the Raft core: proposes the writes, then requests the read indexes for the reads. */
-  handOver(now: Millis): void {
+  submitToCore(now: Millis): void {
     if (this.proposals.length > 0) this.#propose(now);
     if (this.reads.length > 0) this.#read(now);
   }
@@ -60,15 +64,16 @@ export class CallQueue {
         done({ ok: false, error: 'NO_QUORUM' });
         continue;
       }
-      if (!this.#isUnderstood(call, now) || !this.#isInOrder(call)) continue;
+      if (!this.#checkFeature(call, now)) continue;
+      if (!this.#checkOrder(call)) continue;
       const result = this.#core.propose(now, time, data);
-      if (result.ok) this.#waiting.addProposal(result.at, deadline, done, request);
+      if (result.ok) this.#pendingReplies.addProposal(result.at, deadline, done, request);
       else done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
     }
   }
 
-  /** If not all members support the command, the call is refused, or queued again while one may still be starting. */
-  #isUnderstood(call: QueuedProposal, now: Millis): boolean {
+  /** Whether all members support the command. If not, it refuses the call, or queues it again while a member may be starting. */
+  #checkFeature(call: QueuedProposal, now: Millis): boolean {
     const { done, needs } = call;
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);
     if (needs === null || member === null) return true;
@@ -82,14 +87,14 @@ export class CallQueue {
    * Refuses a write unless each write that it names in `after` is applied, or was appended by this leader. Such an entry commits
    * whenever a later one of the same log does, so the order holds under every later leader, of whatever release.
    */
-  #isInOrder({ done, request }: QueuedProposal): boolean {
+  #checkOrder({ done, request }: QueuedProposal): boolean {
     if (request?.after === undefined) return true;
     const { after, session } = request;
     const { isLeader, lastIndex: index, term } = this.#core;
-    const isAhead = (sequence: number): boolean =>
-      this.#machine().hasUsedSequence(session, sequence) || this.#waiting.hasAppended(session, sequence, { index, term });
+    const isInLog = (sequence: number): boolean =>
+      this.#machine().hasUsedSequence(session, sequence) || this.#pendingReplies.hasAppended(session, sequence, { index, term });
     if (!isLeader) done({ ok: false, error: 'NOT_LEADER' });
-    else if (after.every(isAhead)) return true;
+    else if (after.every(isInLog)) return true;
     else done({ ok: false, error: 'OVERLOADED', detail: 'An earlier write that this one must follow has not arrived.' });
     return false;
   }
@@ -99,7 +104,7 @@ export class CallQueue {
     this.reads = [];
     for (const { path, deadline, done } of queued) {
       const result = this.#core.readIndex(now, path);
-      if (result.ok) this.#waiting.addRead(result.ticket, deadline, done);
+      if (result.ok) this.#pendingReplies.addRead(result.ticket, deadline, done);
       else done({ ok: false, error: 'NOT_LEADER' });
     }
   }

@@ -1,25 +1,29 @@
-/** Measures how far a member's applied index lags behind the highest commit index that it knows. */
+/**
+ * Measures how far a member's applied index lags behind the highest commit index that it knows. The replica reports the leader's
+ * commit index and each applied entry. A member that is far behind pauses between turns, delays its snapshots and reports no
+ * state hashes.
+ */
 import type { LogIndex } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 
-/** With fewer entries left to apply, a member counts as caught up, as for its leader (store/raft/roles/send-window.ts). */
+/** A member with fewer entries left to apply counts as caught up. Its leader uses the same bound (raft/roles/send-window.ts). */
 const CAUGHT_UP_ENTRIES = LIMITS.uncommittedEntries;
 
 export class CatchUp {
-  readonly #committedAtStart: LogIndex;
-  #committed: LogIndex;
-  #applied: LogIndex;
+  readonly #commitIndexAtStart: LogIndex;
+  #commitIndex: LogIndex;
+  #appliedIndex: LogIndex;
   #hasFinishedStart = false;
 
   /** `committed` is the recovered lower bound of the commit index, `applied` the end of the recovered snapshot. */
   constructor(committed: LogIndex, applied: LogIndex) {
-    this.#committedAtStart = committed;
-    this.#committed = committed;
-    this.#applied = applied;
+    this.#commitIndexAtStart = committed;
+    this.#commitIndex = committed;
+    this.#appliedIndex = applied;
   }
 
   get isFarBehind(): boolean {
-    return this.#committed - this.#applied >= CAUGHT_UP_ENTRIES;
+    return this.#commitIndex - this.#appliedIndex >= CAUGHT_UP_ENTRIES;
   }
 
   /** True once this member has applied nearly all entries that were committed before it started. It never becomes false again. */
@@ -29,11 +33,11 @@ export class CatchUp {
 
   /** Called with the leader's commit index, to measure how far this member lags. The index may be beyond this member's log. */
   leaderCommitted(index: LogIndex): void {
-    if (index > this.#committed) this.#committed = index;
+    if (index > this.#commitIndex) this.#commitIndex = index;
   }
 
   applied(index: LogIndex): void {
-    this.#applied = index;
-    this.#hasFinishedStart ||= this.#committedAtStart - index < CAUGHT_UP_ENTRIES;
+    this.#appliedIndex = index;
+    this.#hasFinishedStart ||= this.#commitIndexAtStart - index < CAUGHT_UP_ENTRIES;
   }
 }

@@ -1,8 +1,10 @@
 /**
- * Behaviour with full disks. Each member reports its room to the others. A leader refuses writes that grow the store while its
- * own disk is full, or while it needs a full disk to commit. It gives way only to a leader that would accept more than it does:
- * a voter with more room, or one that a majority elects in order to drop a write that blocks their logs. Otherwise it stays and
- * answers reads.
+ * Decides what a member does when disks are full. A leader refuses writes that grow the store while its own disk is full, or
+ * while it needs a full disk to commit. It gives way only to a leader that would accept more than it does: a voter with more
+ * room, or one that a majority elects in order to drop a write that blocks their logs. Otherwise it stays and answers reads.
+ *
+ * `Persister` reports this member's own writes with `onNoRoom` and `onStored`, and the node passes the reports of peers to
+ * `setPeer`. The replica asks `refuses` before each write, and calls `watchLeadership` when it becomes the leader.
  */
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
@@ -30,10 +32,10 @@ export class FullDiskHandler {
   /** True while this member's newest log entries do not fit on its disk. Later entries would have to wait for them. */
   #lacksRoom = false;
   /** The voters that were offered the leadership in the current round of attempts. */
-  readonly #tried = new Set<NodeId>();
+  readonly #triedSuccessors = new Set<NodeId>();
   readonly #fullPeers = new Map<NodeId, DiskRoom>();
   /** The commit index at the last poll, if later entries were waiting then. */
-  #waitingAt: number | null = null;
+  #commitIndexAtLastPoll: number | null = null;
   #cancelRetry: CancelFunction | null = null;
   #cancelPoll: CancelFunction | null = null;
 
@@ -68,7 +70,7 @@ export class FullDiskHandler {
   }
 
   /** Called when log entries were written to the disk, so it has room again. */
-  stored(): void {
+  onStored(): void {
     this.#lacksRoom = false;
   }
 
@@ -76,7 +78,7 @@ export class FullDiskHandler {
    * Called when the log entries of the Raft core's output (Ready) number `seq` did not fit on the disk. The core keeps them in
    * memory and continues: it can vote, lead and answer reads without them.
    */
-  foundNoRoom(seq: number): void {
+  onNoRoom(seq: number): void {
     const { accept, clock } = this.#options;
     this.#lacksRoom = true;
     accept({ type: 'no-room', seq });
@@ -87,7 +89,7 @@ export class FullDiskHandler {
   }
 
   /** Called when this node becomes the leader. From then on, it asks regularly whether another leader would do better. */
-  lead(): void {
+  watchLeadership(): void {
     this.#cancelPoll ??= this.#options.clock.after(this.#pauseMs, () => this.#poll());
   }
 
@@ -105,10 +107,10 @@ export class FullDiskHandler {
     this.#cancelPoll = null;
     const status = this.#options.status();
     const { commitIndex, lastIndex, role } = status;
-    const isStalled = this.#waitingAt === commitIndex;
-    this.#waitingAt = role === 'leader' && lastIndex > commitIndex ? commitIndex : null;
+    const isStalled = this.#commitIndexAtLastPoll === commitIndex;
+    this.#commitIndexAtLastPoll = role === 'leader' && lastIndex > commitIndex ? commitIndex : null;
     if (role !== 'leader') return;
-    this.lead();
+    this.watchLeadership();
     if (this.#canDropWaitingWrite(status)) {
       if (isStalled) this.#options.accept({ type: 'step-aside' });
       return;
@@ -134,9 +136,9 @@ export class FullDiskHandler {
     // A full voter that has stored the whole log still takes deletes, which a leader that could not store it refuses.
     const withWholeLog = this.#lacksRoom ? voters.filter(({ matchIndex }) => matchIndex === lastIndex) : [];
     const candidates = withRoom.length > 0 ? withRoom : withWholeLog;
-    if (candidates.every(({ id }) => this.#tried.has(id))) this.#tried.clear();
-    const successor = candidates.find(({ id }) => !this.#tried.has(id))?.id;
-    if (successor !== undefined) this.#tried.add(successor);
+    if (candidates.every(({ id }) => this.#triedSuccessors.has(id))) this.#triedSuccessors.clear();
+    const successor = candidates.find(({ id }) => !this.#triedSuccessors.has(id))?.id;
+    if (successor !== undefined) this.#triedSuccessors.add(successor);
     return successor;
   }
 }

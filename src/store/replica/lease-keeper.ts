@@ -1,6 +1,11 @@
 /**
- * Tracks the remaining time of leases. Only the leader does, by its monotonic clock, and no log entry contains it. A new leader
- * gives each lease its full time to live again, so no lease ends early (docs/decisions/0014-transactions-and-leases.md).
+ * Counts the remaining time of the clients' leases. Only the leader does so, by its monotonic clock, and no log entry contains
+ * the time. A new leader gives each lease its full time to live again, so no lease expires early
+ * (docs/decisions/0014-transactions-and-leases.md).
+ *
+ * The replica calls `setLeadership` when its role changes, and `applied` for each entry. Counting begins with the first applied
+ * entry of the leader's own term, when it knows all leases. `keepAlive` extends leases. The replica calls `turn` at `deadline`,
+ * which proposes to revoke the leases that have expired.
  */
 import { asMillis, type Millis, type Term } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
@@ -49,12 +54,12 @@ export class LeaseKeeper {
    * When to check next whether each lease has expired; `order` is the lease id. A keep-alive changes only `#expiresAt`, so a
    * check may find that the lease lives longer.
    */
-  readonly #checks = new TimeHeap();
+  readonly #expiryChecks = new TimeHeap();
   /** Leases that had expired when last checked and must be revoked. A keep-alive may have extended them since. */
   #due: number[] = [];
   /** Expired leases whose revocation was proposed. A keep-alive cannot extend them. */
   readonly #revoking = new Set<number>();
-  #revocations = 0;
+  #revocationsInFlight = 0;
   #pausedUntil: Millis = asMillis(0);
 
   constructor(options: LeaseKeeperOptions) {
@@ -68,8 +73,8 @@ export class LeaseKeeper {
 
   /** When the next lease may expire, so that `turn` must be called. */
   get deadline(): Millis {
-    const canRevoke = this.#due.length > 0 && this.#revocations < MAX_REVOCATIONS;
-    return asMillis(Math.min(this.#checks.first?.at ?? NEVER, canRevoke ? this.#pausedUntil : NEVER));
+    const canRevoke = this.#due.length > 0 && this.#revocationsInFlight < MAX_REVOCATIONS;
+    return asMillis(Math.min(this.#expiryChecks.first?.at ?? NEVER, canRevoke ? this.#pausedUntil : NEVER));
   }
 
   /** Sets the term in which this node leads; null: it does not lead. Only a leader tracks the expiry of leases. */
@@ -78,20 +83,20 @@ export class LeaseKeeper {
     this.#term = term;
     this.#isCounting = false;
     this.#revoking.clear();
-    this.#revocations = 0;
+    this.#revocationsInFlight = 0;
     this.#pausedUntil = asMillis(0);
-    this.#forgetTimes();
+    this.#clearTimes();
   }
 
   /** The entry may have granted a lease. `reply` is null for entries that Raft itself appended. */
   applied(term: Term, reply: KvCommandReply | null): void {
     if (this.#isCounting) {
       if (reply?.type !== 'lease' || this.#expiresAt.has(reply.lease)) return;
-      this.#start(reply.lease, this.#options.now());
+      this.#restartTime(reply.lease, this.#options.now());
       if (this.#expiresAt.size > 2 * this.#options.leases().size + MAX_OLD_TIMES) this.#dropOldTimes();
     } else if (term === this.#term) {
       this.#isCounting = true;
-      this.#startAll();
+      this.#restartAllTimes();
     }
   }
 
@@ -128,17 +133,17 @@ export class LeaseKeeper {
   turn(now: Millis): void {
     if (now < this.deadline) return;
     this.#findDue(now);
-    while (this.#due.length > 0 && this.#revocations < MAX_REVOCATIONS && now >= this.#pausedUntil) this.#revokeNext(now);
+    while (this.#due.length > 0 && this.#revocationsInFlight < MAX_REVOCATIONS && now >= this.#pausedUntil) this.#revokeNext(now);
   }
 
   #findDue(now: Millis): void {
-    for (let next = this.#checks.first; next !== undefined && next.at <= now; next = this.#checks.first) {
+    for (let next = this.#expiryChecks.first; next !== undefined && next.at <= now; next = this.#expiryChecks.first) {
       const expiresAt = this.#expiresAt.get(next.order) ?? now;
       if (expiresAt < now - STALL_MS) {
-        this.#startAll();
+        this.#restartAllTimes();
         return;
       }
-      this.#checks.pop();
+      this.#expiryChecks.pop();
       this.#due.push(next.order);
     }
   }
@@ -150,11 +155,11 @@ export class LeaseKeeper {
     if (!this.#options.leases().has(id)) {
       this.#forget(id);
     } else if (expiresAt > now && !this.#revoking.has(id)) {
-      this.#checks.push({ at: expiresAt, order: id });
+      this.#expiryChecks.push({ at: expiresAt, order: id });
     } else {
       const term = this.#term;
       this.#revoking.add(id);
-      this.#revocations += 1;
+      this.#revocationsInFlight += 1;
       this.#options.revoke(id, (isRevoked) => {
         if (term === this.#term) this.#onRevoked(id, isRevoked);
       });
@@ -162,7 +167,7 @@ export class LeaseKeeper {
   }
 
   #onRevoked(id: number, isRevoked: boolean): void {
-    this.#revocations -= 1;
+    this.#revocationsInFlight -= 1;
     if (isRevoked) {
       this.#forget(id);
       return;
@@ -171,27 +176,27 @@ export class LeaseKeeper {
     this.#pausedUntil = asMillis(this.#options.now() + RETRY_MS);
   }
 
-  #startAll(): void {
-    this.#forgetTimes();
+  #restartAllTimes(): void {
+    this.#clearTimes();
     const now = this.#options.now();
-    for (const id of this.#options.leases().keys()) this.#start(id, now);
+    for (const id of this.#options.leases().keys()) this.#restartTime(id, now);
   }
 
-  #start(id: number, now: Millis): void {
+  #restartTime(id: number, now: Millis): void {
     const lease = this.#options.leases().get(id);
     if (lease === undefined) return;
     const expiresAt = asMillis(now + lease.ttlMs);
     this.#expiresAt.set(id, expiresAt);
-    this.#checks.push({ at: expiresAt, order: id });
+    this.#expiryChecks.push({ at: expiresAt, order: id });
   }
 
   /** Removes the expiry times of leases that clients revoked; they may be up to a year ahead. */
   #dropOldTimes(): void {
     const queued = new Set([...this.#due, ...this.#revoking]);
-    this.#checks.clear();
+    this.#expiryChecks.clear();
     for (const [id, expiresAt] of this.#expiresAt) {
       if (!this.#options.leases().has(id)) this.#expiresAt.delete(id);
-      else if (!queued.has(id)) this.#checks.push({ at: expiresAt, order: id });
+      else if (!queued.has(id)) this.#expiryChecks.push({ at: expiresAt, order: id });
     }
   }
 
@@ -200,9 +205,9 @@ export class LeaseKeeper {
     this.#revoking.delete(id);
   }
 
-  #forgetTimes(): void {
+  #clearTimes(): void {
     this.#expiresAt.clear();
-    this.#checks.clear();
+    this.#expiryChecks.clear();
     this.#due = [];
   }
 }

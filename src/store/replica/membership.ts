@@ -1,5 +1,9 @@
 /**
- * Handles membership changes: passes them to the Raft core once it accepts them, and answers the callers when they are complete.
+ * Passes membership changes to the Raft core, and answers their callers when they are complete.
+ *
+ * `change` queues a call. The replica calls `turn` in each turn, which proposes the queued calls as soon as the core accepts
+ * them. `applied` follows a proposed change through its joint configuration to the final one, and then answers the caller.
+ * `truncated`, `leadershipLost` and the deadline end a call earlier.
  */
 import type { Millis, NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
@@ -69,7 +73,7 @@ export class ReplicaMembership {
   }
 
   /** Reports a new configuration to `onMembers` before messages are sent, since some may be for new members. */
-  tell(): void {
+  reportConfiguration(): void {
     const { areMembersCommitted: isCommitted, configuration, contacts } = this.#core;
     const last = this.#reported;
     if (configuration === last?.configuration && contacts === last.contacts && isCommitted === last.isCommitted) return;
@@ -130,15 +134,15 @@ export class ReplicaMembership {
 
   /** Answers the callers of those membership changes for which `outcomeOf` returns an outcome. */
   #settle(outcomeOf: (call: ProposedChange) => MembershipChangeOutcome | null): void {
-    const open: ProposedChange[] = [];
-    const ended: (() => void)[] = [];
+    const unsettled: ProposedChange[] = [];
+    const answers: (() => void)[] = [];
     for (const call of this.#proposed) {
       const outcome = outcomeOf(call);
-      if (outcome === null) open.push(call);
-      else ended.push(() => call.done(outcome));
+      if (outcome === null) unsettled.push(call);
+      else answers.push(() => call.done(outcome));
     }
-    this.#proposed = open;
-    for (const end of ended) end();
+    this.#proposed = unsettled;
+    for (const answer of answers) answer();
   }
 }
 

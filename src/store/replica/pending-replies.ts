@@ -42,7 +42,13 @@ export interface QueuedLinearizableRead {
   readonly done: (outcome: LinearizableReadOutcome) => void;
 }
 
-/** Client calls that wait for an outcome: writes until their log entry is applied, reads until their read index is applied. */
+/**
+ * Holds the client calls that the Raft core has accepted, until their outcome is known. Each `done` is called exactly once.
+ *
+ * `CallQueue` adds a write under the index of its log entry, and the replica ends it with `applied`, `truncated` or `skippedTo`.
+ * A read is added under its ticket. It gets its read index from `granted`, and `answerReads` answers it once that index is
+ * applied. `expire` and `abandon` fail the calls that remain.
+ */
 export class PendingReplies {
   readonly #proposals = new Map<LogIndex, WaitingProposal>();
   readonly #reads = new Map<ReadIndexTicket, WaitingRead>();
@@ -56,7 +62,7 @@ export class PendingReplies {
     return this.#reads.size + this.#granted.length;
   }
 
-  get empty(): boolean {
+  get isEmpty(): boolean {
     return this.proposals === 0 && this.reads === 0;
   }
 
@@ -94,8 +100,8 @@ export class PendingReplies {
     const waiting = this.#proposals.get(at.index);
     if (waiting === undefined) return;
     this.#proposals.delete(at.index);
-    const mine = reply !== null && waiting.at.term === at.term;
-    waiting.done(mine ? { ok: true, reply, at } : { ok: false, error: 'NOT_LEADER' });
+    const isOwnEntry = reply !== null && waiting.at.term === at.term;
+    waiting.done(isOwnEntry ? { ok: true, reply, at } : { ok: false, error: 'NOT_LEADER' });
   }
 
   /** A snapshot has replaced the state up to `index`. The outcome of the writes proposed up to there is unknown. */
@@ -125,12 +131,12 @@ export class PendingReplies {
   /** Answers every linearizable read whose read index is applied. */
   answerReads(appliedIndex: LogIndex): void {
     if (this.#granted.length === 0) return;
-    const later: GrantedRead[] = [];
-    const ready = this.#granted;
-    this.#granted = later;
-    for (const read of ready) {
+    const stillWaiting: GrantedRead[] = [];
+    const granted = this.#granted;
+    this.#granted = stillWaiting;
+    for (const read of granted) {
       if (read.index <= appliedIndex) read.done({ ok: true });
-      else later.push(read);
+      else stillWaiting.push(read);
     }
   }
 
@@ -142,9 +148,9 @@ export class PendingReplies {
     for (const [ticket, read] of this.#reads) {
       if (read.deadline <= now) this.readFailed(ticket);
     }
-    const late = this.#granted.filter((read) => read.deadline <= now);
+    const expired = this.#granted.filter((read) => read.deadline <= now);
     this.#granted = this.#granted.filter((read) => read.deadline > now);
-    for (const read of late) read.done({ ok: false, error: 'NO_QUORUM' });
+    for (const read of expired) read.done({ ok: false, error: 'NO_QUORUM' });
   }
 
   abandon(error: { readonly proposals: ErrorKind; readonly reads: ErrorKind }): void {

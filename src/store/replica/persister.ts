@@ -1,6 +1,9 @@
 /**
- * Writes to the log, then sends the messages that depend on it. A message that acknowledges an entry or a vote is sent
- * only when that is durable, and never before the messages of an earlier turn.
+ * Writes to the log, and then sends the messages that depend on the write. A message that acknowledges an entry or a vote is sent
+ * only when that is durable, and never before such messages of an earlier Ready.
+ *
+ * The replica calls `persist` for each Ready. One that writes nothing waits for the newest unfinished write, if there is any.
+ * When the log store calls back, the persister sends the waiting messages and confirms each Ready through `onPersisted`.
  */
 import type { Millis } from '../../base/brand.ts';
 import type { RaftReady } from '../raft/messages.ts';
@@ -11,24 +14,24 @@ import type { Snapshotter } from './snapshotter.ts';
 export interface PersisterOptions {
   readonly logStore: Pick<RaftLogStore, 'append'>;
   readonly transport: RaftTransport;
-  readonly fullDisk: Pick<FullDiskHandler, 'foundNoRoom' | 'stored'>;
+  readonly fullDisk: Pick<FullDiskHandler, 'onNoRoom' | 'onStored'>;
   readonly snapshotter: Pick<Snapshotter, 'receivePiece'>;
   /** Called when Ready number `seq` is durable. The Raft core learns it in its next turn. */
   readonly onPersisted: (seq: number) => void;
   readonly onFatal: (error: Error) => void;
 }
 
-/** A batch of log entries that is being written to the disk, and the turns whose messages wait for it. */
-interface WrittenBatch {
-  readonly turns: RaftReady[];
+/** A batch of log entries that is being written to the disk, and the Readys whose messages wait for it. */
+interface PendingBatch {
+  readonly readys: RaftReady[];
   readonly startedAt: Millis;
   /** The waiting messages must not be sent, because entries of this batch or an earlier one did not fit on the disk. */
-  isVoid: boolean;
+  dropsMessages: boolean;
 }
 
 export class Persister {
   readonly #options: PersisterOptions;
-  readonly #batches: WrittenBatch[] = [];
+  readonly #batches: PendingBatch[] = [];
   #stopped = false;
 
   constructor(options: PersisterOptions) {
@@ -52,10 +55,10 @@ export class Persister {
   persist(ready: RaftReady, now: Millis): void {
     const newest = this.#batches.at(-1);
     if (ready.persist !== null) {
-      this.#batches.push({ turns: [ready], startedAt: now, isVoid: false });
+      this.#batches.push({ readys: [ready], startedAt: now, dropsMessages: false });
       this.#options.logStore.append(ready.persist, (error, lacksRoom = false) => this.#onWritten(ready, error, lacksRoom));
     } else if (newest !== undefined) {
-      newest.turns.push(ready);
+      newest.readys.push(ready);
     } else {
       this.#send(ready);
       this.#confirm(ready);
@@ -65,22 +68,22 @@ export class Persister {
   /** Called when the log store has written a batch of entries. It calls back in the order of the batches. */
   #onWritten(ready: RaftReady, error: Error | null, lacksRoom: boolean): void {
     const { fullDisk, onFatal } = this.#options;
-    if (lacksRoom) for (const batch of this.#batches) batch.isVoid = true;
-    const { turns, isVoid } = this.#batches.shift() ?? { turns: [], isVoid: true };
+    if (lacksRoom) for (const batch of this.#batches) batch.dropsMessages = true;
+    const { readys, dropsMessages } = this.#batches.shift() ?? { readys: [], dropsMessages: true };
     if (error !== null) onFatal(error);
     if (error !== null || this.#stopped) return;
-    if (lacksRoom && ready.seq !== null) fullDisk.foundNoRoom(ready.seq);
-    else if ((ready.persist?.entries.length ?? 0) > 0) fullDisk.stored();
-    for (const each of turns) {
-      if (!isVoid) this.#send(each);
+    if (lacksRoom && ready.seq !== null) fullDisk.onNoRoom(ready.seq);
+    else if ((ready.persist?.entries.length ?? 0) > 0) fullDisk.onStored();
+    for (const each of readys) {
+      if (!dropsMessages) this.#send(each);
       if (!lacksRoom || each !== ready) this.#confirm(each);
     }
   }
 
   #send({ messagesAfterPersist, piecesReceived }: RaftReady): void {
     const { snapshotter, transport } = this.#options;
-    // Sends the messages that waited for the disk. They are not flushed one by one: a sync often stores the batches of several
-    // turns, whose messages are then sent together.
+    // These messages are not flushed one by one. A sync often stores the batches of several turns, whose messages are then sent
+    // together.
     for (const message of messagesAfterPersist) transport.send(message);
     for (const piece of piecesReceived) snapshotter.receivePiece(piece);
   }

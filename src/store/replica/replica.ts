@@ -1,6 +1,9 @@
 /**
- * A running member of the cluster. It connects the Raft core, the store and the ports in one loop: `#turn` and
- * `#execute` are that loop, and the other methods provide its input.
+ * A running member of the cluster. It connects the Raft core, the store and the ports (disk, network and clock) in one loop.
+ *
+ * The node calls `receive`, `propose`, `read` and the like. These only queue their input and request a turn. `#turn` passes all
+ * queued input to the core, executes the core's output with `#execute`, applies the committed entries and answers the callers.
+ * Everything that arrives between two turns is therefore one batch.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -54,7 +57,7 @@ export class Replica {
   readonly #snapshotter: Snapshotter;
   readonly fullDisk: FullDiskHandler;
   readonly #calls: CallQueue;
-  readonly #waiting = new PendingReplies();
+  readonly #pendingReplies = new PendingReplies();
   readonly #commitWait = new CommitWait();
   readonly members: ReplicaMembership;
   /** Compares this member's state with that of the other members, to detect a damaged one. */
@@ -66,7 +69,10 @@ export class Replica {
   #cancelExpiry: CancelFunction | null = null;
   #stopped = false;
   #halted: Halt | null = null;
-  /** Why peers refuse this member for the moment. Its node keeps it away from all peers, and it refuses calls. */
+  /**
+   * Why peers refuse this member's disk at present; null if none does. While it is set, the member refuses calls and has no
+   * peers.
+   */
   suspension: Halt | null = null;
 
   /** `recovered` is not kept in the options: the log will be compacted, and the state may be replaced. */
@@ -76,14 +82,14 @@ export class Replica {
     const { clock, logStore, transport } = options;
     const accept = (input: RaftCoreInput): void => this.#accept(input);
     this.#state = new ReplicaAppliedState({ ...options, recovered });
-    this.#turns = new TurnScheduler(clock, () => this.#guarded(() => this.#turn()));
+    this.#turns = new TurnScheduler(clock, () => this.#stopOnError(() => this.#turn()));
     this.#core = createReplicaRaftCore({ ...options, recovered });
     this.members = new ReplicaMembership(this.#core, {
-      refusal: () => this.#refused(false),
+      refusal: () => this.#findRefusal({ isQueueFull: false }),
       schedule: () => this.#turns.schedule(),
       onMembers: options.onMembers ?? (() => {}),
     });
-    this.#calls = new CallQueue(this.#core, this.#waiting, () => this.machine, options);
+    this.#calls = new CallQueue(this.#core, this.#pendingReplies, () => this.machine, options);
     this.#snapshotter = new Snapshotter({
       id: options.id,
       store: options.snapshots,
@@ -129,27 +135,26 @@ export class Replica {
     const { knownFeatures } = this.#core;
     for (const input of inbox) if (this.#halted === null) this.#step(now, input);
     if (this.#core.knownFeatures !== knownFeatures) this.#options.onFeatures?.(this.#core.knownFeatures);
-    this.#calls.handOver(now);
+    this.#calls.submitToCore(now);
     this.members.turn(now);
     // The Raft core's timer is checked after the received messages, so that a late timer never starts an election although a
     // heartbeat has already arrived.
     if (this.#core.deadline <= now && this.#halted === null) this.#core.step(now, { type: 'tick' });
     this.leases.turn(now);
     const { revision } = this.machine;
-    for (let takes = this.#state.takesCommitted; this.#core.hasReady(takes); takes = this.#state.takesCommitted)
-      this.#execute(this.#core.ready(takes), now);
+    while (this.#core.hasReady(this.#state.takesCommitted)) this.#execute(this.#core.ready(this.#state.takesCommitted), now);
     this.#commitWait.update(this.#core, now);
     this.#state.applySome((entry, reply) => {
       this.#snapshotter.applied(entry);
       this.states.applied(entry, this.#state.hash);
-      this.#waiting.applied(entry, reply);
+      this.#pendingReplies.applied(entry, reply);
       this.members.applied(entry);
       this.leases.applied(entry.term, reply);
     });
     if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
     if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
     if (this.#halted === null) this.states.afterTurn(this.#state.progress.isFarBehind);
-    this.#waiting.answerReads(this.appliedIndex);
+    this.#pendingReplies.answerReads(this.appliedIndex);
     if (this.machine.revision !== revision) this.#options.onChange?.();
     this.#prepareNextTurn();
   }
@@ -158,10 +163,10 @@ export class Replica {
     const report = input.type === 'message' ? this.#options.tracer?.receiving(input.message, this.#status) : null;
     this.#core.step(now, input);
     report?.(this.#core.verdict);
-    if (input.type === 'message' && this.#core.verdict === 'contradicts-committed') this.#conflictsWith(input.message.from);
+    if (input.type === 'message' && this.#core.verdict === 'contradicts-committed') this.#onLogConflict(input.message.from);
   }
 
-  /** The receiver counts too: a leader still replicates to a node that it has just removed. */
+  /** Whether all members and `receiver` support a feature. The receiver may be a node that the leader has just removed. */
   #allSupport(feature: string, receiver: NodeId): boolean {
     const { features = REPLICA_FEATURES, id } = this.#options;
     const { configuration, knownFeatures } = this.#core;
@@ -170,7 +175,7 @@ export class Replica {
     );
   }
 
-  #conflictsWith(peer: NodeId): void {
+  #onLogConflict(peer: NodeId): void {
     const { commitIndex: index, leader } = this.coreStatus();
     if (this.#options.onHalt !== undefined) this.halt({ cause: 'log-conflict', peer, index });
     else assert(leader === null, 'the leader agrees with what is committed', () => [peer, index]);
@@ -180,14 +185,14 @@ export class Replica {
   #execute(ready: RaftReady, now: Millis): void {
     const { tracer } = this.#options;
     for (const event of ready.events) tracer?.happened(event);
-    this.members.tell();
+    this.members.reportConfiguration();
     if (this.#halted === null) this.#sendAndStore(ready, now);
     if (ready.restore !== null) this.#restore(ready.restore);
     this.#state.addCommitted(ready.committed);
-    for (const { ticket, index } of ready.grantedReads) this.#waiting.granted(ticket, index);
-    for (const ticket of ready.failedReads) this.#waiting.readFailed(ticket);
+    for (const { ticket, index } of ready.grantedReads) this.#pendingReplies.granted(ticket, index);
+    for (const ticket of ready.failedReads) this.#pendingReplies.readFailed(ticket);
     for (const at of ready.truncated) {
-      this.#waiting.truncated(at);
+      this.#pendingReplies.truncated(at);
       this.members.truncated(at);
     }
     for (const event of ready.events) this.#report(event);
@@ -210,7 +215,7 @@ export class Replica {
     const { hasFinishedStart, isFarBehind } = this.#state.progress;
     // Takes a snapshot if one is due, but not while this member still applies the entries from before its start: that would delay
     // the start.
-    if (hasFinishedStart) this.#snapshotter.consider(this.#state.machine, this.appliedIndex);
+    if (hasFinishedStart) this.#snapshotter.takeIfDue(this.#state.machine, this.appliedIndex);
     this.#turns.arm(asMillis(Math.min(this.#core.deadline, this.leases.deadline)));
     this.#armExpiry();
     if (this.#followsLeader && isFarBehind) this.#turns.pause();
@@ -281,13 +286,13 @@ export class Replica {
       request = null,
     }: ProposalAdmissionTraits = {},
   ): void {
-    const refused = this.#refused(this.#calls.isFull('proposals')) ?? this.#withoutRoom(growsStore);
-    if (refused !== null) {
-      done({ ok: false, error: refused });
+    const refusal = this.#findRefusal({ isQueueFull: this.#calls.isFull('proposals') }) ?? this.#findStorageRefusal(growsStore);
+    if (refusal !== null) {
+      done({ ok: false, error: refusal });
       return;
     }
     const waitUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + FEATURE_REPORT_TIMEOUT_MS));
-    // A member that has the later feature has the earlier one too.
+    // Each of these features implies the ones before it, so the command needs only the last one that applies.
     let feature: string = TRANSACTIONS_RAFT_FEATURE;
     if (needsWideFeature) feature = WIDE_RAFT_FEATURE;
     if (needsEtcdFeature) feature = ETCD_RAFT_FEATURE;
@@ -301,9 +306,9 @@ export class Replica {
    * selects whether only the leader may answer, or any node that knows a leader.
    */
   read(deadline: Millis, done: (outcome: LinearizableReadOutcome) => void, path: LinearizableReadMode = 'leader'): void {
-    const refused = this.#refused(this.#calls.isFull('reads'));
-    if (refused !== null) {
-      done({ ok: false, error: refused });
+    const refusal = this.#findRefusal({ isQueueFull: this.#calls.isFull('reads') });
+    if (refusal !== null) {
+      done({ ok: false, error: refusal });
       return;
     }
     this.#calls.reads.push({ path, deadline, done });
@@ -330,8 +335,8 @@ export class Replica {
 
   queues(): { readonly proposals: number; readonly reads: number; readonly unsynced: number } {
     return {
-      proposals: this.#calls.proposals.length + this.#waiting.proposals,
-      reads: this.#calls.reads.length + this.#waiting.reads,
+      proposals: this.#calls.proposals.length + this.#pendingReplies.proposals,
+      reads: this.#calls.reads.length + this.#pendingReplies.reads,
       unsynced: this.#persister.batches,
     };
   }
@@ -363,7 +368,7 @@ export class Replica {
     this.#endWork('SHUTTING_DOWN');
   }
 
-  /** Why this member does not serve, for good or for the moment. */
+  /** Why this member does not serve, permanently or while it is suspended; null if it serves. */
   get halted(): Halt | null {
     return this.#halted ?? this.suspension;
   }
@@ -401,21 +406,21 @@ export class Replica {
   #failPendingCalls(error: ErrorKind): void {
     this.#calls.failPendingCalls(error);
     this.members.failPendingCalls(error);
-    this.#waiting.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: error });
+    this.#pendingReplies.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: error });
   }
 
-  #refused(isFull: boolean): ErrorKind | null {
+  #findRefusal({ isQueueFull }: { readonly isQueueFull: boolean }): ErrorKind | null {
     if (this.halted !== null) return 'NOT_LEADER';
     if (this.#stopped) return 'SHUTTING_DOWN';
     if (this.states.isStopped) return 'NOT_LEADER';
-    return isFull ? 'OVERLOADED' : null;
+    return isQueueFull ? 'OVERLOADED' : null;
   }
 
   /**
    * Returns STORAGE_FULL if a write must be refused for lack of space, otherwise null. On a full disk, reads continue and entries
    * that did not fit wait in memory. Refusing further writes limits that memory.
    */
-  #withoutRoom(growsStore: boolean): ErrorKind | null {
+  #findStorageRefusal(growsStore: boolean): ErrorKind | null {
     const isOverLimit = growsStore && this.#options.refusesGrowth?.(this.machine.dataBytes) === true;
     return isOverLimit || this.fullDisk.refuses(growsStore) ? 'STORAGE_FULL' : null;
   }
@@ -433,7 +438,7 @@ export class Replica {
       if (event.role !== 'leader') this.#leadershipMayBeLost();
     }
     if (this.#halted === null) this.states.happened(event);
-    if (event.type === 'role' && event.role === 'leader') this.fullDisk.lead();
+    if (event.type === 'role' && event.role === 'leader') this.fullDisk.watchLeadership();
     this.#options.onEvent(event);
   }
 
@@ -442,16 +447,16 @@ export class Replica {
     assert(machine !== null, 'a snapshot is installed once its state is there', () => snapshot.last);
     this.#state.install(snapshot, machine);
     this.states.restored(snapshot.time);
-    this.#waiting.skippedTo(snapshot.last.index);
+    this.#pendingReplies.skippedTo(snapshot.last.index);
   }
 
   /** Proposed entries may still be committed, so their calls wait for one more election timeout. */
   #leadershipMayBeLost(): void {
     this.members.leadershipLost();
-    if (this.#waiting.proposals === 0) return;
+    if (this.#pendingReplies.proposals === 0) return;
     this.#options.clock.after(asMillis(this.#options.electionMs), () => {
       if (this.#stopped || this.#core.status(this.#options.clock.now()).role === 'leader') return;
-      this.#waiting.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });
+      this.#pendingReplies.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });
     });
   }
 
@@ -466,15 +471,15 @@ export class Replica {
   }
 
   #armExpiry(): void {
-    if (this.#cancelExpiry !== null || this.#waiting.empty) return;
+    if (this.#cancelExpiry !== null || this.#pendingReplies.isEmpty) return;
     this.#cancelExpiry = this.#options.clock.after(EXPIRY_INTERVAL_MS, () => {
       this.#cancelExpiry = null;
-      this.#waiting.expire(this.#options.clock.now());
+      this.#pendingReplies.expire(this.#options.clock.now());
       this.#armExpiry();
     });
   }
 
-  #guarded(run: () => void): void {
+  #stopOnError(run: () => void): void {
     try {
       run();
     } catch (error) {

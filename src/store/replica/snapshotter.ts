@@ -1,6 +1,11 @@
 /**
- * Takes snapshots when the log has grown enough or the newest one is damaged, and stores those received from a leader.
- * snapshot-sender.ts sends them to followers.
+ * Keeps the log short by taking snapshots, and stores the snapshots that a leader sends. snapshot-sender.ts sends them.
+ *
+ * The replica reports each entry to `applied`, and calls `takeIfDue` after each turn. A snapshot is written in the background.
+ * When it is complete, the core gets the input `snapshot-taken`, and old files are removed.
+ *
+ * A leader's snapshot arrives through `receivePiece`. After the last piece, its state is kept here and the core gets
+ * `snapshot-received`. If the core installs the snapshot, the replica fetches that state with `restored`.
  */
 import { asLogIndex, type LogIndex, logIndexBefore, type NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -61,7 +66,7 @@ export function trimLogToSnapshot(
   return { offset: { index, term }, entries: [...entries].slice(dropped) };
 }
 
-export interface SnapshotManagerOptions {
+export interface SnapshotterOptions {
   readonly id: NodeId;
   readonly store: SnapshotStore;
   readonly logStore: Pick<RaftLogStore, 'compact'>;
@@ -84,12 +89,14 @@ export interface SnapshotManagerOptions {
 }
 
 export class Snapshotter {
-  readonly #options: SnapshotManagerOptions;
+  readonly #options: SnapshotterOptions;
   readonly #policy: SnapshotPolicy;
-  /** Number of log bytes applied since the newest snapshot. `#triedAt` is the log index of the last attempt to take one. */
+  /** The size of the log entries that were applied since the newest snapshot. */
   #bytesSince = 0;
+  /** The log index of the last attempt to take a snapshot. */
   #triedAt: LogIndex;
-  #taking: CancelFunction | null = null;
+  /** Cancels the snapshot that is being written; null if there is none. */
+  #cancelWrite: CancelFunction | null = null;
   /** States of snapshots received from a leader, until the Raft core installs or drops them. */
   readonly #received = new Map<LogIndex, KvMachine>();
   readonly #sender: SnapshotSender;
@@ -98,14 +105,14 @@ export class Snapshotter {
   #needsRewrite = false;
   #stopped = false;
 
-  constructor(options: SnapshotManagerOptions) {
+  constructor(options: SnapshotterOptions) {
     this.#options = options;
     this.#policy = { ...POLICY, ...options.policy };
     this.#triedAt = options.store.newest?.last.index ?? asLogIndex(0);
     this.#sender = new SnapshotSender({
       ...options,
       requestRewrite: () => {
-        this.#needsRewrite ||= this.#taking === null;
+        this.#needsRewrite ||= this.#cancelWrite === null;
       },
     });
     options.store.onHistoryLost = options.onHistoryLost;
@@ -116,7 +123,7 @@ export class Snapshotter {
   stop(): void {
     this.#stopped = true;
     this.#sender.stop();
-    this.#taking?.();
+    this.#cancelWrite?.();
   }
 
   request(): void {
@@ -128,28 +135,28 @@ export class Snapshotter {
   }
 
   /** Takes a snapshot of this member's state if one is due. It contains only entries that are durable on this member's disk. */
-  consider(machine: KvMachine, appliedIndex: LogIndex): void {
+  takeIfDue(machine: KvMachine, appliedIndex: LogIndex): void {
     const { isBusy, log, onSnapshotError, store } = this.#options;
-    this.#forget(log.commitIndex);
-    if (this.#taking !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
+    this.#dropOutdatedStates(log.commitIndex);
+    if (this.#cancelWrite !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
     if (isBusy() && !this.#isDue(appliedIndex, BUSY_FACTOR)) return;
     const head = log.snapshotHead(appliedIndex);
     if (head === null) return;
     const bytesBefore = this.#bytesSince;
-    const cut = createSnapshotChunkSource(machine, this.#policy.chunkBytes);
-    let isOver = false;
-    const cancel = store.write(head, cut, (error, snapshot) => {
-      isOver = true;
-      this.#taking = null;
-      cut[Symbol.dispose]();
+    const chunks = createSnapshotChunkSource(machine, this.#policy.chunkBytes);
+    let hasFinished = false;
+    const cancel = store.write(head, chunks, (error, snapshot) => {
+      hasFinished = true;
+      this.#cancelWrite = null;
+      chunks[Symbol.dispose]();
       if (this.#stopped) return;
       if (error !== null) onSnapshotError(error);
-      else if (snapshot !== null) this.#taken(snapshot, bytesBefore);
+      else if (snapshot !== null) this.#onTaken(snapshot, bytesBefore);
     });
     this.#isRequested = false;
     this.#needsRewrite = false;
     this.#triedAt = appliedIndex;
-    if (!isOver) this.#taking = cancel;
+    if (!hasFinished) this.#cancelWrite = cancel;
   }
 
   sendPiece(piece: SnapshotPieceToSend): void {
@@ -175,16 +182,16 @@ export class Snapshotter {
   /** Called when the Raft core installs a received snapshot. Returns the snapshot's state; null if it is unknown. */
   restored({ last }: StoredSnapshot): KvMachine | null {
     const machine = this.#received.get(last.index) ?? null;
-    this.#taking?.();
+    this.#cancelWrite?.();
     this.#bytesSince = 0;
     this.#triedAt = last.index;
     this.#sender.replaced();
-    this.#retire();
+    this.#removeOldFiles();
     return machine;
   }
 
   /** Drops the states of received snapshots up to the commit index: the Raft core will not install them. */
-  #forget(commitIndex: LogIndex): void {
+  #dropOutdatedStates(commitIndex: LogIndex): void {
     if (this.#received.size === 0) return;
     for (const index of this.#received.keys()) if (index <= commitIndex) this.#received.delete(index);
   }
@@ -195,22 +202,22 @@ export class Snapshotter {
     if (this.#needsRewrite) return true;
     if (this.#isRequested) return grown > 0;
     const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
-    const isLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
-    if (!isLong) return false;
+    const isLogLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
+    if (!isLogLong) return false;
     // Waiting for a share of both files together would leave a large store more entries to apply at a start.
     const { sizeBytes = 0, historyBytes = 0 } = this.#options.store.newest ?? {};
     return this.#bytesSince >= factor * share * Math.max(sizeBytes - historyBytes, historyBytes);
   }
 
-  #taken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
+  #onTaken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
     this.#bytesSince -= bytesBefore;
-    this.#options.accept({ type: 'snapshot-taken', snapshot, upTo: this.#beforeTail(snapshot.last.index) });
+    this.#options.accept({ type: 'snapshot-taken', snapshot, upTo: this.#lastIndexToDrop(snapshot.last.index) });
     this.#sender.replaced();
-    this.#retire();
+    this.#removeOldFiles();
   }
 
   /** The last index to drop after a snapshot up to `index`. Later entries are kept for followers that lag a little. */
-  #beforeTail(index: LogIndex): LogIndex {
+  #lastIndexToDrop(index: LogIndex): LogIndex {
     const { tailBytes, tailEntries } = this.#policy;
     let at = index;
     for (let units = 0; index - at < tailEntries; at = logIndexBefore(at)) {
@@ -222,7 +229,8 @@ export class Snapshotter {
     return at;
   }
 
-  #retire(): void {
+  /** Removes old snapshots, and then the part of the log that no remaining snapshot needs. */
+  #removeOldFiles(): void {
     const { logStore, onSnapshotError, store } = this.#options;
     store.retire((error, upTo) => {
       if (error !== null) return onSnapshotError(error);

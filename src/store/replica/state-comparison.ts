@@ -1,7 +1,9 @@
 /**
- * Decides whether this replica's state equals that of the others. Replicas that have applied the same index must have
- * the same state, so they compare hashes at indexes that all of them choose in the same way. This file does no I/O;
- * state-exchange.ts sends the messages.
+ * Decides whether this replica's state equals that of the others. Replicas that have applied the same index must have the same
+ * state, so they compare hashes at indexes that all of them choose in the same way.
+ *
+ * `StateExchange` sends the messages. It passes in each applied entry and each hash of a peer, and collects hashes to send with
+ * `takeDue` and differences with `takeDifference`. After a difference, `verdict` says whether this replica is the wrong one.
  */
 import type { LogIndex, NodeId, WallClockTime } from '../../base/brand.ts';
 import { tallyVotes } from '../raft/quorum.ts';
@@ -63,18 +65,18 @@ export class StateComparison {
    * the same entries, and a busy cluster compares no more often than a quiet one.
    */
   applied({ index, term, time }: LogEntry, hash: () => number): void {
-    const isPlace = time >= this.#nextSecondAt || index % COMPARE_EVERY === 0;
+    const isComparisonPoint = time >= this.#nextSecondAt || index % COMPARE_EVERY === 0;
     const isAwaited = this.#awaited.size > 0 && this.#awaited.delete(index);
-    if (!isPlace && !isAwaited) return;
+    if (!isComparisonPoint && !isAwaited) return;
     this.#nextSecondAt = nextSecond(time);
     const report = { index, term, hash: hash() };
-    if (isPlace) this.#due = report;
-    this.keep(report);
+    if (isComparisonPoint) this.#due = report;
+    this.addOwnHash(report);
   }
 
   /** Stores a hash of this replica's own state and compares it with the hashes that other nodes have reported. */
-  keep(report: StateHashReport): void {
-    put(this.#own, report);
+  addOwnHash(report: StateHashReport): void {
+    storeReport(this.#own, report);
     for (const reports of this.#reported.values()) {
       const other = reports.get(report.index);
       if (other !== undefined && !isSame(other, report)) this.#difference = report;
@@ -96,10 +98,10 @@ export class StateComparison {
   }
 
   /** Compares another node's hash. Returns this replica's own after the same entry; null if unknown. */
-  heard(from: NodeId, report: StateHashReport, applied: LogIndex): StateHashReport | null {
+  addPeerHash(from: NodeId, report: StateHashReport, applied: LogIndex): StateHashReport | null {
     const reports = this.#reported.get(from) ?? new Map<LogIndex, StateHashReport>();
     this.#reported.set(from, reports);
-    put(reports, report);
+    storeReport(reports, report);
     if (report.index > applied) {
       this.#awaited.add(report.index);
       dropOldest(this.#awaited);
@@ -116,14 +118,14 @@ export class StateComparison {
   verdict(self: NodeId, configuration: MembershipConfiguration): StateDivergence | null {
     const isMajority = (nodes: readonly NodeId[]): boolean => tallyVotes(configuration, new Set(nodes), NO_VOTERS) === 'won';
     let undecided: StateDivergence | null = null;
-    let isRight = false;
+    let agreesWithMajority = false;
     for (const own of [...this.#own.values()].toSorted((one, other) => other.index - one.index)) {
       const { index } = own;
       const { equal, different } = this.#groupsAt(own);
       const majority = different.find(isMajority);
       if (majority !== undefined) return { index, from: majority.toSorted(), stopped: true };
-      isRight ||= undecided === null && isMajority([self, ...equal]);
-      if (different.length > 0 && !isRight) undecided ??= { index, from: different.flat().toSorted(), stopped: false };
+      agreesWithMajority ||= undecided === null && isMajority([self, ...equal]);
+      if (different.length > 0 && !agreesWithMajority) undecided ??= { index, from: different.flat().toSorted(), stopped: false };
     }
     return undecided;
   }
@@ -149,7 +151,7 @@ const isSame = (one: StateHashReport, other: StateHashReport): boolean => one.te
 const nextSecond = (time: number): number => (Math.floor(time / SECOND_MS) + 1) * SECOND_MS;
 
 /** Stores a node's state hash in place of an earlier one for the same index. If there are too many, the oldest is dropped. */
-function put(reports: Map<LogIndex, StateHashReport>, report: StateHashReport): void {
+function storeReport(reports: Map<LogIndex, StateHashReport>, report: StateHashReport): void {
   reports.delete(report.index);
   reports.set(report.index, report);
   dropOldest(reports);

@@ -1,4 +1,11 @@
-/** Exchanges state hashes with the other members, and reports a difference (state-comparison.ts decides). */
+/**
+ * Detects a member whose state differs from that of the others, by exchanging state hashes. state-comparison.ts decides which
+ * hashes are compared and which member is wrong.
+ *
+ * The replica calls `applied` for each entry, `afterTurn` to send a hash that is due, and `received` for each hash of a peer.
+ * When two hashes differ, this member asks all members for theirs at that index. If a majority agrees on another state,
+ * `onStopped` is called. If no majority agrees, the difference is only reported, and the question is repeated.
+ */
 import {
   asLogIndex,
   asMillis,
@@ -37,13 +44,13 @@ export class StateExchange {
   readonly #comparison = new StateComparison();
   #divergence: StateDivergence | null;
   /** The applied index when this member last checked whether its state is unchanged. */
-  #lookedAt = -1;
+  #indexAtLastPoll = -1;
   /** Applied index for which this member last reported the hash of its unchanged state, so that it is reported once. */
   #reportedAt = -1;
   /** Index of the newest difference between states about which this member has asked the others. */
   #requestedAt = -1;
   /** True while the other members may still answer about a difference between states. */
-  #isOpen = false;
+  #awaitsAnswers = false;
   #cancelPoll: CancelFunction | null = null;
   #hasApplied = false;
   #hasEnded = false;
@@ -83,7 +90,7 @@ export class StateExchange {
     this.#comparison.restored(time);
   }
 
-  /** Reports a new state hash to the others. A member that is far behind reports none. */
+  /** Reports a new state hash to the others. A member that is far behind does not report it. */
   afterTurn(isBehind: boolean): void {
     if (!this.#hasApplied || this.isStopped) return;
     this.#hasApplied = false;
@@ -102,18 +109,18 @@ export class StateExchange {
 
   received({ from, index, term, hash, asks }: StateHashMessage): void {
     if (this.isStopped || this.#hasEnded) return;
-    const present = this.#currentReport();
-    if (index === present.index) this.#comparison.keep(present);
-    const own = this.#comparison.heard(from, { index, term, hash }, present.index);
+    const current = this.#currentReport();
+    if (index === current.index) this.#comparison.addOwnHash(current);
+    const own = this.#comparison.addPeerHash(from, { index, term, hash }, current.index);
     if (asks && own !== null) this.#send(from, own, false);
     this.#considerDifference();
-    if (this.#isOpen || this.#divergence !== null) this.#compare(false);
+    if (this.#awaitsAnswers || this.#divergence !== null) this.#compare({ hasWaitedForAnswers: false });
   }
 
   /** Stops this member because its log is not the one of `peer`'s cluster. */
   forkedFrom(peer: NodeId): void {
     if (this.isStopped || this.#hasEnded) return;
-    this.#isOpen = false;
+    this.#awaitsAnswers = false;
     this.#divergence = { index: asLogIndex(0), from: [peer], stopped: true };
     this.#options.onDivergence?.(this.#divergence);
     this.#onStopped();
@@ -130,21 +137,21 @@ export class StateExchange {
     if (own === null) return;
     if (own.index !== this.#requestedAt) this.#broadcast(own, true);
     this.#requestedAt = own.index;
-    if (!this.#isOpen && this.#divergence === null) {
-      this.#isOpen = true;
+    if (!this.#awaitsAnswers && this.#divergence === null) {
+      this.#awaitsAnswers = true;
       this.#cancelPoll?.();
       this.#cancelPoll = null;
     }
-    this.#compare(false);
+    this.#compare({ hasWaitedForAnswers: false });
     this.#checkLater(QUIET_MS);
   }
 
   /** A difference without a majority is reported only after all members had time to answer. */
-  #compare(hadTime: boolean): void {
+  #compare({ hasWaitedForAnswers }: { readonly hasWaitedForAnswers: boolean }): void {
     const before = this.#divergence;
     const verdict = this.#comparison.verdict(this.#options.id, this.#replica.coreStatus().configuration);
-    if (verdict?.stopped === false && before === null && !hadTime) return;
-    if (verdict !== null || hadTime) this.#isOpen = false;
+    if (verdict?.stopped === false && before === null && !hasWaitedForAnswers) return;
+    if (verdict !== null || hasWaitedForAnswers) this.#awaitsAnswers = false;
     this.#divergence = verdict;
     if (verdict?.stopped !== before?.stopped || verdict?.from.join() !== before?.from.join())
       this.#options.onDivergence?.(verdict);
@@ -160,19 +167,19 @@ export class StateExchange {
   }
 
   #poll(): void {
-    if (this.#isOpen) this.#compare(true);
-    const present = this.#currentReport();
-    if (this.isStopped || present.index === 0) return;
-    if (present.index !== this.#lookedAt) {
-      this.#lookedAt = present.index;
+    if (this.#awaitsAnswers) this.#compare({ hasWaitedForAnswers: true });
+    const current = this.#currentReport();
+    if (this.isStopped || current.index === 0) return;
+    if (current.index !== this.#indexAtLastPoll) {
+      this.#indexAtLastPoll = current.index;
       this.#checkLater(QUIET_MS);
       return;
     }
     const isInDoubt = this.#divergence !== null;
-    if (this.#reportedAt !== present.index || isInDoubt) {
-      this.#reportedAt = present.index;
-      this.#comparison.keep(present);
-      this.#broadcast(present, isInDoubt);
+    if (this.#reportedAt !== current.index || isInDoubt) {
+      this.#reportedAt = current.index;
+      this.#comparison.addOwnHash(current);
+      this.#broadcast(current, isInDoubt);
       this.#considerDifference();
     }
     if (isInDoubt) this.#checkLater(RETRY_MS);

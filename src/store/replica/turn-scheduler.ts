@@ -1,4 +1,8 @@
-/** Decides when the replica's loop runs its next turn: as soon as the sockets are read, or when a deadline is reached. */
+/**
+ * Decides when the replica's loop runs its next turn. The replica calls `schedule` whenever it has new input, and all calls
+ * before the turn begins share that turn. After each turn it calls `arm` with its next deadline, and `pause` if it is catching
+ * up. A turn never runs inside these calls, but only after the event loop has read the sockets.
+ */
 import { asMillis, type Millis } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
 import type { CancelFunction, ReplicaClock } from './ports.ts';
@@ -13,12 +17,12 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1;
 export class TurnScheduler {
   readonly #clock: Pick<ReplicaClock, 'now' | 'after' | 'soon'>;
   readonly #turn: () => void;
-  #scheduled = false;
+  #isScheduled = false;
   #isPaused = false;
   /** When the timer for the replica's next turn fires. It may be earlier than the deadline, which moves with every heartbeat. */
   #timerAt: Millis = NEVER;
   #cancelTimer: CancelFunction = () => {};
-  #stopped = false;
+  #isStopped = false;
 
   constructor(clock: Pick<ReplicaClock, 'now' | 'after' | 'soon'>, turn: () => void) {
     this.#clock = clock;
@@ -26,12 +30,12 @@ export class TurnScheduler {
   }
 
   schedule(): void {
-    if (this.#scheduled || this.#stopped) return;
-    this.#scheduled = true;
+    if (this.#isScheduled || this.#isStopped) return;
+    this.#isScheduled = true;
     if (!this.#isPaused) this.#clock.soon(this.#run);
   }
 
-  /** Requests that the replica's loop runs a turn at `deadline`, if none is requested for earlier. */
+  /** Requests a turn at `deadline`, unless an earlier one is requested already. */
   arm(deadline: Millis): void {
     if (deadline >= this.#timerAt) return;
     this.#cancelTimer();
@@ -49,17 +53,17 @@ export class TurnScheduler {
     this.#isPaused = true;
     this.#clock.after(CATCH_UP_PAUSE_MS, () => {
       this.#isPaused = false;
-      if (this.#scheduled) this.#clock.soon(this.#run);
+      if (this.#isScheduled) this.#clock.soon(this.#run);
     });
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#cancelTimer();
   }
 
   readonly #run = (): void => {
-    this.#scheduled = false;
-    if (!this.#stopped) this.#turn();
+    this.#isScheduled = false;
+    if (!this.#isStopped) this.#turn();
   };
 }

@@ -6,12 +6,17 @@ export type RetryDelayScheduler = (again: () => void) => void;
 
 export const isDiskFullError = (error: Error | null): boolean => error !== null && toStorageError(error, '').kind === 'full';
 
+/**
+ * Lets the log wait for room on a full disk, where any other error would be final. The log's parts wrap a write in `attempt`, or
+ * ask `shouldRetry` and then call `later`. They report each attempt to extend the log's file with `onLogExtended`. `isFull` tells
+ * the replica whether to refuse new writes, and `giveUp` ends all waiting when the log closes.
+ */
 export class DiskFullRetry {
   readonly #pause: RetryDelayScheduler | null;
   readonly #watchPause: RetryDelayScheduler | null;
   #isWaiting = false;
-  #keepsLogFromGrowing = false;
-  #givesUp = false;
+  #cannotExtendLog = false;
+  #hasGivenUp = false;
 
   /**
    * `pause` delays the next attempt after a failed write; without it, a full disk is an ordinary error. `watchPause` delays the
@@ -23,23 +28,23 @@ export class DiskFullRetry {
   }
 
   get isFull(): boolean {
-    return this.#isWaiting || this.#keepsLogFromGrowing;
+    return this.#isWaiting || this.#cannotExtendLog;
   }
 
   /** Whether this error means that the disk is full, so that the write is worth repeating later. */
-  isLacking(error: Error | null): boolean {
-    return this.#pause !== null && !this.#givesUp && isDiskFullError(error);
+  shouldRetry(error: Error | null): boolean {
+    return this.#pause !== null && !this.#hasGivenUp && isDiskFullError(error);
   }
 
   /** Records whether the log's file could be extended. If not, the disk counts as full. */
-  logGrew(error: Error | null): void {
-    this.#keepsLogFromGrowing = this.isLacking(error);
+  onLogExtended(error: Error | null): void {
+    this.#cannotExtendLog = this.shouldRetry(error);
   }
 
-  /** Calls `look` repeatedly to check for a full disk, after a pause each time, until the log is being closed. */
+  /** Calls `observe` repeatedly to check for a full disk, after a pause each time, until the log is being closed. */
   watch(observe: () => void): void {
     this.#watchPause?.(() => {
-      if (this.#givesUp) return;
+      if (this.#hasGivenUp) return;
       observe();
       this.watch(observe);
     });
@@ -48,7 +53,7 @@ export class DiskFullRetry {
   /** Runs `again` after a pause, to retry a write to a full disk, unless the log is being closed. */
   later(again: () => void): void {
     this.#pause?.(() => {
-      if (!this.#givesUp) again();
+      if (!this.#hasGivenUp) again();
     });
   }
 
@@ -58,7 +63,7 @@ export class DiskFullRetry {
    */
   attempt(step: (next: ErrorFirstCallback) => void, done: ErrorFirstCallback): void {
     step((error) => {
-      this.#isWaiting = this.isLacking(error);
+      this.#isWaiting = this.shouldRetry(error);
       if (!this.#isWaiting) done(error);
       else this.#pause?.(() => this.attempt(step, done));
     });
@@ -66,6 +71,6 @@ export class DiskFullRetry {
 
   /** Called when the log closes: a write then fails if there is no room at its next attempt. */
   giveUp(): void {
-    this.#givesUp = true;
+    this.#hasGivenUp = true;
   }
 }

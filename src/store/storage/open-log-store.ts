@@ -201,7 +201,7 @@ function assemble(
   // On a full disk the mark may stay outdated: the next start then cannot prove that the newest entries were durable, but does
   // not misjudge them.
   const onError = (error: Error): void => {
-    if (!room.isLacking(error)) wal.fail(error);
+    if (!room.shouldRetry(error)) wal.fail(error);
   };
   // With -1 the mark is written immediately, since the one on the disk may be outdated.
   const mark = new DurableMark(files.mark, identity, -1, { onError, pause: context.markPause });

@@ -7,17 +7,17 @@ const textsOf = (value: string, width: number): readonly string[] =>
   valueRows(value, width).rows.map((row) => row.map(({ text }) => text).join(''));
 
 describe('a value that is not UTF-8', () => {
-  const status = bytesToText(Buffer.from('\x89PNG\r\n\x1a\n\0IHDR\xff\0\0\x01', 'latin1'));
+  const png = bytesToText(Buffer.from('\x89PNG\r\n\x1a\n\0IHDR\xff\0\0\x01', 'latin1'));
 
-  it('is shown by type, size and bytes, never as it is', () => {
-    expect(summarizeValue(status, 40)).toBe('(PNG image, 17 B)');
-    expect(textsOf(status, 80)).toEqual([
+  it('is shown as its type, its size and a dump of its bytes', () => {
+    expect(summarizeValue(png, 40)).toBe('(PNG image, 17 B)');
+    expect(textsOf(png, 80)).toEqual([
       'PNG image, 17 B',
       '0000  89 50 4e 47 0d 0a 1a 0a 00 49 48 44 52 ff 00 00  .PNG.....IHDR...',
       `0010  01${' '.repeat(46)} .`,
     ]);
-    expect(textsOf(status, 40)).toHaveLength(4);
-    expect(valueRows(status, 40)).toMatchObject({ kind: 'bytes', cut: false });
+    expect(textsOf(png, 40)).toHaveLength(4);
+    expect(valueRows(png, 40)).toMatchObject({ kind: 'bytes', cut: false });
   });
 
   it('takes bounded work', () => {

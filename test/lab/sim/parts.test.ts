@@ -159,7 +159,7 @@ describe('a simulated disk', () => {
   });
 });
 
-describe('the ledger of a disk', () => {
+describe('the durability check of a disk', () => {
   const batch = (entries: readonly LogEntry[], inTerm: number | null = null): RaftPersistBatch => ({
     hardState: inTerm === null ? null : { term: asTerm(inTerm), votedFor: asNodeId('n1'), repairFrom: null },
     entries,

@@ -60,8 +60,8 @@ export const CLIENT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/call-queue.ts',
-        find: 'else if (after.every(isAhead)) return true;',
-        replace: 'else if (after.length > 0 || after.every(isAhead)) return true;',
+        find: 'else if (after.every(isInLog)) return true;',
+        replace: 'else if (after.length > 0 || after.every(isInLog)) return true;',
       },
     ],
     caught: { by: 'simulation', breaks: /in the order of its calls/, seed: 12, programs: 'none' },

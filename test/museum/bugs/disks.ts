@@ -81,7 +81,7 @@ export const DISK_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/replica/full-disk-handler.ts',
-        find: 'if (candidates.every(({ id }) => this.#tried.has(id))) this.#tried.clear();',
+        find: 'if (candidates.every(({ id }) => this.#triedSuccessors.has(id))) this.#triedSuccessors.clear();',
         replace: '',
       },
     ],
@@ -119,7 +119,7 @@ export const DISK_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/core.ts',
-        find: 'if (!state.mayBeNeeded || state.lacksVote) {\n      state.timer.restart(state.now);',
+        find: 'if (!state.mayBeNeededAsLeader || state.lacksVote) {\n      state.timer.restart(state.now);',
         replace: 'if (false) {\n      state.timer.restart(state.now);',
       },
     ],

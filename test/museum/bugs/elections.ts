@@ -9,7 +9,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/voting.ts',
-        find: 'if (granted && !preVote) outbox.promise(reply);\n  else outbox.send(reply);',
+        find: 'if (granted && !preVote) outbox.sendAfterPersist(reply);\n  else outbox.send(reply);',
         replace: 'outbox.send(reply);',
       },
     ],
@@ -22,7 +22,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/candidate.ts',
-        find: 'else state.outbox.promise(request);',
+        find: 'else state.outbox.sendAfterPersist(request);',
         replace: 'else state.outbox.send(request);',
       },
     ],
@@ -45,7 +45,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/raft/roles/candidate.ts',
-        find: 'else state.outbox.promise(request);',
+        find: 'else state.outbox.sendAfterPersist(request);',
         replace: 'else state.outbox.send(request);',
       },
     ],
@@ -161,7 +161,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         find: "if (message.type !== 'vote-reply' || !message.preVote) return;",
         replace: "if (message.type !== 'vote-reply') return;",
       },
-      { file: 'store/raft/roles/candidate.ts', find: 'if (reply.granted && reply.term !== wanted) return;', replace: '' },
+      { file: 'store/raft/roles/candidate.ts', find: 'if (reply.granted && reply.term !== electionTerm) return;', replace: '' },
     ],
     caught: { by: 'simulation', breaks: /^one leader per term|^one leader a term/, seed: null, scenario: 'stale-vote-replies' },
   },
@@ -233,8 +233,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/follower.ts',
-        find: "state.become.campaign('pre-vote', silence(state));",
-        replace: "state.become.campaign('vote', silence(state));",
+        find: "state.become.campaign('pre-vote', describeMissingLeader(state));",
+        replace: "state.become.campaign('vote', describeMissingLeader(state));",
       },
       {
         file: 'store/raft/roles/candidate.ts',
@@ -274,8 +274,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/voting.ts',
-        find: 'const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;',
-        replace: 'const sticky = false;',
+        find: 'const isBoundToLeader = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;',
+        replace: 'const isBoundToLeader = false;',
       },
     ],
     caught: {

@@ -11,8 +11,8 @@ export const LEASE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/leader.ts',
-        find: 'this.#lease.promised(promise,',
-        replace: 'this.#lease.asked(promise.readRound, this.#state.now);\n    this.#lease.promised(promise,',
+        find: 'this.#lease.onPromise(promise,',
+        replace: 'this.#lease.onRoundSent(promise.readRound, this.#state.now);\n    this.#lease.onPromise(promise,',
       },
     ],
     caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-late-answer' },
@@ -68,8 +68,8 @@ export const LEASE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/voting.ts',
-        find: 'const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;',
-        replace: 'const sticky = state.leaderIsAlive && !request.transfer;',
+        find: 'const isBoundToLeader = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;',
+        replace: 'const isBoundToLeader = state.leaderIsAlive && !request.transfer;',
       },
       {
         file: 'store/raft/eligibility.ts',

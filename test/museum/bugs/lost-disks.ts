@@ -71,7 +71,11 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         find: 'return newestConfiguration(answers) ?? membership',
         replace: 'this.#heard = newestConfiguration(answers) ?? this.#heard;\n    return this.#heard ?? membership',
       },
-      { file: 'store/raft/empty-disk.ts', find: '  #isUnwritten = false;', replace: '  #isUnwritten = false;\n  #heard = null;' },
+      {
+        file: 'store/raft/empty-disk.ts',
+        find: '  #isRepairUnwritten = false;',
+        replace: '  #isRepairUnwritten = false;\n  #heard = null;',
+      },
     ],
     caught: { by: 'walks', breaks: /makes progress/, seed: 3048 },
   },
@@ -115,7 +119,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/hello-exchange.ts',
-        find: 'if (this.#questions.get(learner)?.incarnation === incarnation) ',
+        find: 'if (this.#lastHellos.get(learner)?.incarnation === incarnation)',
         replace: '',
       },
     ],

@@ -37,7 +37,11 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'PAR (FAST 2018)',
     edits: [
       { file: 'store/raft/eligibility.ts', find: '    !state.lacksVote &&\n', replace: '' },
-      { file: 'store/raft/roles/candidate.ts', find: 'state.mayBeNeeded && !state.lacksVote', replace: 'state.mayBeNeeded' },
+      {
+        file: 'store/raft/roles/candidate.ts',
+        find: 'state.mayBeNeededAsLeader && !state.lacksVote',
+        replace: 'state.mayBeNeededAsLeader',
+      },
       {
         file: 'store/raft/roles/candidate.ts',
         find: "result === 'won' && lacksVote",
@@ -131,9 +135,9 @@ export const REPAIR_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/empty-disk.ts',
-        find: 'if (hellos.answers.length > 0 && this.#silent(configuration).length === 0) {',
+        find: 'if (hellos.answers.length > 0 && this.#unanswered(configuration).length === 0) {',
         replace:
-          'if (hellos.answers.some(({ term }) => term > 0)) return this.#repair(hello.term);\n    if (hellos.answers.length > 0 && this.#silent(configuration).length === 0) {',
+          'if (hellos.answers.some(({ term }) => term > 0)) return this.#beginRepair(hello.term);\n    if (hellos.answers.length > 0 && this.#unanswered(configuration).length === 0) {',
       },
     ],
     caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
@@ -145,8 +149,8 @@ export const REPAIR_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/core.ts',
-        find: 'if (state.emptyDisk.isSilent) return;',
-        replace: "if (state.emptyDisk.isSilent && message.type === 'vote-request') return;",
+        find: 'if (state.emptyDisk.isHeldBack) return;',
+        replace: "if (state.emptyDisk.isHeldBack && message.type === 'vote-request') return;",
       },
     ],
     caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
@@ -184,7 +188,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/empty-disk.ts',
-        find: 'if (processes === this.#withoutEntries)',
+        find: 'if (processes === this.#processesWithoutEntries)',
         replace: 'if (processes !== null)',
       },
     ],

@@ -150,7 +150,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/durability.ts',
-        find: 'for (const each of this.#outstanding) if (each.through > lastValid) each.through = lastValid;',
+        find: 'for (const each of this.#pendingWrites) if (each.through > lastValid) each.through = lastValid;',
         replace: '',
       },
     ],
@@ -223,8 +223,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/follower.ts',
-        find: 'if (isPromise) outbox.promise(reply);\n    else outbox.send(reply);',
-        replace: 'void isPromise;\n    outbox.send(reply);',
+        find: 'if (waitsForDisk) outbox.sendAfterPersist(reply);\n    else outbox.send(reply);',
+        replace: 'void waitsForDisk;\n    outbox.send(reply);',
       },
     ],
     caught: { by: 'simulation', breaks: /^entries are on the disk/, seed: 47 },
@@ -263,7 +263,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/progress.ts',
-        find: 'if (rose) this.#matchIndex = matched;',
+        find: 'if (hasIncreased) this.#matchIndex = matched;',
         replace: 'this.#matchIndex = matched;',
       },
     ],
@@ -338,7 +338,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         file: 'store/raft/roles/progress.ts',
         find: "if (this.#state !== 'replicate') {\n      this.#state = 'replicate';",
         replace:
-          "if (this.#state === 'snapshot' || (this.#state === 'probe' && (rose || !this.#probing))) {\n      this.#state = 'replicate';",
+          "if (this.#state === 'snapshot' || (this.#state === 'probe' && (hasIncreased || !this.#isProbeInFlight))) {\n      this.#state = 'replicate';",
       },
     ],
     caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/, seed: 20 },

@@ -89,7 +89,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'test',
       file: 'store/storage/snapshots/snapshot-file-store.test.ts',
-      name: 'a snapshot on the disk > is there whole or not at all',
+      name: 'a snapshot on the disk > is either complete or absent',
     },
   },
   {
@@ -146,7 +146,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/follower.ts',
-        find: 'const request = this.#beyondOffset(received);',
+        find: 'const request = this.#withoutCompactedEntries(received);',
         replace: 'const request = received;',
       },
       { file: 'store/raft/log/log.ts', find: '(entry) => !this.agreesWith(entry)', replace: '(entry) => !this.holds(entry)' },
@@ -167,7 +167,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'test',
       file: 'store/storage/snapshots/snapshot-file-store.test.ts',
-      name: 'a snapshot on the disk > gives way to newer ones',
+      name: 'a snapshot on the disk > is removed once two newer ones exist',
     },
   },
   {
@@ -216,7 +216,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'test',
       file: 'store/storage/snapshots/snapshot-file-store.test.ts',
-      name: 'a snapshot on the disk > is refused when any byte is another',
+      name: 'a snapshot on the disk > is refused when a byte is changed',
     },
   },
   {

@@ -166,8 +166,8 @@ export const STORE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/replica.ts',
-        find: "this.#waiting.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });",
-        replace: "this.#waiting.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
+        find: "this.#pendingReplies.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });",
+        replace: "this.#pendingReplies.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
       },
     ],
     caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 1 },

@@ -12,8 +12,8 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/lease-keeper.ts',
-        find: 'for (const id of this.#options.leases().keys()) this.#start(id, now);',
-        replace: 'for (const [id, { ttlMs }] of this.#options.leases()) this.#start(id, asMillis(now - ttlMs));',
+        find: 'for (const id of this.#options.leases().keys()) this.#restartTime(id, now);',
+        replace: 'for (const [id, { ttlMs }] of this.#options.leases()) this.#restartTime(id, asMillis(now - ttlMs));',
       },
     ],
     caught: { by: 'simulation', breaks: EARLY_END, seed: 3, transactions: true },
@@ -39,11 +39,11 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
       {
         file: 'store/kv/machine.ts',
         find: 'if (change !== null) changes.push(change);',
-        replace: 'if (change !== null) changes.push(...this.#commit([change]));',
+        replace: 'if (change !== null) changes.push(...this.#recordRevision([change]));',
       },
       {
         file: 'store/kv/machine.ts',
-        find: "this.#commit(changes);\n    return { reply: { type: 'transaction'",
+        find: "this.#recordRevision(changes);\n    return { reply: { type: 'transaction'",
         replace: "return { reply: { type: 'transaction'",
       },
     ],

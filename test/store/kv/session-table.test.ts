@@ -25,7 +25,7 @@ function table(limits: { sessions?: number; sessionReplies?: number; sessionRepl
     },
     once: (session: number, sequence: number, acknowledged = 0, answer = reply(sequence)): KvCommandReply => {
       index += 1;
-      return sessions.once(index, { session, sequence, acknowledged }, () => {
+      return sessions.applyOnce(index, { session, sequence, acknowledged }, () => {
         applied.push(sequence);
         return answer;
       });
@@ -34,21 +34,21 @@ function table(limits: { sessions?: number; sessionReplies?: number; sessionRepl
 }
 
 describe('exactly-once sessions', () => {
-  it('apply a request once and answer its duplicates the same', () => {
+  it('apply a request once, and give its duplicates the same reply', () => {
     const { open, once, applied } = table();
     const id = open();
     expect([once(id, 1), once(id, 1), once(id, 2), once(id, 1)]).toEqual([reply(1), reply(1), reply(2), reply(1)]);
     expect(applied).toEqual([1, 2]);
   });
 
-  it('take sequences in any order', () => {
+  it('accept sequence numbers in any order', () => {
     const { open, once, applied } = table();
     const id = open();
     for (const sequence of [3, 1, 3, 2, 1, 2]) expect(once(id, sequence)).toEqual(reply(sequence));
     expect(applied).toEqual([3, 1, 2]);
   });
 
-  it('keep what transactions read only while there is room', () => {
+  it('keep the rows that transactions read only within the size limit', () => {
     const revisions = { createRevision: asRevision(1), modRevision: asRevision(1), version: 1 };
     const answer = (value: string): KvCommandReply => {
       const kvs = [{ key: 'k', value, ...revisions }];
@@ -63,7 +63,7 @@ describe('exactly-once sessions', () => {
     expect([once(id, 3, 1, large), once(id, 3, 1)]).toEqual([large, large]);
   });
 
-  it('do not know a session that was never opened', () => {
+  it('refuse a request of a session that was never opened', () => {
     const { once, applied } = table();
     expect(once(99, 1)).toEqual(EXPIRED);
     expect(applied).toEqual([]);
@@ -77,7 +77,7 @@ describe('exactly-once sessions', () => {
     expect(applied).toEqual([1, 1]);
   });
 
-  it('forget what was acknowledged, and never apply it again', () => {
+  it('drop acknowledged replies, and never apply their requests again', () => {
     const { open, once, applied, sessions } = table();
     const id = open();
     once(id, 1);
@@ -88,7 +88,7 @@ describe('exactly-once sessions', () => {
     expect([...sessions.records()]).toEqual([{ id, usedAt: 7, forgotten: 2, replies: [[3, reply(3)]] }]);
   });
 
-  it('forget all at once when the acknowledgement jumps', () => {
+  it('drop many replies at once when the acknowledgement jumps', () => {
     const { open, once, sessions } = table();
     const id = open();
     once(id, 1);
@@ -98,14 +98,14 @@ describe('exactly-once sessions', () => {
     expect(once(id, 5)).toEqual(EXPIRED);
   });
 
-  it('never take an acknowledgement back', () => {
+  it('ignore an acknowledgement that is lower than an earlier one', () => {
     const { open, once } = table();
     const id = open();
     once(id, 5, 4);
     expect(once(id, 3, 0)).toEqual(EXPIRED);
   });
 
-  it('forget the lowest sequence when too many are open, and all below it', () => {
+  it('drop the reply with the lowest sequence number when a session has too many', () => {
     const { open, once, applied } = table();
     const id = open();
     for (const sequence of [2, 3, 4, 5, 6]) once(id, sequence);
@@ -113,7 +113,7 @@ describe('exactly-once sessions', () => {
     expect(applied).toEqual([2, 3, 4, 5, 6]);
   });
 
-  it('evict the session that was used longest ago, by the log and not by its age', () => {
+  it('evict the least recently used session, not the oldest one', () => {
     const { open, once, sessions } = table();
     const [a, b, c] = [open(), open(), open()];
     once(a, 1);
@@ -124,7 +124,7 @@ describe('exactly-once sessions', () => {
     expect(sessions.size).toBe(3);
   });
 
-  it('remember that a request was applied even when its answer takes too much room', () => {
+  it('remember that a request was applied even when its reply is too large to keep', () => {
     const { open, once, applied } = table({ sessionReplyUnits: 10 });
     const id = open();
     expect(once(id, 1, 0, failedCas('123456'))).toEqual(failedCas('123456'));
@@ -136,7 +136,7 @@ describe('exactly-once sessions', () => {
     expect(applied).toEqual([1, 2, 3]);
   });
 
-  it('give back the room of an evicted session', () => {
+  it("free the memory of an evicted session's replies", () => {
     const { open, once } = table({ sessions: 1, sessionReplyUnits: 10 });
     once(open(), 1, 0, failedCas('1234567890'));
     const id = open();
@@ -144,7 +144,7 @@ describe('exactly-once sessions', () => {
     expect(once(id, 1)).toEqual(failedCas('1234567890'));
   });
 
-  it('keep the sum of what is left, whatever is forgotten', () => {
+  it('keep the state hash correct when replies and sessions are dropped', () => {
     const sum = new StateHashSum();
     const sessions = new SessionTable({ sessions: 2, sessionReplies: 3, sessionReplyUnits: 12 }, sum);
     const random = createSeededRandom(1);
@@ -157,7 +157,7 @@ describe('exactly-once sessions', () => {
         const session = random.next() < 0.8 ? last : index - 10;
         const request = { session, sequence: random.integer(1, 30), acknowledged: random.integer(0, 12) };
         const answer = random.next() < 0.5 ? failedCas('x'.repeat(random.integer(0, 8))) : reply(index);
-        sessions.once(index, request, () => answer);
+        sessions.applyOnce(index, request, () => answer);
       }
       const walked = new StateHashSum();
       for (const { id, usedAt, forgotten, replies } of sessions.records()) {

@@ -27,7 +27,7 @@ describe('durability', () => {
     expect(durability.durableIndex).toBe(5);
   });
 
-  it('does not let an old write vouch for what replaced it, even the same entry come back (ABA)', () => {
+  it('does not count an old write for the entries that replaced it, even if the same entry returns (ABA)', () => {
     const durability = new Durability(START, at(4), 1_000);
     durability.handOut(1, now, batchTo(6), at(6));
     durability.truncate(at(5));
@@ -42,14 +42,14 @@ describe('durability', () => {
     expect(durability.durableIndex).toBe(6);
   });
 
-  it('stops on a confirmation out of order', () => {
+  it('throws if writes are confirmed out of order', () => {
     const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(1), at(1));
     durability.handOut(2, now, batchTo(2), at(2));
     expect(() => durability.confirm(2)).toThrow(InvariantViolation);
   });
 
-  it('counts nothing as stored that came after entries without room, until these were handed out again', () => {
+  it('counts no entry as durable after one that did not fit, until they are written again', () => {
     const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(3), at(3));
     durability.handOut(2, now, null, at(3));
@@ -67,19 +67,19 @@ describe('durability', () => {
     expect([durability.durableIndex, durability.lacksRoom, durability.holdsBack]).toEqual([3, false, false]);
   });
 
-  it('waits for what holds nothing only behind what does', () => {
+  it('makes an empty batch wait only if an earlier write is pending', () => {
     const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, null, at(0));
-    expect(durability.isBehind).toBe(false);
+    expect(durability.hasPendingWrites).toBe(false);
     durability.handOut(2, now, batchTo(1), at(1));
     durability.handOut(3, now, null, at(1));
     durability.confirm(2);
-    expect(durability.isBehind).toBe(true);
+    expect(durability.hasPendingWrites).toBe(true);
     durability.confirm(3);
-    expect(durability.isBehind).toBe(false);
+    expect(durability.hasPendingWrites).toBe(false);
   });
 
-  it('is stuck when its oldest write is old, whatever came after', () => {
+  it('counts the disk as stuck from the age of its oldest pending write', () => {
     const durability = new Durability(START, at(0), 1_000);
     expect(durability.stalledFrom).toBe(Number.POSITIVE_INFINITY);
     durability.handOut(2, asMillis(10), batchTo(1), at(1));
@@ -115,7 +115,7 @@ describe('durability', () => {
 describe('election timer', () => {
   const timer = () => new ElectionTimer(createSeededRandom(1), asMillis(0), 500, 60);
 
-  it('draws from [electionMs, 2 x electionMs), anew each time (Raft §5.2)', () => {
+  it('draws a new timeout from [electionMs, 2 x electionMs) each time (Raft §5.2)', () => {
     const each = timer();
     const drawn = Array.from({ length: 300 }, () => {
       each.restart(asMillis(0));
@@ -126,7 +126,7 @@ describe('election timer', () => {
     expect(new Set(drawn).size).toBeGreaterThan(100);
   });
 
-  it('hurries by attempts that double until they are ordinary ones', () => {
+  it('doubles a shortened timeout with each attempt, until it reaches the usual one', () => {
     const each = timer();
     each.hurry(asMillis(0));
     expect(each.timeoutMs).toBeLessThan(60);
@@ -134,12 +134,12 @@ describe('election timer', () => {
       each.nextAttempt(asMillis(0));
       expect(each.timeoutMs).toBeGreaterThanOrEqual(shortest);
       expect(each.timeoutMs).toBeLessThan(2 * shortest);
-      each.secondRound(asMillis(0));
+      each.restartForVote(asMillis(0));
       expect(each.timeoutMs).toBeLessThan(2 * shortest);
     }
   });
 
-  it('is in no hurry any more once a leader was heard', () => {
+  it('returns to the usual timeout once a leader was heard', () => {
     const each = timer();
     each.hurry(asMillis(0));
     each.restart(asMillis(0));
@@ -152,7 +152,7 @@ describe('progress', () => {
   const peer = () => new Progress(asNodeId('n2'), at(5), asMillis(0));
   const replicating = () => {
     const each = peer();
-    each.accepted(at(4), at(4));
+    each.onAccepted(at(4), at(4));
     return each;
   };
 
@@ -163,7 +163,7 @@ describe('progress', () => {
     expect([each.maySendEntries(64, 1_000), each.nextIndex]).toEqual([false, 5]);
   });
 
-  it('pipelines once it replicates, up to a number and a weight of appends', () => {
+  it('pipelines appends while it replicates, up to a limit on their number and size', () => {
     const each = replicating();
     each.sent(1, 10, at(0), 0);
     each.sent(2, 10, at(0), 0);
@@ -173,59 +173,59 @@ describe('progress', () => {
       false,
       true,
     ]);
-    each.accepted(at(5), at(5));
+    each.onAccepted(at(5), at(5));
     expect([each.maySendEntries(2, 1_000), each.maySendEntries(3, 11)]).toEqual([true, true]);
   });
 
-  it('never lowers what has matched', () => {
+  it('does not lower the match index for a late acknowledgement', () => {
     const each = replicating();
     each.sent(3, 0, at(0), 0);
-    expect([each.accepted(at(7), at(7)), each.accepted(at(5), at(5)), each.matchIndex]).toEqual([true, false, 7]);
+    expect([each.onAccepted(at(7), at(7)), each.onAccepted(at(5), at(5)), each.matchIndex]).toEqual([true, false, 7]);
   });
 
-  it('goes back to probing when something was lost, but not for a late refusal', () => {
+  it('returns to probing after a lost append, but not after a late rejection', () => {
     const each = replicating();
     each.sent(3, 0, at(0), 0);
-    each.refused(at(3), 0);
+    each.onRejected(at(3), 0);
     expect(each.state).toBe('replicate');
-    each.refused(at(5), 0);
+    each.onRejected(at(5), 0);
     expect([each.state, each.nextIndex]).toEqual(['probe', 6]);
     each.sent(2, 0, at(0), 0);
-    each.refused(at(5), 0);
+    each.onRejected(at(5), 0);
     expect(each.maySendEntries(9, 9)).toBe(false);
   });
 
-  it('takes back what has matched only when that is refused in a round that began after it was acknowledged', () => {
+  it('lowers the match index only for a rejection in a round that began after the acknowledgement', () => {
     const each = replicating();
     each.sent(0, 0, at(0), 1);
     each.sent(3, 0, at(0), 1);
-    each.accepted(at(7), at(7));
+    each.onAccepted(at(7), at(7));
     // Below what it had acknowledged before the round, and below what came since.
-    expect([each.refused(at(5), 1), each.refused(at(2), 0)]).toEqual([true, true]);
+    expect([each.onRejected(at(5), 1), each.onRejected(at(2), 0)]).toEqual([true, true]);
     each.sent(0, 0, at(0), 2);
     // The round that decides is on its way, and still decides when later ones have begun.
-    expect([each.refused(at(5), 1), each.matchIndex, each.state]).toEqual([false, 7, 'replicate']);
+    expect([each.onRejected(at(5), 1), each.matchIndex, each.state]).toEqual([false, 7, 'replicate']);
     each.sent(0, 0, at(0), 3);
-    expect([each.refused(at(5), 2), each.matchIndex, each.nextIndex, each.state]).toEqual([false, 0, 6, 'probe']);
+    expect([each.onRejected(at(5), 2), each.matchIndex, each.nextIndex, each.state]).toEqual([false, 0, 6, 'probe']);
     // Answers from before the loss that come late: another round tells.
-    each.accepted(at(7), at(7));
-    expect([each.refused(at(0), 2), each.matchIndex]).toEqual([true, 7]);
+    each.onAccepted(at(7), at(7));
+    expect([each.onRejected(at(0), 2), each.matchIndex]).toEqual([true, 7]);
     each.sent(0, 0, at(0), 4);
-    expect([each.refused(at(0), 4), each.matchIndex, each.nextIndex]).toEqual([false, 0, 1]);
+    expect([each.onRejected(at(0), 4), each.matchIndex, each.nextIndex]).toEqual([false, 0, 1]);
   });
 
   it('is in doubt until the peer acknowledges its match index again', () => {
     const each = replicating();
     each.sent(3, 0, at(0), 1);
-    each.accepted(at(7), at(7));
-    each.refused(at(2), 0);
-    each.accepted(at(6), at(6));
+    each.onAccepted(at(7), at(7));
+    each.onRejected(at(2), 0);
+    each.onAccepted(at(6), at(6));
     expect(each.isInDoubt).toBe(true);
-    each.accepted(at(7), at(7));
+    each.onAccepted(at(7), at(7));
     expect(each.isInDoubt).toBe(false);
   });
 
-  it('knows who has not heard of a newer commit index', () => {
+  it('knows whether the peer was sent the newest commit index', () => {
     const each = replicating();
     expect(each.lacksCommit(at(3))).toBe(true);
     each.sent(0, 0, at(3), 1);
@@ -235,7 +235,7 @@ describe('progress', () => {
 });
 
 describe('read rounds', () => {
-  it('share a round, each confirmed with all before it', () => {
+  it('are shared by waiting reads, and confirming one confirms all earlier ones', () => {
     const reads = new ReadIndexRounds();
     const granted: [readonly ReadIndexRequester[], number][] = [];
     const grant = (readers: readonly ReadIndexRequester[], index: number) => granted.push([readers, index]);
@@ -253,7 +253,7 @@ describe('read rounds', () => {
     ]);
   });
 
-  it('give up after their patience, started or not', () => {
+  it('fail their reads after the timeout, whether or not the round has started', () => {
     const reads = new ReadIndexRounds();
     reads.add(1, asMillis(0));
     reads.startRound(at(1), asMillis(10));

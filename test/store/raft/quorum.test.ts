@@ -29,7 +29,7 @@ const configurations: fc.Arbitrary<MembershipConfiguration> = fc.record({
 const subset = fc.subarray(pool).map((ids) => new Set(ids));
 
 describe('quorum', () => {
-  it('commits what some quorum has reached, and nothing more', () => {
+  it('commits the highest index that some quorum has reached', () => {
     fc.assert(
       fc.property(configurations, fc.array(fc.nat(5), { minLength: 6, maxLength: 6 }), (config, reached) => {
         const match = new Map(pool.map((id, place) => [id, asLogIndex(reached[place] ?? 0)]));
@@ -40,7 +40,7 @@ describe('quorum', () => {
     );
   });
 
-  it('wins with a quorum of grants, loses when none is left, waits otherwise', () => {
+  it('wins with a quorum of votes, loses when no quorum is possible, and otherwise waits', () => {
     fc.assert(
       fc.property(configurations, subset, subset, (config, granted, others) => {
         const refused = new Set([...others].filter((id) => !granted.has(id)));
@@ -80,7 +80,7 @@ describe('quorum', () => {
     expect(tallyVotes(config, new Set(names(granted)), new Set(names(refused)))).toBe(expected);
   });
 
-  it('counts nobody twice among the members', () => {
+  it('lists each member only once', () => {
     expect(listMemberIds(configuration('a b', 'b c', 'd'))).toEqual(names('a b c d'));
   });
 });

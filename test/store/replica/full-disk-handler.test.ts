@@ -25,7 +25,7 @@ function leader(size: number, full: readonly string[], down: readonly string[] =
     accept: (input) => inputs.push(input.type === 'transfer-leadership' ? `to ${input.to}` : input.type),
   });
   for (const id of full) handler.setPeer(asNodeId(id), 'deletes-only');
-  handler.lead();
+  handler.watchLeadership();
   return { handler, inputs, logStore, status, poll: () => poll() };
 }
 
@@ -78,7 +78,7 @@ it.each([
     handler.setPeer(peer.id, 'full');
     peer.matchIndex = matchIndex;
   }
-  handler.foundNoRoom(1);
+  handler.onNoRoom(1);
   poll();
   poll();
   expect(inputs.filter((input) => input !== 'no-room')).toEqual(expected);

@@ -28,7 +28,7 @@ function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN
 }
 
 describe('the caller of a member change', () => {
-  it('is answered once, when the configuration after its joint one is applied', () => {
+  it('is answered once, when the final configuration is applied', () => {
     const { answers, apply } = asked();
     apply(4, 1, membersOf('ab'));
     apply(5, 2, JOINT);
@@ -38,7 +38,7 @@ describe('the caller of a member change', () => {
     expect(answers).toEqual([FINAL]);
   });
 
-  it('is refused when another entry takes its place', () => {
+  it('is refused when another entry is committed at the index of the change', () => {
     const [replaced, truncated] = [asked(), asked()];
     replaced.apply(5, 3, FINAL);
     for (const other of [at(4), at(5, 1)]) truncated.changer.truncated(other);
@@ -68,7 +68,7 @@ describe('the caller of a member change', () => {
     expect([...late.answers, ...stopped.answers]).toEqual(errors);
   });
 
-  it('gets a refusal at once', () => {
+  it('is answered at once if the change is refused', () => {
     expect(asked({ ok: false, reason: 'not-leader' }).answers).toEqual(['NOT_LEADER']);
     expect(asked({ ok: false, reason: 'last-voter', detail: '' }).answers).toEqual(['MEMBERSHIP_REFUSED']);
     expect(asked(undefined, 'SHUTTING_DOWN').answers).toEqual(['SHUTTING_DOWN']);
@@ -77,9 +77,9 @@ describe('the caller of a member change', () => {
 
 it('reports each configuration to the node once, and again when it is committed', () => {
   const { changer, core, told } = asked();
-  changer.tell();
-  changer.tell();
+  changer.reportConfiguration();
+  changer.reportConfiguration();
   core.areMembersCommitted = true;
-  changer.tell();
+  changer.reportConfiguration();
   expect(told).toEqual([false, true]);
 });

@@ -27,7 +27,7 @@ describe('replies owed to proposals', () => {
     const outcomes = proposal(waiting, 5, 2);
     waiting.applied(at(5, 2), reply);
     expect(outcomes).toEqual([{ ok: true, reply, at: at(5, 2) }]);
-    expect(waiting.empty).toBe(true);
+    expect(waiting.isEmpty).toBe(true);
   });
 
   it('says definitely no when another entry was committed in its place', () => {
@@ -89,6 +89,6 @@ describe('replies owed to reads', () => {
     waiting.readFailed(1);
     waiting.expire(asMillis(100));
     expect([...refused, ...late, ...grantedLate]).toEqual(Array(3).fill({ ok: false, error: 'NO_QUORUM' }));
-    expect(waiting.empty).toBe(true);
+    expect(waiting.isEmpty).toBe(true);
   });
 });

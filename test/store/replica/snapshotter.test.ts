@@ -62,13 +62,13 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
   for (let index = 1; index <= entries; index += 1) {
     applied = asLogIndex(index);
     snapshotter.applied({ index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never);
-    snapshotter.consider(machine, applied);
+    snapshotter.takeIfDue(machine, applied);
   }
   return taken;
 }
 
-describe('members that take their snapshots in turn', () => {
-  it('take the first at different shares of the growth, and later ones after the full growth', () => {
+describe('members with staggered snapshots', () => {
+  it('take their first snapshots at different log lengths, and later ones at the usual interval', () => {
     const all = [0, 1, 2].map((place) => takenAt({ entries: 30, ...staggeredSnapshotPolicy(place, 3) }, 95));
     expect(all).toEqual([
       [30, 60, 90],
@@ -77,7 +77,7 @@ describe('members that take their snapshots in turn', () => {
     ]);
   });
 
-  it('are staggered by bytes too', () => {
+  it('are also staggered when the size of the log triggers the snapshot', () => {
     const all = [0, 1].map((place) =>
       takenAt({ entries: 1_000, logBytes: 200, share: 0, ...staggeredSnapshotPolicy(place, 2) }, 65),
     );
@@ -89,7 +89,7 @@ describe('members that take their snapshots in turn', () => {
 });
 
 describe('a busy member', () => {
-  it('takes its snapshots half as often, and one that is due as soon as it is free', () => {
+  it('takes snapshots half as often, and takes one that is due as soon as it is no longer busy', () => {
     const all = [0, 100, 50].map((busyTo) => takenAt({ entries: 20, share: 0 }, 100, busyTo));
     expect(all).toEqual([
       [20, 40, 60, 80, 100],
@@ -153,7 +153,7 @@ describe('snapshots and the log', () => {
       out,
       pending,
       finish,
-      consider: (index: number) => manager.consider(machine, asLogIndex(index)),
+      consider: (index: number) => manager.takeIfDue(machine, asLogIndex(index)),
     };
   }
 
@@ -180,7 +180,7 @@ describe('snapshots and the log', () => {
     expect(out).toEqual([{ type: 'snapshot-taken', snapshot, upTo }, error]);
   });
 
-  it('keeps a received state until the log has passed it, and the log if older snapshots cannot be retired', () => {
+  it('keeps a received state until the commit index passes it, and keeps the log if old snapshots cannot be removed', () => {
     const { consider, finish, log, manager, out, pending } = manual();
     for (const result of [[error], [null, { loaded: null, next: 3 }], [null, { loaded: { snapshot, machine } }]]) {
       manager.receivePiece({ snapshot, data: '' } as never);
@@ -195,7 +195,7 @@ describe('snapshots and the log', () => {
     expect(manager.restored(snapshot)).toBeNull();
   });
 
-  it('takes one on request, and then releases the pinned revision', () => {
+  it('takes a snapshot on request, and then releases the pinned revision', () => {
     const { consider, finish, manager, pending } = manual();
     const { versions } = machine.parts();
     const { pins } = versions;
@@ -206,7 +206,7 @@ describe('snapshots and the log', () => {
     expect([pending, versions.pins]).toEqual([[], pins]);
   });
 
-  it('sends pieces in order, and none that is short or read after a stop', () => {
+  it('sends pieces in order, and drops those that are short or were read after a stop', () => {
     const { finish, manager, out, pending } = manual();
     for (const offset of [0, 2, 4]) manager.sendPiece({ snapshot, offset, count: 2 } as never);
     expect(pending).toHaveLength(1);
@@ -247,7 +247,7 @@ describe('snapshots and the log', () => {
     expect(pending.map(({ name }) => name)).toEqual(['retire', 'read']);
   });
 
-  it('sends an older member no byte of the history, and still a piece for each that the core asks for', () => {
+  it('sends no history to a member of an older release, but still every piece that the core asks for', () => {
     const { finish, manager, out, pending } = manual({}, false);
     for (const offset of [0, 3, 6]) {
       manager.sendPiece({ snapshot, offset, count: 3 } as never);

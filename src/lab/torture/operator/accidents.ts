@@ -102,7 +102,7 @@ export async function erase(op: Operator): Promise<void> {
   await op.startPrograms();
 }
 
-/** Writes past the ledger, since the write may be lost. Returns its revision. */
+/** Writes without recording the acknowledgement, since the write may be lost. Returns its revision. */
 async function writeUnrecorded(op: Operator, key: string): Promise<number> {
   const client = op.programs.connect();
   return (await op.until('a new client cannot write', () => client.put(key, '')).finally(() => client.close())).revision;

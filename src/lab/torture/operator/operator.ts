@@ -9,7 +9,7 @@ import { readRangePages } from '../../../client/range-pages.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
-import { LEDGER_PREFIX } from './ledger.ts';
+import { ACKED_PREFIX } from './acked-writes.ts';
 import { Programs } from './programs.ts';
 import type { Site } from './site.ts';
 import { withSlowdown } from './slowdown.ts';
@@ -145,18 +145,18 @@ export class Operator {
   /** A new client writes and takes a lease. */
   async write(count = 1): Promise<void> {
     const { client, write } = this.programs.createWriter();
-    const { ledger } = this.programs;
+    const { ackedWrites } = this.programs;
     try {
       for (let i = 0; i < count; i += 1) await this.until('a new client cannot write', write);
       const { id } = await this.until('no lease is granted', () => client.grantLease(STEP_MS));
-      ledger.noteGrowing('lease id', id);
-      ledger.noteGrowing('revision', (await this.until('a new client cannot read', () => client.get('probe'))).revision);
+      ackedWrites.noteGrowing('lease id', id);
+      ackedWrites.noteGrowing('revision', (await this.until('a new client cannot read', () => client.get('probe'))).revision);
     } finally {
       client.close();
     }
   }
 
-  /** A new client writes once. Returns whether the write was acknowledged; the ledger then demands it. */
+  /** A new client writes once. Returns whether the write was acknowledged; if so, the cluster must keep it. */
   async tryWrite(): Promise<boolean> {
     const { client, write } = this.programs.createWriter(false, TRY_MS);
     return write()
@@ -181,11 +181,11 @@ export class Operator {
     const client = this.programs.connect();
     const read = async (): Promise<readonly KeyValue[]> => {
       const all: KeyValue[] = [];
-      for await (const { kvs } of readRangePages(client, { prefix: LEDGER_PREFIX }, { deadlineMs: STEP_MS, signal: this.signal }))
+      for await (const { kvs } of readRangePages(client, { prefix: ACKED_PREFIX }, { deadlineMs: STEP_MS, signal: this.signal }))
         all.push(...kvs);
       return all;
     };
-    const found = await this.programs.ledger.check(read).finally(() => client.close());
+    const found = await this.programs.ackedWrites.check(read).finally(() => client.close());
     const violations = found.length > 0 ? found : await this.programs.checkWatchesAndLocks(this.signal);
     if (violations.length > 0) throw new Error(violations.join('; '));
   }

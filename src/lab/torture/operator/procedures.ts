@@ -161,7 +161,7 @@ async function restore(op: Operator): Promise<void> {
     await op.write(LOST_WRITES);
     await op.programs.stopWatchesAndLocks();
     await op.stop(...op.members);
-    op.programs.ledger.giveUp(op.programs.access.clusterId, (ack) => ack.revision <= revision);
+    op.programs.ackedWrites.giveUp(op.programs.access.clusterId, (ack) => ack.revision <= revision);
     await createCluster(op, 'restore saved', nodes);
   }
   await op.startPrograms();
@@ -179,7 +179,7 @@ async function recover(op: Operator): Promise<void> {
   const folder = `machines/${survivor}`;
   const plan = await op.command(`recover ${folder} --yes`, { writes: [folder, `${folder}/data`], done: /needs no recovery/ });
   const [index, term] = [lastNumber(plan, /up to entry (\d+)/g), lastNumber(plan, /of term (\d+)/g)];
-  op.programs.ledger.giveUp(op.programs.access.clusterId, (ack) => ack.index <= index && ack.term <= term);
+  op.programs.ackedWrites.giveUp(op.programs.access.clusterId, (ack) => ack.index <= index && ack.term <= term);
   op.site.start(survivor);
   await op.check();
   op.site.start(...lost);

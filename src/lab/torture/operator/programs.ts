@@ -9,7 +9,7 @@ import { type ConnectionConfig, operatorFolderPaths as paths } from '../../../op
 import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import { LongLivedClients } from '../long-lived-clients.ts';
-import { LEDGER_PREFIX, Ledger } from './ledger.ts';
+import { ACKED_PREFIX, AckedWrites } from './acked-writes.ts';
 import { withSlowdown } from './slowdown.ts';
 
 const WRITE_PAUSE_MS = 400;
@@ -28,7 +28,7 @@ interface Writer {
 }
 
 export class Programs {
-  readonly ledger = new Ledger();
+  readonly ackedWrites = new AckedWrites();
   /** URLs that the programs cannot reach. */
   readonly blocked = new Set<string>();
   readonly #dir: string;
@@ -64,7 +64,7 @@ export class Programs {
     });
   }
 
-  /** A client whose writes go into the ledger. One that `ignoresIds` acts as clients up to release 0.2.0 do. */
+  /** A client whose acknowledged writes are recorded. One that `ignoresIds` acts as clients up to release 0.2.0 do. */
   createWriter(ignoresIds = false, deadlineMs = CALL_MS): Writer {
     this.#writers += 1;
     const name = `client-${this.#writers}`;
@@ -94,9 +94,9 @@ export class Programs {
     const client = this.connect({ dial, defaultDeadlineMs: withSlowdown(deadlineMs) });
     const write = async (): Promise<void> => {
       count += 1;
-      const key = `${LEDGER_PREFIX}${name}/${count}`;
+      const key = `${ACKED_PREFIX}${name}/${count}`;
       const written = await client.put(key, '');
-      this.ledger.add(ignoresIds ? null : name, { ...written, key, cluster });
+      this.ackedWrites.add(ignoresIds ? null : name, { ...written, key, cluster });
       answered.writes += 1;
     };
     return { client, answered, write };

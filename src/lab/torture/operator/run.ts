@@ -58,7 +58,7 @@ export async function runOperator(options: OperatorOptions): Promise<OperatorRep
   if (violation === null && !options.keep) rmSync(root, { recursive: true });
   const withoutViolation = signal.aborted ? 'interrupted' : 'held';
   const verdict = violation === null ? withoutViolation : 'violated';
-  const counts = { acked: op.programs.ledger.size, interruptedCommands: op.interruptions };
+  const counts = { acked: op.programs.ackedWrites.size, interruptedCommands: op.interruptions };
   const report = { seed, verdict, procedures, violation, ...counts, seconds: (performance.now() - startedAt) / 1_000 } as const;
   writeFileSync(join(folder, 'report.json'), `${JSON.stringify(report, null, 2)}\n`);
   return report;

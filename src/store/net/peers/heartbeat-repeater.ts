@@ -17,13 +17,17 @@ export interface HeartbeatRepeaterOptions {
   readonly status: () => Pick<RaftStatus, 'role' | 'term' | 'leader'> | null;
 }
 
-/** A node whose own loop sends nothing for this many election timeouts should be replaced, however busy it is. */
+/** Repeating ends after this many election timeouts. A node whose own loop sends nothing for so long should be replaced. */
 const MAX_AGE_TIMEOUTS = 20;
 
+/**
+ * Wraps the replica's transport. `send` remembers the last append request or reply for each peer. After `start`, the code that
+ * serves clients calls `repeatIfLate` between two pieces of its work.
+ */
 export class HeartbeatRepeater implements RaftTransport {
   readonly #inner: RaftTransport;
   readonly #options: HeartbeatRepeaterOptions;
-  readonly #last = new Map<NodeId, { readonly message: AppendRequest | AppendReply; readonly sentAt: number }>();
+  readonly #lastSent = new Map<NodeId, { readonly message: AppendRequest | AppendReply; readonly sentAt: number }>();
   #repeatedAt = Number.NEGATIVE_INFINITY;
   #stopListening = (): void => {};
 
@@ -42,7 +46,7 @@ export class HeartbeatRepeater implements RaftTransport {
 
   send(message: RaftMessage): void {
     if (message.type === 'append-request' || message.type === 'append-reply')
-      this.#last.set(message.to, { message, sentAt: this.#options.clock.now() });
+      this.#lastSent.set(message.to, { message, sentAt: this.#options.clock.now() });
     this.#inner.send(message);
   }
 
@@ -58,8 +62,9 @@ export class HeartbeatRepeater implements RaftTransport {
     if (now - this.#repeatedAt < heartbeatMs) return;
     this.#repeatedAt = now;
     const status = this.#options.status();
-    for (const [peer, { message, sentAt }] of this.#last) {
-      if (message.term !== status?.term || now - sentAt > MAX_AGE_TIMEOUTS * electionMs) this.#last.delete(peer);
+    for (const [peer, { message, sentAt }] of this.#lastSent) {
+      const isOutdated = now - sentAt > MAX_AGE_TIMEOUTS * electionMs;
+      if (message.term !== status?.term || isOutdated) this.#lastSent.delete(peer);
       else if (message.type === 'append-request' && status.role === 'leader') this.#inner.send({ ...message, entries: [] });
       else if (message.type === 'append-reply' && status.leader === peer) this.#inner.send(message);
     }

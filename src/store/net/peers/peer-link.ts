@@ -1,4 +1,10 @@
-/** The outgoing connection of this node to one peer, reopened when it breaks. */
+/**
+ * The outgoing connection of this node to one peer. It carries Raft messages in one direction; the peer replies over its own.
+ *
+ * `PeerTransport` creates a link for each peer and calls `dialNow`. From then until `close`, the link dials again whenever an
+ * attempt fails or the connection breaks, with a growing delay. `send` queues nothing while there is no connection, because Raft
+ * repeats what it needs.
+ */
 
 import type { IncomingHttpHeaders } from 'node:http';
 import type { NodeId } from '../../../base/brand.ts';
@@ -26,7 +32,7 @@ export interface DiskHandshake {
   refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving';
 }
 
-export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut' | 'onRoundTrip'> {
+export interface PeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut' | 'onRoundTrip'> {
   readonly self: NodeId;
   readonly peer: PeerAddress;
   readonly clusterId: string;
@@ -50,16 +56,16 @@ export interface OutboundPeerLinkOptions extends Pick<PeerSocketOptions, 'host' 
 }
 
 const FIRST_RETRY_MS = 20;
-const LAST_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 1_000;
 
 /** Keeps the spelling of a URL, which the leader may record, unless a header cannot carry it. */
 const toHeaderUrl = (url: string): string => (/^[!-~]+$/.test(url) ? url : new URL(url).href);
 
 export class PeerLink {
-  readonly #options: OutboundPeerLinkOptions;
+  readonly #options: PeerLinkOptions;
   readonly #stop = new AbortController();
   #socket: PeerSocket | null = null;
-  #dialling = false;
+  #isDialling = false;
   #cancelRetry: CancelTimer | null = null;
   #retryMs = FIRST_RETRY_MS;
   /** The last failure that was logged as a warning, so that it is not repeated; null after a success. */
@@ -67,14 +73,14 @@ export class PeerLink {
   #refusal: string | null = null;
   #failure: string | null = null;
   /** The last report that was sent on the open connection. */
-  #report = '';
+  #lastReport = '';
   /** The peer's new URL after a membership change; null while the original one is valid. */
   #newUrl: string | null = null;
-  #announced: readonly string[] = [];
-  #dialled: string | null = null;
+  #announcedUrls: readonly string[] = [];
+  #dialledUrl: string | null = null;
   #failures = 0;
 
-  constructor(options: OutboundPeerLinkOptions) {
+  constructor(options: PeerLinkOptions) {
     this.#options = options;
   }
 
@@ -87,12 +93,12 @@ export class PeerLink {
   }
 
   set announced(urls: readonly string[]) {
-    this.#announced = urls;
+    this.#announcedUrls = urls;
   }
 
   /** The URL of the open connection; null without one. */
   get openUrl(): string | null {
-    return this.isOpen ? this.#dialled : null;
+    return this.isOpen ? this.#dialledUrl : null;
   }
 
   get isOpen(): boolean {
@@ -129,16 +135,16 @@ export class PeerLink {
   /** Skips the wait for the next retry. Called at the start, and when the peer has just connected to this node. */
   dialNow(): void {
     this.#retryMs = FIRST_RETRY_MS;
-    if (this.#dialling || this.isOpen || this.#stop.signal.aborted) return;
+    if (this.#isDialling || this.isOpen || this.#stop.signal.aborted) return;
     this.#cancelRetry?.();
     this.#cancelRetry = null;
-    this.#dialling = true;
+    this.#isDialling = true;
     void this.#dial();
   }
 
   /** Sends an encoded report about this node's disk, unless this connection has carried it. */
   report(frame: string): void {
-    if (frame !== this.#report && this.#socket?.sendReport(frame) === true) this.#report = frame;
+    if (frame !== this.#lastReport && this.#socket?.sendReport(frame) === true) this.#lastReport = frame;
   }
 
   /** Ends the open connection. The link then dials again. */
@@ -156,11 +162,11 @@ export class PeerLink {
   async #dial(): Promise<void> {
     const { host, self, peer, clusterId, leases = false, memberList, token, tls, log, disks } = this.#options;
     const wasHalted = disks?.isHalted === true;
-    this.#dialled = this.#nextUrl();
+    this.#dialledUrl = this.#nextUrl();
     const headers = {
       [PEER_HANDSHAKE_HEADERS.cluster]: clusterId,
       [wasHalted ? DISK_HEADERS.haltedNode : PEER_HANDSHAKE_HEADERS.node]: self,
-      ...disks?.headers(peer.id, this.#dialled),
+      ...disks?.headers(peer.id, this.#dialledUrl),
       [PEER_HANDSHAKE_HEADERS.target]: peer.id,
       [PEER_HANDSHAKE_HEADERS.leases]: leases ? 'on' : 'off',
       [PEER_HANDSHAKE_HEADERS.urls]: this.#options.ownUrls().map(toHeaderUrl).join(' '),
@@ -173,10 +179,8 @@ export class PeerLink {
     };
     try {
       await host.dial(
-        { url: this.#dialled, node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
+        { url: this.#dialledUrl, node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
         (socket) => {
-          // Opens the outgoing connection to the peer. Each connection carries Raft messages in one direction; the peer replies
-          // over its own.
           this.#socket = new PeerSocket(socket, {
             host,
             self,
@@ -189,18 +193,18 @@ export class PeerLink {
           });
         },
       );
-      this.#dialling = false;
+      this.#isDialling = false;
       this.#failures = 0;
       this.#refusal = null;
       this.#retryMs = FIRST_RETRY_MS;
       this.#lastProblem = null;
-      this.#report = '';
+      this.#lastReport = '';
       if (this.#stop.signal.aborted || disks?.isHalted === true) this.#socket?.close();
       else if (this.isOpen) this.#options.onOpen();
     } catch (error) {
-      this.#dialling = false;
+      this.#isDialling = false;
       this.#failures += 1;
-      this.#failure = haltReason ?? describeDialFailure(this.#dialled, error);
+      this.#failure = haltReason ?? describeDialFailure(this.#dialledUrl, error);
       this.#options.onDialFailed?.();
       this.#reportFailure(haltReason ?? errorMessageOf(error));
       this.#retryLater();
@@ -210,13 +214,13 @@ export class PeerLink {
   /** Failed attempts go through all known URLs: the peer, or the whole cluster, may have moved while this node was down. */
   #nextUrl(): string {
     const first = this.#options.peer.url;
-    const urls = [...new Set([this.#newUrl ?? first, ...this.#announced, first])];
+    const urls = [...new Set([this.#newUrl ?? first, ...this.#announcedUrls, first])];
     return urls[this.#failures % urls.length] ?? first;
   }
 
   /** A new reason becomes a warning only after several retries, because the peer may still be starting. */
   #reportFailure(problem: string): void {
-    const isNew = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= LAST_RETRY_MS;
+    const isNew = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= MAX_RETRY_MS;
     if (isNew) this.#lastProblem = problem;
     this.#options.log(isNew ? 'warn' : 'debug', 'cannot reach a peer', { peer: this.#options.peer.id, problem });
   }
@@ -240,9 +244,9 @@ export class PeerLink {
   /** Delays grow by half each time, with jitter, so that two nodes that restart together do not retry together. */
   #retryLater(): void {
     if (this.#stop.signal.aborted || this.#cancelRetry !== null || this.isOpen) return;
-    const wait = this.#retryMs * (0.5 + this.#options.random.next());
-    this.#retryMs = Math.min(LAST_RETRY_MS, this.#retryMs * 1.5);
-    this.#cancelRetry = this.#options.host.clock.after(wait, () => {
+    const delayMs = this.#retryMs * (0.5 + this.#options.random.next());
+    this.#retryMs = Math.min(MAX_RETRY_MS, this.#retryMs * 1.5);
+    this.#cancelRetry = this.#options.host.clock.after(delayMs, () => {
       const retryMs = this.#retryMs;
       this.#cancelRetry = null;
       this.dialNow();

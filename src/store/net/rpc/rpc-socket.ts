@@ -1,4 +1,10 @@
-/** A JSON-RPC 2.0 connection over a WebSocket. Both ends can make calls; sizes, rates and buffers are limited. */
+/**
+ * A JSON-RPC 2.0 connection over a WebSocket. Both ends can make calls; sizes, rates and buffers are limited.
+ *
+ * An incoming frame first passes `FrameAdmission`, which serves, delays or refuses it. It is then parsed. Calls go to
+ * `CallDispatcher`, which runs their handlers, and replies go to `OutgoingCalls`, which settles the promise of `request`. All
+ * output passes `FrameWriter`. `LivenessMonitor` terminates a connection whose other end no longer answers pings.
+ */
 
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '../../../base/brand.ts';
@@ -67,8 +73,8 @@ export class RpcSocket {
     });
     const bounds = { calls: this.#limits.inflightCalls, bytes: this.#limits.inflightBytes };
     this.#admission = new FrameAdmission(socket, bounds, admission, {
-      serve: (frame) => this.#read(frame, (calls) => this.#serve(calls, frame.length)),
-      refuse: (frame) => this.#shed(frame),
+      serve: (frame) => this.#parse(frame, (calls) => this.#serve(calls, frame.length)),
+      refuse: (frame) => this.#refuseAsOverloaded(frame),
     });
     this.#liveness = new LivenessMonitor(socket, {
       clock,
@@ -171,13 +177,13 @@ export class RpcSocket {
     this.#socket.on('close', (code, reason) => this.#onClosed(code, reason.toString()));
   }
 
-  #read(data: Buffer, onCalls: (calls: RpcCallFrame) => void): void {
+  #parse(data: Buffer, onCalls: (calls: RpcCallFrame) => void): void {
     // Frames that arrive after this end has closed the connection are ignored.
     if (!this.isOpen) return;
     const frame = parseRpcFrame(data.toString(), this.#limits.frames);
     if (frame.type === 'calls') onCalls(frame);
     else if (frame.type === 'replies') for (const reply of frame.replies) this.#calls.settle(reply);
-    else this.#refuse(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
+    else this.#refuseBadFrame(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
   }
 
   #serve(frame: RpcCallFrame, bytes: number): void {
@@ -191,30 +197,30 @@ export class RpcSocket {
       this.close(TRY_AGAIN_LATER, 'too many calls in flight');
       return;
     }
-    let left = length;
-    this.#dispatcher.dispatch(frame, (ended) => {
-      left -= ended;
-      this.#admission.end(ended, left === 0 ? bytes : 0);
+    let unansweredCalls = length;
+    this.#dispatcher.dispatch(frame, (answeredCalls) => {
+      unansweredCalls -= answeredCalls;
+      this.#admission.end(answeredCalls, unansweredCalls === 0 ? bytes : 0);
     });
     if (frame.refused !== undefined) this.#countBadFrame(false);
   }
 
-  #shed(frame: Buffer): void {
+  #refuseAsOverloaded(frame: Buffer): void {
     const response = refuseUnparsedCall(frame);
     if (response !== null) this.#reply(response, true);
-    else this.#read(frame, (calls) => this.#dispatcher.refuse(calls, OVERLOADED.kind, OVERLOADED.data));
+    else this.#parse(frame, (calls) => this.#dispatcher.refuse(calls, OVERLOADED.kind, OVERLOADED.data));
   }
 
-  #refuse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData, fatal: boolean): void {
+  #refuseBadFrame(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData, isFatal: boolean): void {
     this.#options.log('debug', 'frame refused', { role: this.role, peer: this.peer, kind, ...data });
     if (this.role === 'client' || this.role === 'admin') this.#reply(JSON.stringify(buildRpcErrorResponse(id, kind, data)), true);
-    this.#countBadFrame(fatal);
+    this.#countBadFrame(isFatal);
   }
 
-  /** Closes the connection after too many. For a peer or a server one is enough: it would repeat the error. */
-  #countBadFrame(fatal: boolean): void {
+  /** Closes the connection after too many bad frames. For a peer or a server one is enough, because it would repeat the error. */
+  #countBadFrame(isFatal: boolean): void {
     this.#badFrames += 1;
-    const mustClose = fatal || this.role === 'peer' || this.role === 'server' || this.#badFrames > LIMITS.badFrames;
+    const mustClose = isFatal || this.role === 'peer' || this.role === 'server' || this.#badFrames > LIMITS.badFrames;
     if (mustClose) this.close(POLICY_VIOLATION, 'bad frame');
   }
 

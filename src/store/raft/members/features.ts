@@ -44,7 +44,7 @@ export type KnownFeatures = ReadonlyMap<NodeId, readonly string[]>;
 export interface FeatureReports {
   featuresOf(member: NodeId): readonly string[] | null;
   /** Whether the member runs release 0.1.0, which reports nothing. */
-  isSilent(member: NodeId): boolean;
+  runsFirstRelease(member: NodeId): boolean;
 }
 
 /** Returns one of `members` that is not known to support `feature`; null if all do. */
@@ -54,7 +54,7 @@ export function findMemberWithout(
   reports: FeatureReports,
 ): MemberWithoutFeature | null {
   const id = members.find((member) => !reports.featuresOf(member)?.includes(feature));
-  return id === undefined ? null : { id, isOlder: reports.featuresOf(id) !== null || reports.isSilent(id) };
+  return id === undefined ? null : { id, isOlder: reports.featuresOf(id) !== null || reports.runsFirstRelease(id) };
 }
 
 export function explainMemberBlockingFeatures(

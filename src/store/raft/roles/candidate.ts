@@ -1,4 +1,11 @@
-/** A candidate's election, or the pre-vote that finds out whether it could be won (Raft §5.2; dissertation §9.6). */
+/**
+ * The candidate role: one election, or the pre-vote that finds out whether it could be won (Raft §5.2; dissertation §9.6).
+ *
+ * `RaftCore` creates a candidate for each stage and calls `start`, which asks the voters. The candidate counts their replies, and
+ * its own vote once that is on disk. A won pre-vote leads to the stage `vote`, and a won vote to leadership. A lost one makes the
+ * node a follower. If the timer expires first, `tick` begins a new pre-vote. The stage `transfer` is a vote that the leader has
+ * asked for, so it needs no pre-vote.
+ */
 import { assert } from '../../../base/assert.ts';
 import { type Millis, type NodeId, nextTerm } from '../../../base/brand.ts';
 import { mayStandForElection } from '../eligibility.ts';
@@ -34,9 +41,9 @@ export class RaftCandidate extends RaftRoleHandler {
   /** Starts the election: asks all voters for their votes. Call it only after the Raft core has taken this role. */
   start(reason: string): void {
     const state = this.#state;
-    assert(state.mayBeNeeded && !state.lacksVote, 'only nodes that may vote campaign');
+    assert(state.mayBeNeededAsLeader && !state.lacksVote, 'only nodes that may vote campaign');
     assert(this.#stage !== 'vote' || state.boundMs === 0, 'no node votes while a lease depends on its vote', () => state.boundMs);
-    if (this.#stage === 'vote') state.timer.secondRound(state.now);
+    if (this.#stage === 'vote') state.timer.restartForVote(state.now);
     else state.timer.nextAttempt(state.now);
     if (this.role === 'candidate') {
       state.adoptTerm(nextTerm(state.term));
@@ -61,7 +68,7 @@ export class RaftCandidate extends RaftRoleHandler {
       // A request for votes implies that the candidate has voted for itself, which must be durable first. A pre-vote implies no
       // vote.
       if (preVote) state.outbox.send(request);
-      else state.outbox.promise(request);
+      else state.outbox.sendAfterPersist(request);
     }
     // The candidate's own vote counts like any other: in an election only once it is on disk (see `onPersisted`), in a pre-vote
     // immediately.
@@ -75,7 +82,7 @@ export class RaftCandidate extends RaftRoleHandler {
     // transfers its leadership releases the vote for a single election.
     if (!mayStandForElection(state)) {
       state.timer.restart(state.now);
-      state.become.follow(state.term, whyNotAgain(state));
+      state.become.follow(state.term, explainGivingUp(state));
       return;
     }
     state.become.campaign('pre-vote', this.role === 'candidate' ? 'nobody won the election' : 'too few answered the pre-vote');
@@ -84,13 +91,13 @@ export class RaftCandidate extends RaftRoleHandler {
   override onVoteReply(reply: VoteReply): void {
     const { term, membership, outbox } = this.#state;
     this.#state.verdict = 'not-counted';
-    const isMine = reply.preVote === (this.role === 'pre-candidate') && membership.isVoter(reply.from);
-    if (!isMine || this.#granted.has(reply.from) || this.#refused.has(reply.from)) return;
+    const isForThisStage = reply.preVote === (this.role === 'pre-candidate') && membership.isVoter(reply.from);
+    if (!isForThisStage || this.#granted.has(reply.from) || this.#refused.has(reply.from)) return;
     // A granted vote counts only for the term that it names. A granted pre-vote names the term of the election that would follow.
-    const wanted = reply.preVote ? nextTerm(term) : term;
-    if (reply.granted && reply.term !== wanted) return;
+    const electionTerm = reply.preVote ? nextTerm(term) : term;
+    if (reply.granted && reply.term !== electionTerm) return;
     const { from, preVote, granted, refusal } = reply;
-    outbox.emit({ type: 'vote-received', from, term: wanted, preVote, granted, refusal });
+    outbox.emit({ type: 'vote-received', from, term: electionTerm, preVote, granted, refusal });
     this.#count(from, granted);
   }
 
@@ -112,7 +119,7 @@ export class RaftCandidate extends RaftRoleHandler {
   }
 }
 
-function whyNotAgain({ hasRival, storageStalled }: RaftState): string {
+function explainGivingUp({ hasRival, storageStalled }: RaftState): string {
   if (storageStalled) return 'the disk is stuck';
   return hasRival ? 'members that count other voters may elect another leader' : 'a lease may rest on its vote';
 }

@@ -60,8 +60,8 @@ export class FollowerReads {
     if (question === undefined || from !== this.#leader) return;
     this.#sent.delete(read);
     const { limits, log, outbox } = this.#state;
-    if (index === null || index > log.lastIndex + limits.appendEntries) outbox.fail(question.tickets);
-    else outbox.grant(question.tickets, index);
+    if (index === null || index > log.lastIndex + limits.appendEntries) outbox.failReads(question.tickets);
+    else outbox.grantReads(question.tickets, index);
   }
 
   tick(): void {
@@ -69,18 +69,18 @@ export class FollowerReads {
     for (const [read, { sentAt, tickets }] of this.#sent) {
       if (sentAt + electionMs > now) return;
       this.#sent.delete(read);
-      outbox.fail(tickets);
+      outbox.failReads(tickets);
     }
   }
 
   leave(): void {
     this.#failSent();
-    this.#state.outbox.fail(this.#waiting);
+    this.#state.outbox.failReads(this.#waiting);
     this.#waiting = [];
   }
 
   #failSent(): void {
-    for (const { tickets } of this.#sent.values()) this.#state.outbox.fail(tickets);
+    for (const { tickets } of this.#sent.values()) this.#state.outbox.failReads(tickets);
     this.#sent.clear();
   }
 }

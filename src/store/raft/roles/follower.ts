@@ -1,5 +1,10 @@
 /**
- * A follower copies the leader's log, and campaigns when the leader is silent (Raft §5.2, §5.3). A learner only copies the log.
+ * The follower role: it copies the leader's log, and campaigns when the leader is silent (Raft §5.2, §5.3). A learner only copies
+ * the log.
+ *
+ * `RaftCore` has already compared the terms when it passes a message here. For an append request, the follower checks that its
+ * log has the previous entry, stores the new entries, advances the commit index and replies. A reply that acknowledges new
+ * entries waits for the disk. `tick` starts a pre-vote when the election timer has expired.
  */
 import { asLogIndex, asMillis, type LogIndex, logIndexAfter, type Millis, type NodeId } from '../../../base/brand.ts';
 import { isFitToLead, mayStandForElection } from '../eligibility.ts';
@@ -14,7 +19,7 @@ export class RaftFollower extends RaftRoleHandler {
   readonly #state: RaftState;
   readonly #reads: FollowerReads;
   /** When this node last promised a leader to withhold its vote, and the leader's term and read round. */
-  #promised = { term: 0, round: 0, at: 0 };
+  #lastLeasePromise = { term: 0, round: 0, at: 0 };
 
   constructor(state: RaftState) {
     super();
@@ -23,7 +28,9 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   get deadline(): Millis {
-    return asMillis(Math.min(this.#state.mayBeNeeded ? this.#state.electionDeadline : NO_DEADLINE_MS, this.#reads.deadline));
+    return asMillis(
+      Math.min(this.#state.mayBeNeededAsLeader ? this.#state.electionDeadline : NO_DEADLINE_MS, this.#reads.deadline),
+    );
   }
 
   /** Whether this follower knows a leader that it can ask for the index of a linearizable read. */
@@ -51,9 +58,9 @@ export class RaftFollower extends RaftRoleHandler {
   tick(): void {
     const state = this.#state;
     this.#reads.tick();
-    if (!state.mayBeNeeded || state.now < state.electionDeadline) return;
+    if (!state.mayBeNeededAsLeader || state.now < state.electionDeadline) return;
     if (mayStandForElection(state)) {
-      state.become.campaign('pre-vote', silence(state));
+      state.become.campaign('pre-vote', describeMissingLeader(state));
       return;
     }
     state.suspectLeader();
@@ -80,7 +87,7 @@ export class RaftFollower extends RaftRoleHandler {
 
   override onAppendRequest(received: AppendRequest): void {
     const state = this.#state;
-    const request = this.#beyondOffset(received);
+    const request = this.#withoutCompactedEntries(received);
     state.verdict = 'other-leader';
     // A term has only one leader, so an append request from a second one is invalid.
     if (state.leader !== null && state.leader !== request.from) return;
@@ -89,7 +96,7 @@ export class RaftFollower extends RaftRoleHandler {
       state.verdict = 'contradicts-committed';
       return;
     }
-    this.#heard(request.from);
+    this.#onLeaderHeard(request.from);
     if (!state.log.agreesWith(request.previous)) {
       state.verdict = 'log-mismatch';
       this.#refuse(request);
@@ -104,7 +111,7 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   /** Drops entries that this node has compacted: they are committed, and must not be appended again (willemt/raft#118). */
-  #beyondOffset(request: AppendRequest): AppendRequest {
+  #withoutCompactedEntries(request: AppendRequest): AppendRequest {
     const { offset } = this.#state.log;
     const skipped = offset.index - request.previous.index;
     if (skipped <= 0) return request;
@@ -117,14 +124,14 @@ export class RaftFollower extends RaftRoleHandler {
     const state = this.#state;
     state.verdict = 'other-leader';
     if (state.leader !== null && state.leader !== piece.from) return;
-    this.#heard(piece.from);
+    this.#onLeaderHeard(piece.from);
     const { last } = piece.snapshot;
     // If this node already has all entries that the offered snapshot covers, it says so, and the leader continues with entries.
     if (last.index > state.commitIndex && state.log.holds(last)) state.commitTo(last.index);
     const hasEntries = last.index <= state.commitIndex;
     state.verdict = hasEntries ? 'has-snapshot' : 'accepted';
     if (hasEntries) this.confirmInstalled();
-    else state.outbox.store(piece);
+    else state.outbox.storePiece(piece);
   }
 
   /** Tells the leader that its snapshot is installed. The message is sent once this is durable. */
@@ -133,10 +140,18 @@ export class RaftFollower extends RaftRoleHandler {
     if (leader === null) return;
     const matched = durability.lacksRoom ? asLogIndex(Math.min(commitIndex, durability.durableIndex)) : commitIndex;
     const { index, term: lastTerm } = log.last;
-    outbox.promise({ type: 'append-reply', from, to: leader, term, matched, hint: { index, term: lastTerm }, readRound: 0 });
+    outbox.sendAfterPersist({
+      type: 'append-reply',
+      from,
+      to: leader,
+      term,
+      matched,
+      hint: { index, term: lastTerm },
+      readRound: 0,
+    });
   }
 
-  #heard(leader: NodeId): void {
+  #onLeaderHeard(leader: NodeId): void {
     const state = this.#state;
     const isNew = state.leaderHint === null;
     state.acknowledgeLeader(leader);
@@ -186,14 +201,14 @@ export class RaftFollower extends RaftRoleHandler {
    */
   #confirm(request: AppendRequest, covered: LogIndex): void {
     const { durability, log, term } = this.#state;
-    const mayGoNow = request.entries.length === 0 && durability.hardState.term === term;
+    const mayReplyBeforeSync = request.entries.length === 0 && durability.hardState.term === term;
     // On a full disk, new entries are held back from writing, so the follower acknowledges only what is already there.
-    const isStoredOnly = mayGoNow || durability.lacksRoom;
+    const isStoredOnly = mayReplyBeforeSync || durability.lacksRoom;
     const matched = isStoredOnly ? asLogIndex(Math.min(covered, durability.durableIndex)) : covered;
-    this.#reply(request, matched, log.last, !mayGoNow);
+    this.#reply(request, matched, log.last, !mayReplyBeforeSync);
   }
 
-  #reply(request: AppendRequest, matched: LogIndex | null, hint: LogEntryId, isPromise: boolean): void {
+  #reply(request: AppendRequest, matched: LogIndex | null, hint: LogEntryId, waitsForDisk: boolean): void {
     const { id, term, outbox } = this.#state;
     const { from: to, readRound } = request;
     const reply = {
@@ -205,30 +220,30 @@ export class RaftFollower extends RaftRoleHandler {
       hint: { index: hint.index, term: hint.term },
       readRound,
     } as const;
-    if (isPromise) outbox.promise(reply);
+    if (waitsForDisk) outbox.sendAfterPersist(reply);
     else outbox.send(reply);
-    this.#promiseVote(request);
+    this.#sendLeasePromise(request);
   }
 
   /**
    * Promises the leader to withhold this node's vote, so that the leader can hold a lease. It does so for each heartbeat, but not
    * for each additional read round.
    */
-  #promiseVote({ from: to, readRound }: AppendRequest): void {
+  #sendLeasePromise({ from: to, readRound }: AppendRequest): void {
     const { durability, electionMs, hardState, heartbeatMs, hellos, id: from, isVoter, leaseMs, now, outbox, term } = this.#state;
-    if (leaseMs === 0 || !isVoter || hellos.of(to) === null) return;
-    const last = this.#promised;
+    if (leaseMs === 0 || !isVoter || hellos.lastAnswerFrom(to) === null) return;
+    const last = this.#lastLeasePromise;
     if (last.term === term && (readRound <= last.round || now - last.at < heartbeatMs / 2)) return;
-    this.#promised = { term, round: readRound, at: now };
+    this.#lastLeasePromise = { term, round: readRound, at: now };
     const promise = { type: 'lease-promise', from, to, term, readRound, boundMs: asMillis(electionMs) } as const;
     const { boundMs, term: durableTerm } = durability.hardState;
     // The promise leaves only when its duration is on disk, so that a later process of this member also keeps it.
     if (durableTerm === term && boundMs === hardState.boundMs) outbox.send(promise);
-    else outbox.promise(promise);
+    else outbox.sendAfterPersist(promise);
   }
 }
 
-function silence(state: RaftState): string {
+function describeMissingLeader(state: RaftState): string {
   if (state.isAlone) return 'alone in the cluster';
   if (state.leader === null) return 'no leader in sight';
   if (state.leaderHint === null) return `${state.leader} seems to be gone`;

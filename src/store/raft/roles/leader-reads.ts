@@ -1,4 +1,10 @@
-/** A leader confirms with a quorum that it still leads, before it names an index for linearizable reads (dissertation §6.4). */
+/**
+ * A leader confirms with a quorum that it still leads, before it names an index for linearizable reads (dissertation §6.4).
+ *
+ * `RaftLeader` calls `add` for each read. Before each Ready it calls `startRound`, sends the round's number in append requests,
+ * and calls `onSent`. Replies repeat the number, and the leader passes it to `confirm`. When a quorum has confirmed a round, its
+ * reads are granted with the commit index from the start of that round. Rounds also renew the leader's lease.
+ */
 import type { LogIndex, Millis, NodeId } from '../../../base/brand.ts';
 import type { ReadIndexTicket } from '../messages.ts';
 import { highestQuorumValue } from '../quorum.ts';
@@ -71,18 +77,19 @@ export class LeaderReads {
     const { commitIndex, hellos, leaseMs, log, membership, now, term } = this.#state;
     const { outgoing, voters } = membership.current;
     // With leases, each heartbeat starts a read round that renews the lease, so that reads need no round of their own.
-    const asksAnyway = isHeartbeat && (leaseMs > 0 || this.isInDoubt || this.#isRoundRequested);
+    const needsRoundWithoutReads = isHeartbeat && (leaseMs > 0 || this.isInDoubt || this.#isRoundRequested);
     if (log.termAt(commitIndex) !== term) {
       // A new leader also has to find out whether a peer has lost its log, since its first commit may depend on this peer.
       if (isHeartbeat && this.isInDoubt) this.#reads.startProbe(now);
       if (isHeartbeat) this.isInDoubt = false;
       return;
     }
-    if (!this.#reads.startRound(commitIndex, now, asksAnyway)) return;
+    if (!this.#reads.startRound(commitIndex, now, needsRoundWithoutReads)) return;
     this.#isRoundRequested = false;
     this.isInDoubt = false;
     this.#poll.begun(now);
-    if (asksAnyway && hellos.haveAll([...voters, ...outgoing])) this.#lease.asked(this.#reads.round, now);
+    if (needsRoundWithoutReads && hellos.haveAllAnswered([...voters, ...outgoing]))
+      this.#lease.onRoundSent(this.#reads.round, now);
     // With a single voter, the read round may be confirmed already. Otherwise the leader waits for answers.
     if (voters.length === 1) this.#grantConfirmed();
   }
@@ -103,8 +110,8 @@ export class LeaderReads {
     );
   }
 
-  /** Called after the messages of a turn. If the few members asked first were too slow, these have asked all. */
-  sent(): void {
+  /** Called after the messages of a turn. Once the poll's deadline has passed, those messages went to all members. */
+  onSent(): void {
     if (this.#state.now >= this.#poll.deadline) this.#poll.settled();
   }
 
@@ -129,7 +136,7 @@ export class LeaderReads {
         hellos.confirmFirstStart(reader.learner, reader.incarnation);
       }
     }
-    if (index === null) outbox.fail(tickets);
-    else outbox.grant(tickets, index);
+    if (index === null) outbox.failReads(tickets);
+    else outbox.grantReads(tickets, index);
   }
 }

@@ -1,4 +1,11 @@
-/** The leader role: replicates the log, commits by majority, confirms reads, and steps down when it cannot (Raft §5.3, §5.4). */
+/**
+ * The leader role: it replicates the log, commits by majority, confirms reads, and steps down when it cannot (Raft §5.3, §5.4).
+ *
+ * `RaftCore` creates one for each term that this node wins, calls `start`, and calls `leave` when the node stops leading. In
+ * between, `propose` and the handlers of replies only update the log and each follower's `Progress`. Append requests are sent in
+ * `beforeReady`, once for all inputs of a turn, which is how proposals are batched. The commit index advances when a follower
+ * acknowledges entries, and when this node's own disk has written them.
+ */
 import { assert } from '../../../base/assert.ts';
 import {
   asLogIndex,
@@ -94,11 +101,11 @@ export class RaftLeader extends RaftRoleHandler {
   propose(time: WallClockTime, data: string): ProposalAppendResult {
     const { commitIndex, id, limits, log } = this.#state;
     if (this.#transfer.target !== null) return { ok: false, reason: 'transferring', leader: id };
-    const isFull =
-      log.lastIndex - commitIndex >= limits.uncommittedEntries ||
-      (this.#uncommittedBytes > 0 && this.#uncommittedBytes + data.length > limits.uncommittedBytes);
-    if (isFull) return { ok: false, reason: 'backlog-full', leader: id };
-    this.#pacer.proposed();
+    const hasTooManyEntries = log.lastIndex - commitIndex >= limits.uncommittedEntries;
+    // A single entry is always accepted, however large it is.
+    const hasTooManyBytes = this.#uncommittedBytes > 0 && this.#uncommittedBytes + data.length > limits.uncommittedBytes;
+    if (hasTooManyEntries || hasTooManyBytes) return { ok: false, reason: 'backlog-full', leader: id };
+    this.#pacer.onProposed();
     return { ok: true, at: this.#append({ kind: 'command', data, time }) };
   }
 
@@ -108,7 +115,7 @@ export class RaftLeader extends RaftRoleHandler {
 
   override onLeasePromise(promise: LeaderLeaseAck): void {
     this.#state.verdict = 'accepted';
-    this.#lease.promised(promise, this.#state.id, this.#state.membership.current);
+    this.#lease.onPromise(promise, this.#state.id, this.#state.membership.current);
   }
 
   override onHello({ disk, from, incarnation }: MemberHello): void {
@@ -139,7 +146,7 @@ export class RaftLeader extends RaftRoleHandler {
   }
 
   grantByLease(ticket: ReadIndexTicket): void {
-    this.#state.outbox.grant([ticket], this.#state.commitIndex);
+    this.#state.outbox.grantReads([ticket], this.#state.commitIndex);
   }
 
   override onReadIndexRequest({ from, read }: ReadIndexRequest): void {
@@ -178,7 +185,7 @@ export class RaftLeader extends RaftRoleHandler {
   }
 
   override onPeerClosed(peer: NodeId): void {
-    this.#followers.get(peer)?.disconnected();
+    this.#followers.get(peer)?.onDisconnected();
   }
 
   override onInstallSnapshotReply({ from, last, next }: InstallSnapshotReply): void {
@@ -186,7 +193,7 @@ export class RaftLeader extends RaftRoleHandler {
     this.#state.verdict = progress === undefined ? 'not-a-member' : 'accepted';
     if (progress === undefined) return;
     progress.heardAt = this.#state.now;
-    progress.pieceAnswered(last, next, this.#state.now, this.#state.electionMs);
+    progress.onPieceAnswered(last, next, this.#state.now, this.#state.electionMs);
   }
 
   override onSnapshotUnreadable(peer: NodeId, last: LogEntryId): void {
@@ -211,8 +218,8 @@ export class RaftLeader extends RaftRoleHandler {
     this.#reads.confirm(progress, reply.readRound);
     if (reply.matched === null) {
       this.#state.verdict = 'backs-up';
-      const agree = log.lastUpTo(reply.hint.index, reply.hint.term).index;
-      if (progress.refused(agree, reply.readRound)) this.#reads.isInDoubt = true;
+      const lastPossibleMatch = log.lastUpTo(reply.hint.index, reply.hint.term).index;
+      if (progress.onRejected(lastPossibleMatch, reply.readRound)) this.#reads.isInDoubt = true;
       return;
     }
     if (reply.matched > log.lastIndex) return;
@@ -221,8 +228,8 @@ export class RaftLeader extends RaftRoleHandler {
     if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0)) return;
     this.#state.verdict = 'matched';
     const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
-    if (progress.accepted(reply.matched, held)) this.#advanceCommit();
-    this.#transfer.caughtUp(progress);
+    if (progress.onAccepted(reply.matched, held)) this.#advanceCommit();
+    this.#transfer.sendIfCaughtUp(progress);
   }
 
   /** Sends the followers everything that the leader has collected since the last Ready, as one round of messages. */
@@ -233,8 +240,8 @@ export class RaftLeader extends RaftRoleHandler {
     this.#followers.followMembership();
     this.#reads.startRound(this.#heartbeatDue);
     this.#sendAppends();
-    this.#reads.sent();
-    if (this.#heartbeatDue) this.#transfer.remind();
+    this.#reads.onSent();
+    if (this.#heartbeatDue) this.#transfer.repeatTimeoutNow();
     this.#heartbeatDue = false;
     if (this.#hasLeft) this.#state.become.follow(this.#state.term, `${this.#state.id} is no member any more`);
   }
@@ -253,10 +260,10 @@ export class RaftLeader extends RaftRoleHandler {
     let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
     for (const progress of followers.values()) {
       sendSnapshotPieces(this.#state, progress);
-      const isAsked = this.#heartbeatDue || this.#reads.owesRound(progress);
+      const mustSendNow = this.#heartbeatDue || this.#reads.owesRound(progress);
       const hasEntries = canSendEntries(this.#state, progress);
-      if (!isAsked && !hasEntries && !progress.lacksCommit(this.#state.commitIndex)) continue;
-      if (mayHold && !isAsked && (!hasEntries || this.#pacer.isSpare(progress, followers))) hasHeld = true;
+      if (!mustSendNow && !hasEntries && !progress.lacksCommit(this.#state.commitIndex)) continue;
+      if (mayHold && !mustSendNow && (!hasEntries || this.#pacer.isSpare(progress, followers))) hasHeld = true;
       else if (!hasEntries) this.#sendAppend(progress, [], 0);
       else {
         while (canSendEntries(this.#state, progress)) {
@@ -266,7 +273,7 @@ export class RaftLeader extends RaftRoleHandler {
         }
       }
     }
-    this.#pacer.sent(hasHeld);
+    this.#pacer.onSent(hasHeld);
   }
 
   #append({ kind, data, time }: Pick<LogEntry, 'kind' | 'data' | 'time'>): LogEntryId {
@@ -291,7 +298,7 @@ export class RaftLeader extends RaftRoleHandler {
     if (reached > commitIndex) state.verdict = 'older-entry';
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
     state.verdict = 'committed';
-    this.#pacer.committed();
+    this.#pacer.onCommitted();
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
       this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
     assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);

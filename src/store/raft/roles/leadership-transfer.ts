@@ -1,4 +1,8 @@
-/** Transfers leadership to a chosen member (dissertation §3.10): brings it up to date, then tells it to campaign immediately. */
+/**
+ * Transfers leadership to a chosen member (dissertation §3.10). `RaftLeader` calls `start`, and refuses proposals from then on.
+ * After each acknowledgement it calls `sendIfCaughtUp`, which tells the target to campaign once it has the whole log. `tick`
+ * aborts a transfer that has not succeeded within one election timeout.
+ */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { Progress } from './progress.ts';
@@ -6,7 +10,7 @@ import type { Progress } from './progress.ts';
 export class LeadershipTransfer {
   readonly #state: RaftState;
   #target: NodeId | null = null;
-  #sent = false;
+  #hasSentTimeoutNow = false;
   #giveUpAt = asMillis(NO_DEADLINE_MS);
   readonly #onSent: () => void;
 
@@ -33,13 +37,13 @@ export class LeadershipTransfer {
     this.#target = target;
     this.#giveUpAt = asMillis(now + electionMs);
     this.#emit('started');
-    this.caughtUp(progress);
+    this.sendIfCaughtUp(progress);
   }
 
   /** Tells the transfer target to campaign, if it has all log entries now. */
-  caughtUp(progress: Progress): void {
-    if (progress.id !== this.#target || this.#sent || progress.matchIndex < this.#state.log.lastIndex) return;
-    this.#sent = true;
+  sendIfCaughtUp(progress: Progress): void {
+    if (progress.id !== this.#target || this.#hasSentTimeoutNow || progress.matchIndex < this.#state.log.lastIndex) return;
+    this.#hasSentTimeoutNow = true;
     this.#emit('sent');
     this.#send();
   }
@@ -48,8 +52,8 @@ export class LeadershipTransfer {
    * Tells the transfer target again to campaign, since the first message may have been lost. A repeated message finds a candidate
    * or a newer term and does nothing.
    */
-  remind(): void {
-    if (this.#sent) this.#send();
+  repeatTimeoutNow(): void {
+    if (this.#hasSentTimeoutNow) this.#send();
   }
 
   /** Ends a transfer of leadership that the target has not completed within one election timeout: this node stays leader. */
@@ -59,14 +63,14 @@ export class LeadershipTransfer {
 
   /** If the target was told to campaign, that is most likely why this node stops leading: the transfer has succeeded. */
   leave(): void {
-    if (!this.#sent) this.abort();
+    if (!this.#hasSentTimeoutNow) this.abort();
   }
 
   abort(): void {
     if (this.#target === null) return;
     this.#emit('aborted');
     this.#target = null;
-    this.#sent = false;
+    this.#hasSentTimeoutNow = false;
     this.#giveUpAt = asMillis(NO_DEADLINE_MS);
   }
 

@@ -1,7 +1,10 @@
 /**
- * A leader's lease (dissertation §6.4.1): the leader may serve reads locally after a majority has promised to withhold its
- * votes. Each promise says for how long, since `electionMs` may differ between members and between two processes of one member
- * (docs/decisions/0008-leases.md).
+ * A leader's lease (dissertation §6.4.1): the leader may serve reads without a round trip after a majority has promised to
+ * withhold its votes. Each promise says for how long, since `electionMs` may differ between members and between two processes of
+ * one member (docs/decisions/0008-leases.md). This is not the kind of lease that clients attach keys to.
+ *
+ * The leader calls `onRoundSent` with each heartbeat, and `onPromise` for each voter's promise. Once a majority has promised, the
+ * lease counts from the time when the round was sent, which is before any voter began to count.
  */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import type { LeaderLeaseAck } from '../messages.ts';
@@ -18,7 +21,7 @@ export class LeaderLease {
   /** The share of a promised time that the lease lasts. The rest allows for voters whose clocks run faster. */
   readonly #share: number;
   /** Read rounds that may still begin a lease, oldest first. */
-  #sent: SentRound[] = [];
+  #sentRounds: SentRound[] = [];
   /** The newest promise of each voter to withhold its vote. */
   readonly #promises = new Map<NodeId, LeaderLeaseAck>();
   #until: Millis = asMillis(0);
@@ -34,20 +37,20 @@ export class LeaderLease {
   }
 
   /** Notes that a read round was sent to all voters. Their promises can begin a lease at this time. */
-  asked(round: number, sentAt: Millis): void {
+  onRoundSent(round: number, sentAt: Millis): void {
     if (this.#leaseMs === 0) return;
-    this.#sent = this.#sent.filter((earlier) => earlier.sentAt + this.#leaseMs > sentAt);
-    this.#sent.push({ round, sentAt });
+    this.#sentRounds = this.#sentRounds.filter((earlier) => earlier.sentAt + this.#leaseMs > sentAt);
+    this.#sentRounds.push({ round, sentAt });
   }
 
   /** Notes that a voter withholds its vote since a read round. A majority of such promises extends the lease. */
-  promised(promise: LeaderLeaseAck, self: NodeId, configuration: MembershipConfiguration): void {
+  onPromise(promise: LeaderLeaseAck, self: NodeId, configuration: MembershipConfiguration): void {
     if (promise.readRound <= (this.#promises.get(promise.from)?.readRound ?? 0)) return;
     this.#promises.set(promise.from, promise);
     const confirmed = highestQuorumValue(configuration, (voter) =>
       voter === self ? Number.POSITIVE_INFINITY : (this.#promises.get(voter)?.readRound ?? 0),
     );
-    const newest = this.#sent.findLast(({ round }) => round <= confirmed);
+    const newest = this.#sentRounds.findLast(({ round }) => round <= confirmed);
     if (newest === undefined) return;
     const shortest = Math.min(...Array.from(this.#promises.values(), ({ boundMs }) => boundMs));
     const until = asMillis(newest.sentAt + Math.min(this.#leaseMs, this.#share * shortest));

@@ -1,4 +1,10 @@
-/** A leader's view of the log of one peer (Raft figure 2, nextIndex and matchIndex). */
+/**
+ * A leader's view of the log of one peer (Raft figure 2, nextIndex and matchIndex). It decides what may be sent next, and sends
+ * nothing itself.
+ *
+ * The leader asks `maySendEntries`, and reports each append request with `sent`. It passes the peer's replies to `onAccepted` and
+ * `onRejected`. After `becomeSnapshot`, it takes pieces from `nextPiece` and passes the replies to `onPieceAnswered`.
+ */
 import {
   asLogIndex,
   asMillis,
@@ -39,7 +45,7 @@ export class Progress {
   #matchIndex = asLogIndex(0);
   #nextIndex: LogIndex;
   /** While a probe with entries is unanswered, no other is sent. If it was lost, a heartbeat's answer ends the wait. */
-  #probing = false;
+  #isProbeInFlight = false;
   #inflight: Inflight[] = [];
   #inflightBytes = 0;
   #acknowledgedBytes = 0;
@@ -50,7 +56,7 @@ export class Progress {
   /** The match index when the peer first rejected an entry that it had acknowledged, and the newest read round sent by then. */
   #doubt: { readonly matchIndex: LogIndex; readonly readRound: number } | null = null;
   #commitSent = asLogIndex(0);
-  #sending: SnapshotTransfer | null = null;
+  #snapshotTransfer: SnapshotTransfer | null = null;
 
   constructor(id: NodeId, nextIndex: LogIndex, now: Millis) {
     this.id = id;
@@ -84,17 +90,20 @@ export class Progress {
   }
 
   status(now: Millis): PeerReplicationStatus {
-    const inflight = this.#state === 'replicate' ? this.#inflight.length : Number(this.#probing);
+    const inflight = this.#state === 'replicate' ? this.#inflight.length : Number(this.#isProbeInFlight);
     const heardAgoMs = asMillis(Math.max(0, now - this.heardAt));
     const { id, state, matchIndex, nextIndex } = this;
     const status = { id, state, matchIndex, nextIndex, inflight, heardAgoMs };
-    if (this.#sending === null) return status;
-    return { ...status, snapshot: { receivedBytes: this.#sending.acknowledged, totalBytes: this.#sending.snapshot.sizeBytes } };
+    if (this.#snapshotTransfer === null) return status;
+    return {
+      ...status,
+      snapshot: { receivedBytes: this.#snapshotTransfer.acknowledged, totalBytes: this.#snapshotTransfer.snapshot.sizeBytes },
+    };
   }
 
   maySendEntries(appends: number, bytes: number): boolean {
     if (this.#state === 'snapshot') return false;
-    if (this.#state === 'probe') return !this.#probing;
+    if (this.#state === 'probe') return !this.#isProbeInFlight;
     return this.#inflight.length < appends && this.#inflightBytes < bytes;
   }
 
@@ -118,7 +127,7 @@ export class Progress {
     this.#readRoundSent = readRound;
     if (count === 0) return;
     if (this.#state === 'probe') {
-      this.#probing = true;
+      this.#isProbeInFlight = true;
       return;
     }
     this.#nextIndex = logIndexAfter(this.#nextIndex, count);
@@ -131,21 +140,21 @@ export class Progress {
    * Late and repeated answers change nothing: `matchIndex` decreases only if the peer lost its disk (Raft §5.3). Returns whether
    * `matchIndex` has increased.
    */
-  accepted(matched: LogIndex, held: LogIndex): boolean {
-    const rose = matched > this.#matchIndex;
-    if (rose) this.#matchIndex = matched;
+  onAccepted(matched: LogIndex, held: LogIndex): boolean {
+    const hasIncreased = matched > this.#matchIndex;
+    if (hasIncreased) this.#matchIndex = matched;
     if (matched >= this.#matchIndex) this.#doubt = null;
-    const known = Math.max(held, this.#matchIndex);
+    const lastHeld = Math.max(held, this.#matchIndex);
     if (this.#state !== 'replicate') {
       this.#state = 'replicate';
-      this.#sending = null;
-      this.#nextIndex = logIndexAfter(asLogIndex(known));
+      this.#snapshotTransfer = null;
+      this.#nextIndex = logIndexAfter(asLogIndex(lastHeld));
       this.#commitSent = asLogIndex(0);
     } else {
-      if (this.#nextIndex <= known) this.#nextIndex = logIndexAfter(asLogIndex(known));
+      if (this.#nextIndex <= lastHeld) this.#nextIndex = logIndexAfter(asLogIndex(lastHeld));
       this.#freeInflight();
     }
-    return rose;
+    return hasIncreased;
   }
 
   /**
@@ -154,7 +163,7 @@ export class Progress {
    * disk. A lost disk is certain if the answer belongs to a read round that began after the acknowledgement. Returns whether such
    * a round is needed to decide.
    */
-  refused(agree: LogIndex, readRound: number): boolean {
+  onRejected(agree: LogIndex, readRound: number): boolean {
     if (agree < this.#matchIndex) {
       if (this.#doubt === null || agree >= this.#doubt.matchIndex)
         this.#doubt = { matchIndex: this.#matchIndex, readRound: this.#readRoundSent };
@@ -169,21 +178,21 @@ export class Progress {
     return false;
   }
 
-  /** Entries would be lost, so none are sent until the peer answers a heartbeat. */
-  disconnected(): void {
-    if (this.#sending !== null) {
-      this.#sending.sent = this.#sending.acknowledged;
+  /** Called when the peer's connection closes. Entries would be lost, so none are sent until the peer answers a heartbeat. */
+  onDisconnected(): void {
+    if (this.#snapshotTransfer !== null) {
+      this.#snapshotTransfer.sent = this.#snapshotTransfer.acknowledged;
       return;
     }
     this.becomeProbe();
-    this.#probing = true;
+    this.#isProbeInFlight = true;
   }
 
   /** Searches again for the last entry that the peer shares with the leader, since messages in flight may be lost. */
   becomeProbe(nextIndex: LogIndex = logIndexAfter(this.#matchIndex)): void {
     this.#state = 'probe';
-    this.#probing = false;
-    this.#sending = null;
+    this.#isProbeInFlight = false;
+    this.#snapshotTransfer = null;
     this.#nextIndex = nextIndex;
     this.#inflight = [];
     this.#inflightBytes = 0;
@@ -192,24 +201,27 @@ export class Progress {
 
   /** The snapshot that is being sent to this peer; null if there is none. */
   get snapshot(): SnapshotContentId | null {
-    return this.#sending?.snapshot ?? null;
+    return this.#snapshotTransfer?.snapshot ?? null;
   }
 
   /** Begins to send `snapshot` to the peer, since the log entries that it needs are compacted. */
   becomeSnapshot(snapshot: SnapshotContentId, now: Millis): void {
     this.becomeProbe(this.#nextIndex);
     this.#state = 'snapshot';
-    this.#sending = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now };
+    this.#snapshotTransfer = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now };
   }
 
-  /** Null if enough pieces are unanswered; the leader calls it until then. */
+  /**
+   * Returns the next piece of the snapshot to send. The leader calls this until it returns null: all is sent, or enough is in
+   * flight.
+   */
   nextPiece(
     now: Millis,
     pieceBytes: number,
     pieces: number,
     timeoutMs: number,
   ): { readonly offset: number; readonly count: number } | null {
-    const sending = this.#sending;
+    const sending = this.#snapshotTransfer;
     if (sending === null) return null;
     if (sending.sent > sending.acknowledged && now >= sending.waitUntil) {
       // A late answer may have acknowledged pieces of the snapshot that the peer has lost since.
@@ -224,9 +236,9 @@ export class Progress {
     return { offset: sent, count };
   }
 
-  /** The peer wants the piece at byte `next`: further on, or at 0 if it lost what it had. */
-  pieceAnswered(last: LogEntryId, next: number, now: Millis, timeoutMs: number): void {
-    const sending = this.#sending;
+  /** Called when the peer asks for the piece at byte `next`. That is 0 if the peer has lost the earlier pieces. */
+  onPieceAnswered(last: LogEntryId, next: number, now: Millis, timeoutMs: number): void {
+    const sending = this.#snapshotTransfer;
     if (sending === null || sending.snapshot.last.index !== last.index || next > sending.snapshot.sizeBytes) return;
     sending.wanted = next;
     if (next > sending.acknowledged) {

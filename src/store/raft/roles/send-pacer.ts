@@ -1,6 +1,9 @@
 /**
- * Decides when a leader sends what no client waits for: the commit index, and entries for followers beyond a majority. While
- * writes follow each other closely, these wait for a few milliseconds and share a message. Otherwise they are sent immediately.
+ * Saves a busy leader messages by delaying what no client waits for: the commit index, and entries for followers beyond a
+ * majority. While writes follow each other closely, these wait for a few milliseconds and share a message.
+ *
+ * `RaftLeader` reports each proposal and commit, from which the pacer learns whether it is busy. When the leader sends, it skips
+ * what can wait if `isHolding` is true, and then calls `onSent`. At `deadline`, it sends everything.
  */
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
@@ -10,10 +13,10 @@ export class SendPacer {
   readonly #state: RaftState;
   #committedAt = Number.NEGATIVE_INFINITY;
   /**
-   * Writes since the last pause of `sendDelayMs`. A client that waits for what is held back causes such a pause, so it is delayed
-   * at most once in `busyWrites` writes.
+   * The number of writes since the last pause of `sendDelayMs`. A client that waits for a delayed message causes such a pause, so
+   * it is delayed at most once in `busyWrites` writes.
    */
-  #closeWrites = 0;
+  #writesSincePause = 0;
   /** When everything that waits is sent. */
   #dueAt: Millis = asMillis(NO_DEADLINE_MS);
 
@@ -25,25 +28,25 @@ export class SendPacer {
     return this.#dueAt;
   }
 
-  /** Whether something may wait in this turn. */
+  /** Whether messages may be delayed in this turn. */
   get isHolding(): boolean {
     const { limits, now } = this.#state;
-    return this.#closeWrites >= limits.busyWrites && now < this.#dueAt && limits.sendDelayMs > 0;
+    return this.#writesSincePause >= limits.busyWrites && now < this.#dueAt && limits.sendDelayMs > 0;
   }
 
   /** Called before a client's entry is appended. */
-  proposed(): void {
+  onProposed(): void {
     const { commitIndex, limits, log, now } = this.#state;
     const gapMs = commitIndex < log.lastIndex ? 0 : now - this.#committedAt;
-    this.#closeWrites = gapMs < limits.sendDelayMs ? this.#closeWrites + 1 : 0;
+    this.#writesSincePause = gapMs < limits.sendDelayMs ? this.#writesSincePause + 1 : 0;
   }
 
-  committed(): void {
+  onCommitted(): void {
     this.#committedAt = this.#state.now;
   }
 
-  /** Called after the messages of a turn. `hasHeld`: something was not sent. */
-  sent(hasHeld: boolean): void {
+  /** Called after the messages of a turn. `hasHeld` is true if any message was delayed. */
+  onSent(hasHeld: boolean): void {
     const { limits, now } = this.#state;
     if (!hasHeld) this.#dueAt = asMillis(NO_DEADLINE_MS);
     else if (this.#dueAt === NO_DEADLINE_MS) this.#dueAt = asMillis(now + limits.sendDelayMs);
@@ -56,15 +59,17 @@ export class SendPacer {
   isSpare(follower: Progress, followers: ReadonlyMap<NodeId, Progress>): boolean {
     const { outgoing, voters } = this.#state.membership.current;
     if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id)) return false;
-    let ahead = 0;
-    let winsTie = true;
+    const isLearner = !voters.includes(follower.id);
+    let votersAhead = 0;
+    // Of two followers with the same match index, the one that is listed first counts as ahead.
+    let otherWinsTie = true;
     for (const other of followers.values()) {
-      if (other === follower) winsTie = false;
+      if (other === follower) otherWinsTie = false;
       else if (other.state === 'replicate' && voters.includes(other.id)) {
         const lead = other.matchIndex - follower.matchIndex;
-        if (lead > 0 || (lead === 0 && winsTie) || !voters.includes(follower.id)) ahead += 1;
+        if (lead > 0 || (lead === 0 && otherWinsTie) || isLearner) votersAhead += 1;
       }
     }
-    return ahead >= voters.length >> 1;
+    return votersAhead >= voters.length >> 1;
   }
 }

@@ -13,15 +13,15 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
   // A node with an empty disk relies on this: it does not ask a former member whose removal the voters know.
   state.verdict = 'not-a-member';
   if (state.membership.current.removed?.includes(request.from) === true) return;
-  const sticky = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;
+  const isBoundToLeader = (state.leaderIsAlive || state.boundMs > 0) && !request.transfer;
   // While its leader is alive, a follower does not even adopt the candidate's term: otherwise one bad link could depose leader
   // after leader.
-  if (!request.preVote && request.term > state.term && !sticky) {
+  if (!request.preVote && request.term > state.term && !isBoundToLeader) {
     state.become.follow(request.term, `${request.from} campaigns in term ${request.term}`);
   }
   // A leader keeps the log entries for which the disk has no space: only its successor replaces what it has proposed.
-  if (!sticky && state.leader !== state.id) state.forgetUnstored();
-  const refusal = refusalOf(state, request, sticky);
+  if (!isBoundToLeader && state.leader !== state.id) state.dropUnstoredEntries();
+  const refusal = findRefusalReason(state, request, isBoundToLeader);
   const granted = refusal === null;
   state.verdict = refusal ?? 'granted';
   if (granted && !request.preVote) {
@@ -42,18 +42,18 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     refusal,
   } as const;
   // Only a granted vote must be durable before the answer is sent; a refusal does not wait for the disk.
-  if (granted && !preVote) outbox.promise(reply);
+  if (granted && !preVote) outbox.sendAfterPersist(reply);
   else outbox.send(reply);
   if (refusal === 'repairing') state.emptyDisk.seekWitnesses();
 }
 
 /**
- * Decides whether a learner should campaign. Only voters are asked for votes. A learner that is asked is a voter in the
- * candidate's configuration, which a newer leader has replaced in this log. While that leader is away, the candidate cannot win
- * without this vote, and this node's log is the newer one: it campaigns itself.
+ * Lets a learner campaign if the cluster may need it as leader. Only voters are asked for votes, so this learner is a voter in
+ * the candidate's configuration, which a newer leader has replaced in this node's log. If that leader is down, the candidate
+ * cannot win without this node's vote, and cannot get it with an older log. This node must then campaign itself.
  */
 function considerCampaign(state: RaftState): void {
-  if (state.mayBeNeeded || !state.membership.members.includes(state.id)) return;
+  if (state.mayBeNeededAsLeader || !state.membership.members.includes(state.id)) return;
   state.isNeededLearner = true;
   state.timer.restart(state.now);
 }
@@ -68,10 +68,10 @@ function replyTerm(state: RaftState, request: VoteRequest, granted: boolean) {
   return asTerm(Math.max(state.term, request.term));
 }
 
-function refusalOf(state: RaftState, request: VoteRequest, sticky: boolean): VoteRefusalReason | null {
+function findRefusalReason(state: RaftState, request: VoteRequest, isBoundToLeader: boolean): VoteRefusalReason | null {
   if (request.term < state.term) return 'older-term';
-  if (sticky) return state.leaderIsAlive ? 'leader-is-alive' : 'lease-may-hold';
-  if (request.term === state.term && isTaken(state, request)) return 'already-voted';
+  if (isBoundToLeader) return state.leaderIsAlive ? 'leader-is-alive' : 'lease-may-hold';
+  if (request.term === state.term && isVoteTaken(state, request)) return 'already-voted';
   // The lost disk may have voted in any term before the one in which the repair of this node began.
   if (state.lacksVoteFor(request.last) || request.term < (state.repairFrom ?? 0)) return 'repairing';
   // A node whose state differs from the majority's also needs a leader's data. Older releases know no other reason for this.
@@ -82,7 +82,7 @@ function refusalOf(state: RaftState, request: VoteRequest, sticky: boolean): Vot
 }
 
 /** Whether this node's vote of the current term is taken, by another candidate or by a leader that it has accepted. */
-function isTaken(state: RaftState, request: VoteRequest): boolean {
+function isVoteTaken(state: RaftState, request: VoteRequest): boolean {
   if (state.votedFor !== null) return state.votedFor !== request.from;
   return state.leader !== null && state.leader !== request.from;
 }

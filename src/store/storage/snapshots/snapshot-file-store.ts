@@ -1,4 +1,11 @@
-/** Takes, receives, sends and removes the snapshots of one node, with their histories. A file gets its name only when it is complete and durable. */
+/**
+ * The snapshot files of one node, each with its history file. A file gets its final name only when it is complete, durable and
+ * verified, so a crash leaves at most temporary files.
+ *
+ * `Snapshotter` calls `write` for a snapshot of the node's own state, and `receive` for each piece of a leader's snapshot. It
+ * then calls `retire` to remove older ones. A leader sends a snapshot with `offer` and `read`, which treat the state and the
+ * history as one sequence of bytes. A history that is lost never fails its snapshot; it is reported to `onHistoryLost`.
+ */
 import type { LogIndex } from '../../../base/brand.ts';
 import { asLogIndex } from '../../../base/brand.ts';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -75,8 +82,8 @@ export class SnapshotFileStore implements SnapshotStore {
   readonly #damaged = new Set<string>();
   readonly #readAt = new Map<string, number>();
   #incoming: Incoming | null = null;
-  #waiting: (() => void)[] = [];
-  #receiving = false;
+  #waitingPieces: (() => void)[] = [];
+  #isReceiving = false;
 
   constructor({ disk, dir, clusterId, names, newest, sessionLimits }: SnapshotFileStoreOptions) {
     this.#disk = disk;
@@ -102,12 +109,12 @@ export class SnapshotFileStore implements SnapshotStore {
     this.#writeFile(TAKING, cut, taking, (error, snapshot) => {
       if (error !== null) return done(error, null);
       if (snapshot === null) return done(null, null);
-      if (history === null) return this.#name(TAKING, snapshot, done);
-      const name = (outcome: HistoryOutcome): void => this.#name(TAKING, withHistory(snapshot, outcome), done);
+      if (history === null) return this.#publish(TAKING, snapshot, done);
+      const publish = (outcome: HistoryOutcome): void => this.#publish(TAKING, withHistory(snapshot, outcome), done);
       this.#writeFile(TAKING_HISTORY, { counts, next: () => history.next() }, taking, (historyError, file) => {
-        if (historyError !== null) name({ historyError });
+        if (historyError !== null) publish({ historyError });
         else if (file === null) this.#disk.unlink(`${this.#dir}/${TAKING}`, () => done(null, null));
-        else this.#nameHistory(TAKING_HISTORY, snapshot, file.sizeBytes, name);
+        else this.#publishHistory(TAKING_HISTORY, snapshot, file.sizeBytes, publish);
       });
     });
     return () => {
@@ -154,13 +161,13 @@ export class SnapshotFileStore implements SnapshotStore {
   }
 
   receive(piece: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
-    if (this.#waiting.length >= MAX_WAITING) {
-      done(null, { next: this.#expected(piece.snapshot), loaded: null });
+    if (this.#waitingPieces.length >= MAX_WAITING) {
+      done(null, { next: this.#expectedOffset(piece.snapshot), loaded: null });
       return;
     }
-    this.#waiting.push(() =>
-      this.#take(piece, (...result) => {
-        this.#receiving = false;
+    this.#waitingPieces.push(() =>
+      this.#storePiece(piece, (...result) => {
+        this.#isReceiving = false;
         done(...result);
         this.#receiveNext();
       }),
@@ -172,16 +179,16 @@ export class SnapshotFileStore implements SnapshotStore {
     const now = this.#disk.now();
     const usable = this.#names.filter((name) => !this.#damaged.has(name) || name === this.#names.at(-1));
     const retained = usable.slice(-LIMITS.snapshotsKept);
-    const gone = this.#names
+    const removed = this.#names
       .filter((name) => !retained.includes(name))
       .filter((name) => now - (this.#readAt.get(name) ?? Number.NEGATIVE_INFINITY) > IN_USE_MS);
-    this.#names = this.#names.filter((name) => !gone.includes(name));
-    for (const name of gone) {
+    this.#names = this.#names.filter((name) => !removed.includes(name));
+    for (const name of removed) {
       this.#readAt.delete(name);
       this.#damaged.delete(name);
       this.#sizes.delete(name);
     }
-    const steps = gone.flatMap((name) => [
+    const steps = removed.flatMap((name) => [
       (next: ErrorFirstCallback) => this.#disk.unlink(`${this.#dir}/${name}`, next),
       // There may be no history file. One that is left over is deleted at the next start.
       (next: ErrorFirstCallback) => this.#disk.unlink(`${this.#dir}/${historyFileName(name)}`, () => next(null)),
@@ -196,22 +203,22 @@ export class SnapshotFileStore implements SnapshotStore {
   }
 
   #receiveNext(): void {
-    if (this.#receiving) return;
-    const next = this.#waiting.shift();
+    if (this.#isReceiving) return;
+    const next = this.#waitingPieces.shift();
     if (next === undefined) return;
-    this.#receiving = true;
+    this.#isReceiving = true;
     next();
   }
 
-  #expected(snapshot: SentSnapshot): number {
+  #expectedOffset(snapshot: SentSnapshot): number {
     if (this.#incoming === null) return 0;
     const { next, snapshot: begun } = this.#incoming;
     const isSame = nameOf(begun) === nameOf(snapshot) && begun.hash === snapshot.hash;
     return isSame && begun.historyBytes === snapshot.historyBytes ? next : 0;
   }
 
-  #take({ snapshot, offset, data }: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
-    const expected = this.#expected(snapshot);
+  #storePiece({ snapshot, offset, data }: SnapshotPiece, done: ErrorFirstResultCallback<SnapshotReceiveResult>): void {
+    const expected = this.#expectedOffset(snapshot);
     const fits = offset === expected && offset + data.length <= snapshot.sizeBytes && data.length > 0;
     if (!fits) done(null, { next: expected, loaded: null });
     else if (offset > 0 && this.#incoming !== null) this.#append(this.#incoming, data, done);
@@ -258,7 +265,7 @@ export class SnapshotFileStore implements SnapshotStore {
       }
       this.#incoming = null;
       this.#completeHistory(incoming, machine, (outcome) =>
-        this.#name(INCOMING, withHistory(stored, outcome), (error, named) => {
+        this.#publish(INCOMING, withHistory(stored, outcome), (error, named) => {
           if (error === null) done(null, { next: 0, loaded: { snapshot: named, machine } });
           else done(error, null);
         }),
@@ -281,7 +288,7 @@ export class SnapshotFileStore implements SnapshotStore {
       if (error !== null) return history.discard(() => done({ historyError: error }));
       loadHistory({ disk: this.#disk, path: history.path, clusterId: this.#clusterId }, machine, (outcome) => {
         if (outcome.historyBytes === undefined) history.discard(() => done(outcome));
-        else this.#nameHistory(INCOMING_HISTORY, snapshot, outcome.historyBytes, done);
+        else this.#publishHistory(INCOMING_HISTORY, snapshot, outcome.historyBytes, done);
       });
     });
   }
@@ -326,7 +333,7 @@ export class SnapshotFileStore implements SnapshotStore {
   }
 
   /** This name must be durable before the snapshot's name, or a crash could leave the snapshot without its history. */
-  #nameHistory(
+  #publishHistory(
     temporary: string,
     snapshot: SnapshotContentId,
     historyBytes: number,
@@ -338,7 +345,7 @@ export class SnapshotFileStore implements SnapshotStore {
   }
 
   /** Gives a written snapshot its final file name, which makes it valid. */
-  #name(temporary: string, snapshot: SnapshotWithHistory, done: ErrorFirstResultCallback<SnapshotWithHistory>): void {
+  #publish(temporary: string, snapshot: SnapshotWithHistory, done: ErrorFirstResultCallback<SnapshotWithHistory>): void {
     const name = nameOf(snapshot);
     if (snapshot.historyError !== undefined) this.onHistoryLost(snapshot.historyError);
     this.#rename(temporary, name, (error) => {

@@ -144,7 +144,7 @@ export class SegmentWriter {
   /** Lets a small group be written even if the disk is full: the zeros written ahead may have room for it. */
   #unlessSmall(bytes: number, done: ErrorFirstCallback): ErrorFirstCallback {
     return (error) => {
-      if (!this.#options.room.isLacking(error)) done(error);
+      if (!this.#options.room.shouldRetry(error)) done(error);
       else if (this.#isSmall(bytes)) done(null);
       else this.#probe(() => done(error));
     };
@@ -208,8 +208,8 @@ export class SegmentWriter {
   /** Records whether the log's file could be extended. If the disk is full, further attempts follow until there is space. */
   #noteRoom(error: Error | null): void {
     const { room } = this.#options;
-    room.logGrew(error);
-    if (!room.isLacking(error) || this.#lack !== null) return;
+    room.onLogExtended(error);
+    if (!room.shouldRetry(error) || this.#lack !== null) return;
     this.#lack = error;
     room.later(() => this.#lookForRoom());
   }
@@ -283,7 +283,7 @@ export class SegmentWriter {
     const attempt = (next: ErrorFirstCallback): void =>
       this.#isSmall(bytes.length) ? reserve.attempt(write, next) : write(next);
     const finish: ErrorFirstCallback = (error) => {
-      if (room.isLacking(error)) return this.#takeBack(error, done);
+      if (room.shouldRetry(error)) return this.#takeBack(error, done);
       if (error !== null) return done(error);
       this.#end += bytes.length;
       this.#allocated = Math.max(this.#allocated, this.#end);
@@ -380,7 +380,7 @@ export class SegmentWriter {
       this.#filling = false;
       // After an error, no more zeros are written ahead of the log's end, except when the disk is only full. Nothing is lost: if
       // the disk has failed, the log's next write reports it.
-      this.#fillOff = error !== null && !room.isLacking(error);
+      this.#fillOff = error !== null && !room.shouldRetry(error);
       const waiting = this.#whenFilled;
       this.#whenFilled = null;
       waiting?.();

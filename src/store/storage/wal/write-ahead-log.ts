@@ -1,4 +1,11 @@
-/** A node's write-ahead log. Batches that arrive during a sync are written together with the next one (group commit). */
+/**
+ * A node's write-ahead log. The replica calls `append` for each batch without waiting for earlier ones. Only one write is in
+ * progress at a time, and the batches that arrive meanwhile are written together as the next group (group commit). Each `done` is
+ * called after the sync of its group, in the order of the appends.
+ *
+ * If the disk is full, the entries are refused and the log stays usable. Any other error is final: all later appends fail with
+ * it.
+ */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
 import type { RaftPersistBatch } from '../../raft/messages.ts';
@@ -18,7 +25,7 @@ import type { SyncTimes } from './sync-times.ts';
 /** A group of this size takes no further batch. The remaining ones wait for the next sync. */
 const GROUP_BYTES = 4 * 1_024 * 1_024;
 
-interface Pending {
+interface PendingAppend {
   readonly batch: RaftPersistBatch;
   readonly done: LogAppendCallback;
 }
@@ -46,12 +53,12 @@ export interface WriteAheadLogOptions {
 export class WriteAheadLog implements RaftLogStore {
   readonly #options: WriteAheadLogOptions;
   #buffer: GroupBuffer;
-  #pending: Pending[] = [];
-  #working = false;
+  #pending: PendingAppend[] = [];
+  #isWriting = false;
   /** True after log entries did not fit on the disk. Later ones are refused too, since they would leave a gap. */
   #refusesEntries = false;
   #failure: StorageError | null = null;
-  #closing: ErrorFirstCallback | null = null;
+  #onClosed: ErrorFirstCallback | null = null;
   #lastBatch: number;
   /** Index and term of the last log entry on the disk. */
   #last: LogEntryId;
@@ -59,7 +66,7 @@ export class WriteAheadLog implements RaftLogStore {
   #lastIndex: number;
   #commitHint: number;
   /** The newest known commit index, but not beyond the last log entry on the disk. */
-  #storedHint: number;
+  #storedCommitHint: number;
 
   constructor(options: WriteAheadLogOptions) {
     this.#options = options;
@@ -67,20 +74,20 @@ export class WriteAheadLog implements RaftLogStore {
     this.#last = options.last;
     this.#lastIndex = options.last.index;
     this.#commitHint = options.commitHint;
-    this.#storedHint = options.commitHint;
+    this.#storedCommitHint = options.commitHint;
     this.#buffer = new GroupBuffer(options.commitHint);
   }
 
   /** `done` is called synchronously only after a failure, which is final, or if there is nothing to write. */
   append(batch: RaftPersistBatch, done: LogAppendCallback): void {
-    const refusal = this.#failure ?? (this.#closing === null ? null : closedError(this.#options.dir));
+    const refusal = this.#failure ?? (this.#onClosed === null ? null : closedError(this.#options.dir));
     if (refusal !== null) {
       done(refusal);
       return;
     }
     if (!this.#refusesEntries) this.#checkContinues(batch);
     this.#pending.push({ batch, done });
-    if (!this.#working) this.#writeNextGroup();
+    if (!this.#isWriting) this.#writeNextGroup();
   }
 
   get isFull(): boolean {
@@ -93,7 +100,7 @@ export class WriteAheadLog implements RaftLogStore {
 
   /** Removes log segments whose entries a snapshot up to `upTo` has replaced. */
   compact(upTo: LogIndex, done: ErrorFirstCallback): void {
-    if (this.#failure !== null || this.#closing !== null) done(null);
+    if (this.#failure !== null || this.#onClosed !== null) done(null);
     else this.#options.segment.remove(upTo, done);
   }
 
@@ -103,10 +110,10 @@ export class WriteAheadLog implements RaftLogStore {
 
   /** Closes the log after the earlier appends have ended. Appends that wait for space on a full disk fail. */
   close(done: ErrorFirstCallback): void {
-    assert(this.#closing === null, 'a log is closed once');
-    this.#closing = done;
+    assert(this.#onClosed === null, 'a log is closed once');
+    this.#onClosed = done;
     this.#options.room.giveUp();
-    if (!this.#working) this.#finish(done);
+    if (!this.#isWriting) this.#closeFiles(done);
   }
 
   /** Makes all waiting and later appends fail with the first error. Also called for errors of the durable mark. */
@@ -139,10 +146,10 @@ export class WriteAheadLog implements RaftLogStore {
     const group = this.#takeGroup();
     if (group.length === 0) {
       this.#refusesEntries = false;
-      if (this.#closing !== null) this.#finish(this.#closing);
+      if (this.#onClosed !== null) this.#closeFiles(this.#onClosed);
       return;
     }
-    this.#working = true;
+    this.#isWriting = true;
     this.#writeHardState(group, (error) => {
       if (error !== null) this.fail(error);
       // After a group that restarts the log, entries are accepted again: a snapshot replaces those that were refused on a full
@@ -150,7 +157,7 @@ export class WriteAheadLog implements RaftLogStore {
       if (group[0]?.batch.reset !== undefined) this.#refusesEntries = false;
       if (error !== null || this.#refusesEntries) return this.#complete(group);
       runInSequence([(next) => this.#reset(group, next), (next) => this.#writeEntries(group, next)], (failed) => {
-        if (this.#options.room.isLacking(failed)) this.#refuse();
+        if (this.#options.room.shouldRetry(failed)) this.#refuseWaitingEntries();
         else if (failed !== null) this.fail(failed);
         this.#complete(group);
       });
@@ -158,18 +165,18 @@ export class WriteAheadLog implements RaftLogStore {
   }
 
   /** Refuses the log entries that wait for a full disk. The log continues after the last durable entry. */
-  #refuse(): void {
+  #refuseWaitingEntries(): void {
     this.#refusesEntries = true;
     this.#lastIndex = this.#last.index;
-    this.#commitHint = this.#storedHint;
-    this.#buffer = new GroupBuffer(this.#storedHint);
+    this.#commitHint = this.#storedCommitHint;
+    this.#buffer = new GroupBuffer(this.#storedCommitHint);
   }
 
   /**
    * Takes the oldest waiting batches for one write and sync: at least one, and no more once they have GROUP_BYTES, which the last
    * one may exceed. A batch that restarts the log starts a group.
    */
-  #takeGroup(): readonly Pending[] {
+  #takeGroup(): readonly PendingAppend[] {
     let count = 0;
     for (let bytes = 0; count < this.#pending.length && bytes < GROUP_BYTES; count += 1) {
       if (count > 0 && this.#pending[count]?.batch.reset !== undefined) break;
@@ -180,7 +187,7 @@ export class WriteAheadLog implements RaftLogStore {
     return group;
   }
 
-  #writeHardState(group: readonly Pending[], done: ErrorFirstCallback): void {
+  #writeHardState(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
     let newest: HardState | null = null;
     for (const { batch } of group) newest = batch.hardState ?? newest;
     if (newest === null || this.#options.hardState.isCurrent(newest)) {
@@ -192,7 +199,7 @@ export class WriteAheadLog implements RaftLogStore {
     this.#options.room.attempt((next) => this.#options.reserve.attempt(write, next), done);
   }
 
-  #reset(group: readonly Pending[], done: ErrorFirstCallback): void {
+  #reset(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
     const reset = group[0]?.batch.reset;
     if (reset === undefined) {
       done(null);
@@ -202,13 +209,13 @@ export class WriteAheadLog implements RaftLogStore {
     this.#options.segment.reset({ batch: this.#lastBatch, last: { index, term } }, (error) => {
       if (error === null) {
         this.#last = { index, term };
-        this.#storedHint = index;
+        this.#storedCommitHint = index;
       }
       done(error);
     });
   }
 
-  #writeEntries(group: readonly Pending[], done: ErrorFirstCallback): void {
+  #writeEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
     const { segment } = this.#options;
     const batches = group.map((each) => each.batch).filter(({ entries }) => entries.length > 0);
     if (batches.length === 0) {
@@ -216,8 +223,8 @@ export class WriteAheadLog implements RaftLogStore {
       return;
     }
     const batch = this.#lastBatch + 1;
-    // The place in the log after which the next records follow. Room for them is made before they are encoded, and may be in a
-    // new segment: their checksums are seeded with that of their segment.
+    // Room is made before the records are encoded, because it may be in a new segment, and their checksums are seeded with that
+    // of their segment.
     const end = { batch: this.#lastBatch, last: this.#last };
     segment.makeRoom(this.#buffer.size(batches), end, (error) => {
       if (error !== null) return done(error);
@@ -233,18 +240,18 @@ export class WriteAheadLog implements RaftLogStore {
         if (failed === null) {
           this.#lastBatch = batch;
           this.#last = { index: last.index, term: last.term };
-          const commit = Math.max(this.#storedHint, ...batches.map((each) => each.commit));
-          this.#storedHint = Math.min(commit, last.index);
+          const commit = Math.max(this.#storedCommitHint, ...batches.map((each) => each.commit));
+          this.#storedCommitHint = Math.min(commit, last.index);
         }
         done(failed);
       });
     });
   }
 
-  #complete(group: readonly Pending[]): void {
+  #complete(group: readonly PendingAppend[]): void {
     if (this.#failure === null && this.#pending.length === 0) this.#options.mark.set(this.#lastBatch);
     for (const { batch, done } of group) done(this.#failure, this.#refusesEntries && batch.entries.length > 0);
-    this.#working = false;
+    this.#isWriting = false;
     if (this.#failure === null) this.#writeNextGroup();
     else this.#failPending();
   }
@@ -253,11 +260,11 @@ export class WriteAheadLog implements RaftLogStore {
     const pending = this.#pending;
     this.#pending = [];
     for (const { done } of pending) done(this.#failure);
-    if (this.#closing !== null) this.#finish(this.#closing);
+    if (this.#onClosed !== null) this.#closeFiles(this.#onClosed);
   }
 
   /** Closes all files of the log, even after a failure; the first error is reported. */
-  #finish(done: ErrorFirstCallback): void {
+  #closeFiles(done: ErrorFirstCallback): void {
     const { mark, segment, hardState, reserve } = this.#options;
     const all = [mark, segment, hardState, reserve].map((part) => (next: ErrorFirstCallback) => part.close(next));
     const steps = all.map((close) => (next: ErrorFirstCallback) => {

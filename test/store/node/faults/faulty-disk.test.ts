@@ -52,13 +52,13 @@ class Bench {
 }
 
 describe('a disk with faults', () => {
-  it('does as the disk below when nothing is wrong', () => {
+  it('passes every operation through while no fault is active', () => {
     const bench = new Bench();
     expect([bench.write('abc')(), bench.sync()()]).toEqual(['ok', 'ok']);
     expect(bench.memory.peek('/log').toString()).toBe('abc');
   });
 
-  it('slow: each change and sync waits its time first, reading does not', () => {
+  it('delays changes and syncs, but not reads, while it is slow', () => {
     const bench = new Bench();
     bench.disk.set([{ ...HEALTHY, slowMs: [20, 80] }]);
     const [write, read] = [bench.write('abc'), bench.outcome((done) => bench.disk.read('/log', (...[error]) => done(error)))];
@@ -69,7 +69,7 @@ describe('a disk with faults', () => {
     expect(write()).toBe('ok');
   });
 
-  it('hung: nothing comes back and nothing is done, until the disk goes on', () => {
+  it('neither starts nor completes operations while it hangs', () => {
     const bench = new Bench();
     bench.disk.set([{ ...HEALTHY, hang: true }]);
     const [write, sync] = [bench.write('abc'), bench.sync()];
@@ -79,7 +79,7 @@ describe('a disk with faults', () => {
     expect([write(), sync(), bench.memory.peek('/log').toString()]).toEqual(['ok', 'ok', 'abc']);
   });
 
-  it('hung while an operation was late: it is held too', () => {
+  it('also holds an operation that was already delayed when the disk began to hang', () => {
     const bench = new Bench();
     bench.disk.set([{ ...HEALTHY, slowMs: [50, 50] }]);
     const write = bench.write('abc');
@@ -90,7 +90,7 @@ describe('a disk with faults', () => {
     expect(write()).toBe('ok');
   });
 
-  it('full: what needs room gets ENOSPC after a part of it, what lies in used room is written', () => {
+  it('fails a growing write with ENOSPC after a part of it while it is full, but allows overwriting', () => {
     const bench = new Bench();
     expect(bench.write('0123456789')()).toBe('ok');
     expect(bench.outcome((done) => bench.file.write(Buffer.alloc(64), 10, done))()).toBe('ok');
@@ -104,7 +104,7 @@ describe('a disk with faults', () => {
     expect(bench.write('ABCD', 10)()).toBe('ok');
   });
 
-  it('full: a file that was there keeps the room it had', () => {
+  it('lets an existing file keep its space while it is full', () => {
     const bench = new Bench();
     bench.memory.put('/old', Buffer.from('old\0\0\0'));
     bench.disk.read('/old', () => {});
@@ -119,7 +119,7 @@ describe('a disk with faults', () => {
     expect([write('new', 0), write('more', 3)]).toEqual(['ok', 'ENOSPC']);
   });
 
-  it('failing: writes or syncs get EIO and do nothing', () => {
+  it('fails writes or syncs with EIO, and changes nothing, while it is failing', () => {
     const bench = new Bench();
     bench.disk.set([{ ...HEALTHY, fail: 'write' }]);
     expect([bench.write('abc')(), bench.sync()(), bench.memory.peek('/log').length]).toEqual(['EIO', 'ok', 0]);

@@ -120,7 +120,7 @@ describe('a snapshot on the disk', () => {
     }
   });
 
-  it('comes back as it was', () => {
+  it('is restored unchanged', () => {
     const disk = new CrashableMemoryDisk();
     const store = storeOn(disk);
     const machine = machineOf(200);
@@ -132,7 +132,7 @@ describe('a snapshot on the disk', () => {
     expect(disk.peek(pathOf(disk))).toHaveLength(snapshot?.sizeBytes ?? 0);
   });
 
-  it('is refused when any byte is another, or missing, or too many', () => {
+  it('is refused when a byte is changed, missing or added', () => {
     const disk = new CrashableMemoryDisk();
     take(storeOn(disk), disk, machineOf(30), 30);
     const path = pathOf(disk);
@@ -154,7 +154,7 @@ describe('a snapshot on the disk', () => {
     refused(Buffer.concat([whole, Buffer.from([0])]), 'one byte more');
   });
 
-  it('is read in whatever portions it comes', () => {
+  it('can be read in portions of any size', () => {
     const disk = new CrashableMemoryDisk();
     take(storeOn(disk), disk, machineOf(120), 120);
     const bytes = disk.peek(pathOf(disk));
@@ -178,7 +178,7 @@ describe('a snapshot on the disk', () => {
     for (let round = 0; round < 50; round += 1) expect(chunksOf(() => random.integer(1, 300))).toEqual(whole);
   });
 
-  it('of many portions comes back as it was, and is refused for damage in any of them once nothing is being read any more', () => {
+  it('is restored from many portions, and damage in any of them is reported only after all reads have ended', () => {
     const disk = new CrashableMemoryDisk();
     const machine = new KvMachine();
     const value = 'x'.repeat(5_000);
@@ -208,7 +208,7 @@ describe('a snapshot on the disk', () => {
     }
   });
 
-  it('belongs to its cluster', () => {
+  it('is refused by another cluster', () => {
     const disk = new CrashableMemoryDisk();
     take(storeOn(disk), disk, machineOf(5), 5);
     let refusal: Error | null = null;
@@ -219,7 +219,7 @@ describe('a snapshot on the disk', () => {
     expect(refusal).toMatchObject({ message: expect.stringContaining(`belongs to cluster ${CLUSTER}`) });
   });
 
-  it('is there whole or not at all, at whatever step the process or the power ends', () => {
+  it('is either complete or absent after a crash or a power loss at any step', () => {
     const steps = new CrashableMemoryDisk();
     take(storeOn(steps), steps, machineOf(60), 60);
     let whole = 0;
@@ -240,7 +240,7 @@ describe('a snapshot on the disk', () => {
     expect(whole).toBeGreaterThan(0);
   });
 
-  it('stops at once when it is not wanted any more, and leaves nothing', () => {
+  it('stops at once when it is cancelled, and leaves no file', () => {
     const disk = new CrashableMemoryDisk();
     const store = storeOn(disk);
     let answers = 0;
@@ -255,7 +255,7 @@ describe('a snapshot on the disk', () => {
     expect(namesIn(disk)).toEqual([]);
   });
 
-  it('gives way to newer ones: two are kept, and one that somebody is reading', () => {
+  it('is removed once two newer ones exist, unless it is being read', () => {
     const disk = new CrashableMemoryDisk();
     const store = storeOn(disk);
     const retired: number[] = [];
@@ -299,7 +299,7 @@ describe('a snapshot that is received', () => {
     return { machine, snapshot, bytes, to, store, send };
   }
 
-  it('is the same file, and the state at once', () => {
+  it('results in the same file, and returns its state at once', () => {
     const { machine, snapshot, bytes, to, store, send } = pair();
     let next = 0;
     for (let turn = 0; turn < 1_000; turn += 1) {
@@ -316,7 +316,7 @@ describe('a snapshot that is received', () => {
     expect.unreachable();
   });
 
-  it('takes pieces in their order only, and tells which one it wants', () => {
+  it('accepts pieces only in order, and reports the offset that it expects', () => {
     const { snapshot, send } = pair();
     expect(send(500, 500)).toEqual({ next: 0, loaded: null });
     expect(send(0, 500)).toEqual({ next: 500, loaded: null });
@@ -330,7 +330,7 @@ describe('a snapshot that is received', () => {
     expect(send(500, snapshot.sizeBytes, { ...snapshot, sizeBytes: snapshot.sizeBytes - 1 })).toEqual({ next: 0, loaded: null });
   });
 
-  it('is refused when it is not what was announced, and begins anew', () => {
+  it('is refused and starts again if it is not the snapshot that was announced', () => {
     const { snapshot, bytes, to, send } = pair();
     expect(send(0, bytes.length, { ...snapshot, hash: '0'.repeat(64) })).toMatchObject({ kind: 'corrupt' });
     bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 1;
@@ -340,7 +340,7 @@ describe('a snapshot that is received', () => {
     expect(send(0, bytes.length)).toMatchObject({ next: 0, loaded: { snapshot } });
   });
 
-  it('survives a full disk: nothing is kept, the next try may succeed', () => {
+  it('leaves no file on a full disk, so that the next attempt can succeed', () => {
     const { bytes, to, send } = pair();
     send(0, 500);
     to.fault = (operation) => (operation === 'write' ? new Error('ENOSPC') : null);

@@ -2,7 +2,7 @@
 import type { Written } from '../../../client/kv-client.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 
-export const LEDGER_PREFIX = 'acked/';
+export const ACKED_PREFIX = 'acked/';
 
 export interface Ack extends Written {
   readonly key: string;
@@ -10,7 +10,7 @@ export interface Ack extends Written {
   readonly cluster: string;
 }
 
-export class Ledger {
+export class AckedWrites {
   readonly #acks: Ack[] = [];
   readonly #clusterOf = new Map<string, string>();
   /** For each cluster that was given up, which of its writes the next one must have. */
