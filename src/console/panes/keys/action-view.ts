@@ -39,7 +39,7 @@ export function renderActionPanel(state: State, action: KeyAction, { width }: Ar
           dim(isPrefix ? '  and all keys in it' : ''),
         ],
       );
-    const more = selections.length > room ? [textRow(` and ${selections.length - room} more`, 'dim')] : [];
+    const more = selections.length > room ? [textRow(` and ${formatWithCommas(selections.length - room)} more`, 'dim')] : [];
     return [title, ...paragraph(problem, 'bad'), ...partial, ...names, ...more];
   }
   if (stage !== 'review') return [title, ...paragraph(problem, 'bad')];

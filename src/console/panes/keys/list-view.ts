@@ -24,7 +24,8 @@ import { isMarked, marks, treeOf } from './tree.ts';
 
 /** A lower list has no room for the row of further keys. */
 const MIN_HEIGHT_FOR_HINTS = 8;
-const UNITS_BEFORE_MATCH = 6;
+/** A narrow list shows little text before a match, so that the match itself stays visible. */
+const unitsBeforeMatch = (width: number): number => (width < 100 ? 6 : 24);
 
 export function listRows(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const keys = keyList.get(state);
@@ -72,7 +73,7 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
   const value = (kv: KeyValue): Row | string => {
     const range = match(kv)?.value ?? null;
     if (range === null) return summarizeValue(kv.value, width);
-    const { isCut, before, found, after } = excerptAround(kv.value, range, UNITS_BEFORE_MATCH, width);
+    const { isCut, before, found, after } = excerptAround(kv.value, range, unitsBeforeMatch(width), width);
     return [dim(isCut ? glyphs.ellipsis : ''), span(before), matchSpan(found), span(after)];
   };
   return [
@@ -169,7 +170,7 @@ function actionHints(state: State): Row {
 function remarkOf(state: State): Row {
   const [keys, { selections }] = [keyList.get(state), marks.get(state)];
   const parts: readonly Row[] = [
-    ...(selections.length === 0 ? [] : [[span(`${selections.length} marked`, 'key')]]),
+    ...(selections.length === 0 ? [] : [[span(`${formatWithCommas(selections.length)} marked`, 'key')]]),
     ...(keys.prefix === '' ? [] : [[dim('prefix '), span(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
     ...(keys.search === '' ? [] : [[dim('search '), span(sanitizeUntrustedText(keys.search, 24), 'key')]]),
     ...(keys.at === null ? [] : [[span(`as of rev ${keys.at}`, 'warn')]]),
