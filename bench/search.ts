@@ -20,6 +20,7 @@ const { values } = argumentsOf(import.meta.filename, {
 });
 const VALUE_BYTES = 256;
 const PUTS_PER_TRANSACTION = 100;
+const PARALLEL_TRANSACTIONS = 8;
 const TIMEOUT_MS = 180_000;
 const KEY_INTERVAL_MS = 100;
 const WANTED = '@example.net';
@@ -35,10 +36,15 @@ function userAt(index: number): { readonly put: string; readonly value: string }
 }
 
 async function addUsers(kv: ClusterClient, from: number, to: number): Promise<void> {
-  for (let first = from; first < to; first += PUTS_PER_TRANSACTION) {
-    const success = Array.from({ length: Math.min(PUTS_PER_TRANSACTION, to - first) }, (_, i) => userAt(first + i));
-    await kv.transaction({ success }, { deadlineMs: TIMEOUT_MS });
-  }
+  let next = from;
+  const write = async (): Promise<void> => {
+    while (next < to) {
+      const success = Array.from({ length: Math.min(PUTS_PER_TRANSACTION, to - next) }, (_, i) => userAt(next + i));
+      next += success.length;
+      await kv.transaction({ success }, { deadlineMs: TIMEOUT_MS });
+    }
+  };
+  await Promise.all(Array.from({ length: PARALLEL_TRANSACTIONS }, write));
 }
 
 const peakMemoryMiB = (pid: number): number =>
