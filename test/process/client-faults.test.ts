@@ -40,11 +40,18 @@ it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => 
   await using cluster = await startCluster({ nodes: 3 });
   const web = await cluster.client({ clientName: 'web', defaultDeadlineMs: 60_000 });
   const listed = async () => (await cluster.fault('ls')).json;
-  await cluster.fault('lose-reply client:web');
+  expect((await cluster.fault('lose-reply client:web --method txn --prefix k --nth 2')).text).toContain('no client named web');
+  // Release 0.4.0 takes a ledger with fields that it does not know as empty.
+  expect(readFileSync(join(cluster.dir, 'faults.json'), 'utf8')).not.toMatch(/"(nth|prefix|method)"/);
+  await cluster.fault('link n1 n2 --delay 1ms');
+  await cluster.fault('undo');
+  await web.deleteRange({ prefix: 'k/' });
   await expect.poll(listed, { timeout: 30_000 }).toMatchObject({ faults: [{ lostReplies: 0 }] });
-  const put = web.put('k', 'v');
+  const put = web.transaction({ success: [{ get: 'read' }, { put: 'k', value: 'v' }] });
   await expect.poll(listed, { timeout: 60_000 }).toMatchObject({ faults: [{ lostReplies: 1 }] });
-  expect((await cluster.fault('ls')).text).toContain('1 of 1 lost');
+  expect((await cluster.fault('ls')).text).toContain('1 of 1 lost: txn k by web');
+  expect((await cluster.fault('cut client:wbe n1')).text).toMatch(/no client named wbe .*did you mean web/);
+  expect((await cluster.fault('cut client:web n1')).text).not.toContain('Warning');
   expect((await cluster.run('why')).text).not.toContain('may commit without a reply');
   await cluster.heal();
   await put;

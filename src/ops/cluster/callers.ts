@@ -1,6 +1,7 @@
 /** Collects what the nodes know about their clients. Each node knows only those that are connected to it. */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import type { ClusterClient } from '../../client/client.ts';
 import type { ClientList, ClusterStatus, KeyStorageUsageByPrefix, ListedClient, ObservedNode } from './driver.ts';
 
@@ -23,6 +24,14 @@ export async function listClients(client: ClusterClient, { dir, nodes }: Cluster
   };
   const lists = await Promise.all(nodes.map(ask));
   return { clients: lists.flatMap(({ clients }) => clients).sort(byName), unlisted: lists.flatMap(({ unlisted }) => unlisted) };
+}
+
+/** Warns of a fault for a client that no node knows, since a mistyped name would otherwise go unnoticed. */
+export function warnOfUnknownClient(name: string, { clients }: ClientList): readonly string[] {
+  const names = [...new Set(clients.flatMap((client) => client.name ?? []))];
+  if (names.includes(name)) return [];
+  const advice = didYouMean(name, names) ?? 'the command clients lists the names';
+  return [`Warning: no client named ${name} has connected, so the fault has no effect until one does (${advice}).`];
 }
 
 function byName({ name: one }: ListedClient, { name: other }: ListedClient): number {

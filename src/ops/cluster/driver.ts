@@ -128,6 +128,8 @@ export interface ActiveFault extends StoredFault {
   readonly formerAction?: LastingFaultAction;
   /** How many replies a `lose-reply` with a count has lost so far. Recordings do not have it. */
   readonly lostReplies?: number;
+  /** The latest of the writes whose replies it has lost, oldest first: `put orders/7 by billing`. */
+  readonly hits?: readonly string[];
 }
 
 /** The latest known status of the whole cluster. A new object is created only when something has changed. */

@@ -6,10 +6,11 @@ import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { ClusterClient } from '../../client/client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import { type ActionHandlers, groupsOf, runHandler } from './action-handlers.ts';
-import { listClients, readUsage } from './callers.ts';
+import { listClients, readUsage, warnOfUnknownClient } from './callers.ts';
 import type {
   ActionGroup,
   ClientList,
@@ -203,7 +204,11 @@ export class NativeDriver implements ClusterDriver {
     return {
       'process-faults': faults,
       'link-faults': faults,
-      'client-faults': faults,
+      'client-faults': async (action) => {
+        const done = await faults(action);
+        const name = isClientFaultAction(action) ? action.client : null;
+        return name === null ? done : { ...done, notes: warnOfUnknownClient(name, await this.clients()) };
+      },
       'node-faults': faults,
       ...(local.file.options.operationLog === true && { 'power-loss': faults }),
       'transfer-leadership': ({ to }) => this.#transfer(local.admin, to),

@@ -259,7 +259,12 @@ function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'lin
 function describeClientFault(action: ClientFaultAction): string {
   const [clients, nodes] = [action.client ?? 'clients', list(action.nodes)];
   if (action.type === 'lose-reply') {
-    const { count, share } = action;
+    const { count, method, nth, prefix, share } = action;
+    if (method !== undefined || nth !== undefined || prefix !== undefined) {
+      const selected = `${method ?? 'all'} writes${prefix === undefined ? '' : ` under ${prefix}`} of ${clients} on ${nodes}`;
+      const amount = share < 1 ? percent(share) : `${count}`;
+      return `among ${selected}, ${amount} will commit without a reply${nth === undefined ? '' : `, from number ${nth} on`}`;
+    }
     if (share === 1 && count === 1) return `the next write of ${clients} on ${nodes} commits, and its reply is lost`;
     const writes = share < 1 ? `${percent(share)} of the writes` : count === null ? 'all writes' : `the next ${count} writes`;
     const most = share < 1 && count !== null ? `, at most ${count}` : '';

@@ -1,8 +1,10 @@
 /** Faults of the link between clients and nodes. They are kinds of their own, so that nothing takes them for a cut between nodes. */
 
 import type { NodeId } from '../../base/brand.ts';
+import { defined } from '../../base/defined.ts';
 import type { RandomSource } from '../../base/random.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import type { WriteMethod } from './client-write.ts';
 import { type FaultCommandDescriptor, pickTortureFaultTarget } from './descriptor.ts';
 import type { ClientDirection } from './plan.ts';
 
@@ -11,6 +13,8 @@ interface ClientFaultScope {
   readonly client: string | null;
   readonly nodes: readonly NodeId[];
   readonly forMs: number | null;
+  /** Makes the fault's random draws repeatable. */
+  readonly seed?: number;
 }
 
 /** `cut` or `link` with clients at one end. */
@@ -27,6 +31,10 @@ export interface LoseReplyFaultAction extends ClientFaultScope {
   readonly share: number;
   /** Null: no limit. */
   readonly count: number | null;
+  readonly prefix?: string;
+  readonly method?: WriteMethod;
+  /** The first of the matching writes that is hit, counted from 1. */
+  readonly nth?: number;
 }
 
 export type ClientFaultAction = ClientLinkFaultAction | LoseReplyFaultAction;
@@ -41,9 +49,9 @@ export const CLIENT_FAULTS = {
     needs: 'link-faults',
     affectedNodes: ({ nodes }) => nodes,
     formatCommand: formatClientLinkCommand,
-    clientEffects: ({ bothWays, delayMs, direction: given }) =>
+    clientEffects: ({ bothWays, delayMs, direction: given, seed }) =>
       (bothWays ? (['requests', 'replies'] as const) : [given]).map((direction) =>
-        delayMs === null ? { effect: 'cut', direction } : { effect: 'delay', direction, delayMs },
+        delayMs === null ? { effect: 'cut', direction } : { effect: 'delay', direction, delayMs, ...defined({ seed }) },
       ),
     torture: {
       'cut-clients': (targets) => ({
@@ -58,16 +66,26 @@ export const CLIENT_FAULTS = {
   } satisfies FaultCommandDescriptor<ClientLinkFaultAction>,
   'lose-reply': {
     summary: "Commit a client's next write, and lose the reply.",
-    examples: ['lose-reply', 'lose-reply client:billing --count 3', 'lose-reply clients n1 --share 20% --for 1m'],
+    examples: [
+      'lose-reply',
+      'lose-reply client:billing --count 3',
+      'lose-reply --prefix orders/ --method put --nth 2',
+      'lose-reply clients n1 --share 20% --for 1m',
+    ],
     needs: 'link-faults',
     affectedNodes: ({ nodes }) => nodes,
-    formatCommand: ({ client, count, nodes, share }) =>
+    formatCommand: ({ client, count, method, nodes, nth, prefix, seed, share }) =>
       [
         `lose-reply ${formatClientEnd(client)} ${nodes.join(',')}`,
         ...(share < 1 || count === null ? [`--share ${share}`] : []),
         ...(count === null ? [] : [`--count ${count}`]),
+        ...Object.entries(defined({ nth, seed, method, prefix })).map(
+          ([name, value]) => `--${name} ${quoteWordIfNeeded(String(value))}`,
+        ),
       ].join(' '),
-    clientEffects: ({ count, share }) => [{ effect: 'lose-reply', share, count }],
+    clientEffects: ({ count, method, nth, prefix, seed, share }) => [
+      { effect: 'lose-reply', share, count, ...defined({ prefix, method, nth, seed }) },
+    ],
     torture: {
       'lose-reply': ({ all, random }) => ({
         type: 'lose-reply',
@@ -101,11 +119,12 @@ export function parseClientEnd(word: string): Pick<ClientFaultScope, 'client'> |
   return word.startsWith('client:') ? { client: word.slice('client:'.length) } : null;
 }
 
-function formatClientLinkCommand({ bothWays, client, delayMs, direction, nodes }: ClientLinkFaultAction): string {
+function formatClientLinkCommand({ bothWays, client, delayMs, direction, nodes, seed }: ClientLinkFaultAction): string {
   const ends = [formatClientEnd(client), nodes.join(',')];
   const path = (direction === 'requests' ? ends : ends.toReversed()).join(' ');
   const both = bothWays ? ' --both' : '';
   if (delayMs === null) return `cut ${path}${both}`;
   const [least, most] = delayMs;
-  return `link ${path} --delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}${both}`;
+  const seeded = seed === undefined ? '' : ` --seed ${seed}`;
+  return `link ${path} --delay ${least === most ? `${most}ms` : `${least}ms..${most}ms`}${both}${seeded}`;
 }

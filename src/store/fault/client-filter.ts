@@ -1,20 +1,25 @@
 /** Decides what becomes of each message between a node and its clients while faults are injected. */
-import type { RandomSource } from '../../base/random.ts';
+import { createSeededRandom, type RandomSource } from '../../base/random.ts';
+import { type ClientWrite, describeWrite } from './client-write.ts';
 import type { ClientDirection, ClientFault } from './plan.ts';
 
-/** Takes the `number`th lost reply of a fault. Returns false if another node, or an earlier process of this one, has taken it. */
-export type ClaimLostReply = (fault: string, number: number) => boolean;
+/** Gives `write` a number among a fault's writes. Returns false if another node, or an earlier process of this one, has taken it. */
+export type ClaimWrite = (fault: string, number: number, write: string) => boolean;
+
+type LoseReplyRule = Extract<ClientFault, { effect: 'lose-reply' }>;
 
 export class ClientFaultApplier {
   /** Whether any rule is in force. Nothing else is consulted while it is false. */
   isActive = false;
   /** Called after the rules have changed. */
   onChange: () => void = () => {};
-  claim: ClaimLostReply = () => true;
+  claim: ClaimWrite = () => true;
   readonly #random: RandomSource;
   #rules: readonly ClientFault[] = [];
-  /** The lost replies of each counted fault that are known to be taken. */
+  /** The highest number of each counted fault that is known to be taken. */
   #taken = new Map<string, number>();
+  /** The draws of the faults that have a seed. They continue when the plan is sent again. */
+  #seeded = new Map<string, RandomSource>();
 
   constructor(random: RandomSource) {
     this.#random = random;
@@ -24,6 +29,13 @@ export class ClientFaultApplier {
   set(rules: readonly ClientFault[]): void {
     this.#rules = rules;
     this.#taken = new Map(rules.map(({ id }) => [id, this.#taken.get(id) ?? 0]));
+    this.#seeded = new Map(
+      rules.flatMap((rule) =>
+        rule.effect === 'cut' || rule.seed === undefined
+          ? []
+          : [[rule.id, this.#seeded.get(rule.id) ?? createSeededRandom(rule.seed)]],
+      ),
+    );
     this.isActive = rules.length > 0;
     this.onChange();
   }
@@ -31,8 +43,15 @@ export class ClientFaultApplier {
   has(client: string, effect: ClientFault['effect'], direction?: ClientDirection): boolean {
     return this.#rules.some(
       (rule) =>
-        appliesTo(rule, client) && rule.effect === effect && (rule.effect === 'lose-reply' || rule.direction === direction),
+        appliesTo(rule, client) &&
+        rule.effect === effect &&
+        (rule.effect === 'lose-reply' ? this.#hasBegun(rule) : rule.direction === direction),
     );
+  }
+
+  /** A rule that still waits for its `nth` write has lost no reply, so no caller waits for its end. */
+  #hasBegun({ id, nth = 0 }: LoseReplyRule): boolean {
+    return (this.#taken.get(id) ?? 0) >= nth;
   }
 
   /** Draws the delay of one message. The delays of several rules add up. */
@@ -40,28 +59,39 @@ export class ClientFaultApplier {
     return this.#rules.reduce((sum, rule) => {
       if (rule.effect !== 'delay' || rule.direction !== direction || !appliesTo(rule, client)) return sum;
       const [least, most] = rule.delayMs;
-      return sum + least + this.#random.next() * (most - least);
+      return sum + least + this.#draw(rule) * (most - least);
     }, 0);
   }
 
   /** Decides whether the reply to a committed write is lost, and counts it if so. */
-  losesReply(client: string): boolean {
-    return this.#rules.some(
-      (rule) =>
-        rule.effect === 'lose-reply' &&
-        appliesTo(rule, client) &&
-        this.#random.next() < rule.share &&
-        (rule.count === null || this.#take(rule.id, rule.count)),
-    );
+  losesReply(client: string, write: ClientWrite): boolean {
+    let isLost = false;
+    for (const rule of this.#rules) {
+      if (rule.effect !== 'lose-reply' || !appliesTo(rule, client) || !selects(rule, write)) continue;
+      // A write that is already lost still counts for `nth`, so that one fault does not shift the target of another.
+      if (isLost && rule.nth === undefined) continue;
+      if (this.#draw(rule) < rule.share && this.#isDue(rule, client, write)) isLost = true;
+    }
+    return isLost;
   }
 
-  #take(fault: string, count: number): boolean {
-    for (let number = (this.#taken.get(fault) ?? 0) + 1; number <= count; number += 1) {
-      this.#taken.set(fault, number);
-      if (this.claim(fault, number)) return true;
+  #draw({ id }: ClientFault): number {
+    return (this.#seeded.get(id) ?? this.#random).next();
+  }
+
+  #isDue({ id, count, nth = 1 }: LoseReplyRule, client: string, write: ClientWrite): boolean {
+    if (count === null) return true;
+    for (let number = (this.#taken.get(id) ?? 0) + 1; number < nth + count; number += 1) {
+      this.#taken.set(id, number);
+      if (this.claim(id, number, describeWrite(client, write))) return number >= nth;
     }
     return false;
   }
 }
 
 const appliesTo = (rule: ClientFault, client: string): boolean => rule.client === null || rule.client === client;
+
+function selects({ method, prefix }: LoseReplyRule, write: ClientWrite): boolean {
+  if (method !== undefined && method !== write.method) return false;
+  return prefix === undefined || write.keys.some((key) => key.startsWith(prefix));
+}

@@ -1,11 +1,13 @@
 /** Ledgers and recordings store an active fault as its command. This is the inverse of `formatFaultCommand`. */
 
 import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { defined } from '../../base/defined.ts';
 import { clamp } from '../../base/numbers.ts';
 import { splitCommandLine } from '../../base/text/command-line-words.ts';
 import { parseDurationRange } from '../../base/text/duration.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
 import { type ClientFaultAction, parseClientEnd } from './client-faults.ts';
+import { WRITE_METHODS } from './client-write.ts';
 import type { ClusterFaultKind, LastingFaultAction, NodeFaultAction } from './cluster-faults.ts';
 import type { ImpairLinkFaultAction } from './link-faults.ts';
 import { parseNodeFaultFlags, withNodeFaultDefaults } from './node-fault-effect.ts';
@@ -61,15 +63,19 @@ function parseClientFault(type: ClientFaultAction['type'], command: string, node
   // A client's name may be in quotes.
   const words = orElse(() => splitCommandLine(command).map(({ text }) => text), []);
   const [verb, from = '', to = ''] = words;
-  const flags = flagsOf(words);
+  // The prefix comes last, and may look like a flag.
+  const flags = flagsOf(words.slice(0, words.at(-2) === '--prefix' ? -2 : undefined));
+  const prefix = words.at(-2) === '--prefix' ? words.at(-1) : undefined;
+  const [nth, seed] = ['nth', 'seed'].map((name) => (flags.has(name) ? Number(flags.get(name)) : undefined));
   const sender = parseClientEnd(from);
-  const scope = { client: (sender ?? parseClientEnd(to))?.client ?? null, nodes, forMs: null };
+  const scope = { client: (sender ?? parseClientEnd(to))?.client ?? null, nodes, forMs: null, ...defined({ seed }) };
   if (type === 'lose-reply')
     return {
       type,
       ...scope,
       share: clamp(Number(flags.get('share') ?? 1) || 0, 0, 1),
       count: Number(flags.get('count')) || null,
+      ...defined({ prefix, nth, method: WRITE_METHODS.find((method) => method === flags.get('method')) }),
     };
   const delayMs = verb === 'cut' ? null : orElse(() => parseDurationRange(flags.get('delay') ?? '0'), [0, 0] as const);
   return { type, ...scope, direction: sender === null ? 'replies' : 'requests', bothWays: flags.has('both'), delayMs };

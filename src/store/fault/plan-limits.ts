@@ -5,3 +5,7 @@ export const MAX_NODE_FAULT_RULES = 64;
 export const MAX_CLIENT_FAULT_RULES = 128;
 export const MAX_LOST_REPLIES = 1_000;
 export const MAX_CLIENT_NAME_LENGTH = 64;
+/** The highest number by which a fault can select a write. */
+export const MAX_WRITE_NUMBER = 1_000;
+export const MAX_FAULT_PREFIX_LENGTH = 128;
+export const MAX_FAULT_SEED = 2 ** 32 - 1;

@@ -4,13 +4,17 @@ import { nodeIdSchema, nonNegativeIntSchema } from '../../base/field-schemas.ts'
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
+import { WRITE_METHODS } from './client-write.ts';
 import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOption } from './node-faults.ts';
 import {
   MAX_CLIENT_FAULT_RULES,
   MAX_CLIENT_NAME_LENGTH,
+  MAX_FAULT_PREFIX_LENGTH,
+  MAX_FAULT_SEED,
   MAX_LINK_FAULT_RULES,
   MAX_LOST_REPLIES,
   MAX_NODE_FAULT_RULES,
+  MAX_WRITE_NUMBER,
 } from './plan-limits.ts';
 
 const nodeOrAll = z.union([nodeIdSchema, z.literal('*')]);
@@ -56,11 +60,19 @@ export const clientFaultSchema = lazyValue(() => {
   /** The events of a watch travel with the replies. */
   const direction = z.enum(['requests', 'replies']);
   const count = z.int().min(1).max(MAX_LOST_REPLIES).nullable();
+  // Release 0.4.0 rejects a plan with any of these fields.
+  const seed = z.int().min(0).max(MAX_FAULT_SEED).optional();
+  const selection = {
+    prefix: z.string().max(MAX_FAULT_PREFIX_LENGTH).optional(),
+    method: z.enum(WRITE_METHODS).optional(),
+    /** The first of the matching writes that is hit, counted from 1 on all nodes together. It needs a `count`. */
+    nth: z.int().min(1).max(MAX_WRITE_NUMBER).optional(),
+  };
   return z.discriminatedUnion('effect', [
     z.strictObject({ ...scope, effect: z.literal('cut'), direction }),
-    z.strictObject({ ...scope, effect: z.literal('delay'), direction, delayMs: span() }),
+    z.strictObject({ ...scope, effect: z.literal('delay'), direction, delayMs: span(), seed }),
     // Loses a share of the replies to committed writes, at most `count` on all nodes together.
-    z.strictObject({ ...scope, effect: z.literal('lose-reply'), share: probability, count }),
+    z.strictObject({ ...scope, effect: z.literal('lose-reply'), share: probability, count, seed, ...selection }),
   ]);
 });
 
@@ -114,6 +126,7 @@ export const activeFaultRulesSchema = lazyValue(() =>
     .describe(
       '`links` holds {from, to, drop, delayMs, duplicate, only?, until}: node ids or "*"; probabilities; [least, most] ms; a kind of message; ms since 1970 or null. ' +
         `\`disks\` holds ${describeRules('disk')}. \`clocks\` holds ${describeRules('clock')}. ` +
-        '`clients` holds {id, client, nodes, effect, until}, where a `client` of null means all: the effect "cut" has a `direction`, "requests" or "replies"; "delay" also has `delayMs`; "lose-reply" has a `share`, and a `count` or null.',
+        '`clients` holds {id, client, nodes, effect, until}, where a `client` of null means all: the effect "cut" has a `direction`, "requests" or "replies"; "delay" also has `delayMs`; "lose-reply" has a `share`, and a `count` or null. ' +
+        'Where `node.clients` reports `selectsWrites`, "lose-reply" may also have a key `prefix`, a `method` and the `nth` match, and both it and "delay" a `seed`.',
     ),
 );

@@ -20,7 +20,7 @@ export type ClientDirection = Extract<ClientFault, { effect: 'cut' }>['direction
 type WithoutScope<Rule> = Rule extends unknown ? Omit<Rule, 'id' | 'client' | 'nodes' | 'until'> : never;
 export type ClientFaultEffect = WithoutScope<ClientFault>;
 
-/** Beside the plan file: the rules for clients, which older nodes must not read, and one empty file for each counted reply. */
+/** Beside the plan file: the rules for clients, which older nodes must not read, and one file that names each counted write. */
 export const CLIENT_PLAN_FILE = 'client-plan.json';
 export const LOST_REPLIES_FOLDER = 'lost-replies';
 
@@ -32,3 +32,8 @@ export type ClockFaultEffect = NodeFaultEffect<'clock'>;
 export const NO_ACTIVE_FAULT_RULES: ActiveFaultRules = { links: [], disks: [], clocks: [] };
 
 export const cutsLink = ({ drop, only }: Pick<LinkFault, 'drop' | 'only'>): boolean => drop >= 1 && only === undefined;
+
+/** Whether a rule selects writes or has a seed. Release 0.4.0 knows neither. */
+export function isSelective(rule: ClientFault): boolean {
+  return ['prefix', 'method', 'nth', 'seed'].some((field) => field in rule);
+}

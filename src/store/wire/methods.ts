@@ -249,6 +249,7 @@ export const RPC_METHODS = {
             leases: nonNegativeIntSchema.describe('The live leases that it was granted or has renewed through this node.'),
           }),
         ),
+        selectsWrites: z.boolean().optional().describe('Whether its faults of clients can select writes and take a seed.'),
       }),
     role: 'client',
     summary: 'Lists the clients of this node by name, on both ports.',

@@ -3,6 +3,7 @@ import { parseFault } from '../../../store/fault/parse-fault.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 
 export const MAX_ACTIVE_FAULTS = 64;
+export const MAX_FAULT_COMMAND_LENGTH = 512;
 /** Previous settings kept of a changed link fault, for `fault undo`. Beyond this, the oldest is dropped. */
 export const MAX_LINK_FAULT_UNDO_STEPS = 32;
 
@@ -22,6 +23,7 @@ export const toStoredFault = ({
   formerAction: _former,
   label: _label,
   lostReplies: _lost,
+  hits: _hits,
   ...stored
 }: ActiveFault): StoredFault => stored;
 

@@ -5,7 +5,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import { isClientFaultAction, NO_CLIENT_FAULTS } from '../../../store/fault/client-faults.ts';
+import { type ClientFaultAction, isClientFaultAction, NO_CLIENT_FAULTS } from '../../../store/fault/client-faults.ts';
 import {
   buildFaultRules,
   type ClusterFaultKind,
@@ -13,7 +13,7 @@ import {
   type LastingFaultAction,
   listNodesAffectedByFault,
 } from '../../../store/fault/cluster-faults.ts';
-import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import { type ActiveFaultRules, isSelective, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
 import type { ClusterActionResult, NodeProcessState, RepairAction } from '../driver.ts';
@@ -35,6 +35,9 @@ type RuleAction = Exclude<LastingFaultAction, ProcessFaultAction | PowerLossFaul
 /** Kinds of fault that keep a node's process down until they are healed. */
 const DOWN_KINDS: readonly ClusterFaultKind[] = ['kill', 'power-loss'];
 
+/** The faults of clients that a node's release applies. `selective` ones select writes or have a seed. */
+export type ClientFaultSupport = 'none' | 'plain' | 'selective';
+
 /** The machines of a cluster, real or simulated. They store the ledger and apply what the controller decides. */
 export interface FaultHost {
   /** Accepts any fault on a node in any state, without limits. Scenario files rely on this in virtual time. */
@@ -54,8 +57,8 @@ export interface FaultHost {
   corrupt(node: NodeId, random: RandomSource): Promise<string>;
   /** Sends the rules to a running node. Absent if `write` is enough. */
   push?(node: NodeId, rules: ActiveFaultRules): Promise<unknown>;
-  /** Whether a running node is of a release that applies faults to clients. Absent if none is. */
-  knowsClientFaults?(node: NodeId): Promise<boolean>;
+  /** Asks a running node. Absent if no node applies faults to clients. */
+  clientFaultSupport?(node: NodeId): Promise<ClientFaultSupport>;
   assertCanStart?(): Promise<void>;
   assertCanLosePower?(node: NodeId): Promise<unknown>;
 }
@@ -225,7 +228,7 @@ export class FaultController {
   }
 
   async #setRules(ledger: FaultLedger, action: RuleAction): Promise<ClusterActionResult> {
-    if (isClientFaultAction(action)) await this.#assertKnowClientFaults();
+    if (isClientFaultAction(action)) await this.#assertKnowClientFaults(action);
     const command = formatFaultCommand(action);
     const record = this.#record(action.type, command, listNodesAffectedByFault(action), action.forMs);
     const whole = { ...record, ...buildFaultRules(action, this.#nodes, record.until, `${ledger.nextId}-${record.since}`) };
@@ -239,16 +242,18 @@ export class FaultController {
   }
 
   /** Every node must, since the leader cannot tell the calls that an older follower forwards from those of a client. */
-  async #assertKnowClientFaults(): Promise<void> {
-    if (this.#host.knowsClientFaults === undefined) throw new ClusterError(NO_CLIENT_FAULTS);
+  async #assertKnowClientFaults(action: ClientFaultAction): Promise<void> {
+    if (this.#host.clientFaultSupport === undefined) throw new ClusterError(NO_CLIENT_FAULTS);
     const states = await this.#states(this.#nodes);
     const running = this.#nodes.filter((node) => states.get(node) === 'up');
     // A node that does not answer is asked again before it is sent the rules.
-    const answers = await Promise.all(running.map((node) => this.#host.knowsClientFaults?.(node).catch(() => true)));
-    const older = running.filter((_, at) => answers[at] === false);
+    const answers = await Promise.all(running.map((node) => this.#host.clientFaultSupport?.(node).catch(() => null)));
+    const selects = buildFaultRules(action, this.#nodes, null).clients?.some(isSelective) === true;
+    const older = running.filter((_, at) => answers[at] === 'none' || (selects && answers[at] === 'plain'));
+    const what = selects ? '--prefix, --method, --nth and --seed' : 'Faults of clients';
     if (older.length > 0)
       throw new ClusterError(
-        `Faults of clients need this release on every node, and an older one runs on ${older.join(', ')}. Update with: fault restart ${older.join(',')}`,
+        `${what} need this release on every node, and an older one runs on ${older.join(', ')}. Update with: fault restart ${older.join(',')}`,
       );
   }
 

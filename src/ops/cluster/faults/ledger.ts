@@ -1,16 +1,25 @@
 /** `faults.json`: the active faults of a cluster, from all owners. */
 
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
-import { type ActiveFaultRules, CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER } from '../../../store/fault/plan.ts';
+import { buildFaultRules, type ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
+import { parseFault } from '../../../store/fault/parse-fault.ts';
+import {
+  type ActiveFaultRules,
+  CLIENT_PLAN_FILE,
+  type ClientFault,
+  isSelective,
+  LOST_REPLIES_FOLDER,
+} from '../../../store/fault/plan.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
 import { MAX_LINK_FAULT_UNDO_STEPS, parseStoredFault } from './active-fault.ts';
 
 const LEDGER_BYTES = 1_048_576;
+/** A fault names only its latest hits, since the console reads them with every status. */
+const MAX_NAMED_HITS = 5;
 type ReplacedFault = Pick<LedgerEntry, 'command' | 'links' | 'until'>;
 
 /** An active fault with the rules that the nodes apply. Faults of processes, such as `kill`, have no rules. */
@@ -40,8 +49,24 @@ export async function readLedger(dir: string): Promise<FaultLedger> {
   return {
     nextId,
     rotten: rotten.map(asNodeId),
-    faults: faults.map((fault) => ({ ...fault, nodes: fault.nodes.map(asNodeId) })),
+    faults: faults.map((fault) => withSelectiveRules({ ...fault, nodes: fault.nodes.map(asNodeId) })),
   };
+}
+
+/**
+ * Release 0.4.0 takes a ledger with unknown fields as empty. A selective rule is therefore stored as one that has no effect, which
+ * that release can list and heal. The fault's command has all that is needed to build the rule again.
+ */
+function toStoredRule(rule: ClientFault): ClientFault {
+  const { id, client, nodes, until } = rule;
+  return isSelective(rule) ? { id, client, nodes, until, effect: 'lose-reply', share: 0, count: null } : rule;
+}
+
+function withSelectiveRules(fault: LedgerEntry): LedgerEntry {
+  const [stored] = fault.clients ?? [];
+  if (stored?.effect !== 'lose-reply' || stored.share > 0) return fault;
+  const { clients } = buildFaultRules(parseFault(fault.kind, fault.command, fault.nodes), [], stored.until, stored.id);
+  return { ...fault, clients };
 }
 
 /**
@@ -54,12 +79,13 @@ export async function writeLedger(dir: string, ledger: FaultLedger): Promise<voi
   const durable = ledger.rotten.length > 0;
   const { clients, ...plan } = combineActiveFaultRules(ledger);
   const clientPlan = join(dir, CLIENT_PLAN_FILE);
+  const faults = ledger.faults.map((fault) => ({ ...fault, clients: fault.clients?.map(toStoredRule) }));
   await Promise.all([
     replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(plan)}\n`, { durable: false }),
     clients === undefined
       ? rm(clientPlan, { force: true })
       : replacePrivateFile(clientPlan, `${JSON.stringify(clients)}\n`, { durable: false }),
-    replacePrivateFile(clusterFilePaths.faults(dir), `${JSON.stringify(ledger, null, 2)}\n`, { durable }),
+    replacePrivateFile(clusterFilePaths.faults(dir), `${JSON.stringify({ ...ledger, faults }, null, 2)}\n`, { durable }),
   ]);
 }
 
@@ -86,17 +112,44 @@ export function toActiveFault({
   return parseStoredFault({ ...fault, ...(former && { former: { command: former.command, until: former.until } }) });
 }
 
-/** Returns the active faults, with the number of replies that each counted `lose-reply` has lost. */
+/** Returns the active faults, with the replies that each counted `lose-reply` has lost. */
 export async function readActiveFaults(dir: string): Promise<readonly ActiveFault[]> {
   const { faults } = await readLedger(dir);
-  const countedRuleOf = ({ clients }: LedgerEntry): string | undefined =>
-    clients?.find((rule) => rule.effect === 'lose-reply' && rule.count !== null)?.id;
-  const claims = faults.some(countedRuleOf) ? await readdir(join(dir, LOST_REPLIES_FOLDER)).catch(() => []) : [];
-  return faults.map((fault) => {
-    const rule = countedRuleOf(fault);
-    if (rule === undefined) return toActiveFault(fault);
-    return { ...toActiveFault(fault), lostReplies: claims.filter((name) => name.startsWith(`${rule}.`)).length };
-  });
+  const claims = faults.some(countedRuleOf) ? await listClaims(dir) : [];
+  return Promise.all(
+    faults.map(async (fault) => {
+      const rule = countedRuleOf(fault);
+      if (rule === undefined) return toActiveFault(fault);
+      const lost = claimsOf(rule, claims).slice((rule.nth ?? 1) - 1);
+      const hits = (await readClaims(dir, lost.slice(-MAX_NAMED_HITS))).filter((write) => write !== '');
+      return { ...toActiveFault(fault), lostReplies: lost.length, hits };
+    }),
+  );
+}
+
+/** Describes the writes that an active, counted `lose-reply` has matched, in their order, whether they were hit or not. */
+export async function readMatchedWrites(dir: string, id: number): Promise<readonly string[]> {
+  const fault = (await readLedger(dir)).faults.find((each) => each.id === id);
+  const rule = fault && countedRuleOf(fault);
+  return rule === undefined ? [] : readClaims(dir, claimsOf(rule, await listClaims(dir)));
+}
+
+function countedRuleOf({ clients }: LedgerEntry): Extract<ClientFault, { effect: 'lose-reply' }> | undefined {
+  return clients?.filter((rule) => rule.effect === 'lose-reply').find(({ count }) => count !== null);
+}
+
+const listClaims = (dir: string): Promise<readonly string[]> => readdir(join(dir, LOST_REPLIES_FOLDER)).catch(() => []);
+
+/** A rule's files are numbered from 1 without a gap. */
+function claimsOf({ id }: ClientFault, claims: readonly string[]): readonly string[] {
+  return claims.filter((name) => name.startsWith(`${id}.`)).map((_, at) => `${id}.${at + 1}`);
+}
+
+/** A node of release 0.4.0 leaves its files empty. */
+async function readClaims(dir: string, names: readonly string[]): Promise<readonly string[]> {
+  const writes: string[] = [];
+  for (const name of names) writes.push(await readFile(join(dir, LOST_REPLIES_FOLDER, name), 'utf8').catch(() => ''));
+  return writes;
 }
 
 export function combineActiveFaultRules({ faults }: FaultLedger): ActiveFaultRules {

@@ -4,6 +4,7 @@ import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/client.ts';
+import { isSelective } from '../../../store/fault/plan.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { readClusterConfig, writeNodeConfigs } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -12,7 +13,7 @@ import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { connectMembers, syncProxy } from '../proxy/proxy-control.ts';
-import { FaultController, type FaultHost } from './fault-controller.ts';
+import { type ClientFaultSupport, FaultController, type FaultHost } from './fault-controller.ts';
 import { readLedger, writeLedger } from './ledger.ts';
 import { corruptNodeLog } from './log-corruption.ts';
 import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
@@ -53,10 +54,12 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, adm
     corrupt: (node, random) => corruptNodeLog(dir, node, random),
     push: async (node, { clients, ...others }) => {
       if (admin === null) return void (await inTurn(syncProxy));
-      const plan = clients !== undefined && (await knowsClientFaults(admin, node)) ? { ...others, clients } : others;
+      const support = clients === undefined ? 'none' : await clientFaultSupport(admin, node);
+      const known = clients?.filter((rule) => support === 'selective' || !isSelective(rule));
+      const plan = support === 'none' ? others : { ...others, clients: known };
       await admin.admin(node, 'fault.set', { plan }, { deadlineMs: PUSH_MS });
     },
-    ...(admin !== null && { knowsClientFaults: (node) => knowsClientFaults(admin, node) }),
+    ...(admin !== null && { clientFaultSupport: (node) => clientFaultSupport(admin, node) }),
     // A node would join a running copy of this cluster, since both have the same ports and tokens.
     assertCanStart: async () => {
       const config = await readClusterConfig(dir);
@@ -68,12 +71,12 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, adm
 }
 
 /** The list of clients and their faults came with the same release. */
-async function knowsClientFaults(admin: ClusterClient, node: NodeId): Promise<boolean> {
+async function clientFaultSupport(admin: ClusterClient, node: NodeId): Promise<ClientFaultSupport> {
   try {
-    await admin.call('node.clients', {}, { node, deadlineMs: PUSH_MS });
-    return true;
+    const { selectsWrites } = await admin.call('node.clients', {}, { node, deadlineMs: PUSH_MS });
+    return selectsWrites === true ? 'selective' : 'plain';
   } catch (error) {
-    if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return false;
+    if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return 'none';
     throw error;
   }
 }

@@ -8,7 +8,7 @@ import { lazyValue } from '../../../base/once.ts';
 import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
 import { clientFaultSchema, clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/fault/plan-schema.ts';
-import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/active-fault.ts';
+import { MAX_ACTIVE_FAULTS, MAX_FAULT_COMMAND_LENGTH, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/active-fault.ts';
 import { isClusterName } from './home.ts';
 
 /** A node's name, `n1` to `n9999`. Names are never reused, so the number can exceed the number of nodes. */
@@ -78,7 +78,7 @@ export const activeFaultLedgerSchema = lazyValue(() =>
         z.strictObject({
           id: z.int().min(1),
           kind: z.enum(CLUSTER_FAULT_KINDS),
-          command: z.string().max(512),
+          command: z.string().max(MAX_FAULT_COMMAND_LENGTH),
           nodes: z.array(nodeName).max(64),
           links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES),
           disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES),
@@ -90,7 +90,7 @@ export const activeFaultLedgerSchema = lazyValue(() =>
           replaced: z
             .array(
               z.strictObject({
-                command: z.string().max(512),
+                command: z.string().max(MAX_FAULT_COMMAND_LENGTH),
                 links: z.array(linkFaultSchema()).max(2),
                 until: z.int().min(0).nullable(),
               }),

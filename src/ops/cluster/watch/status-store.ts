@@ -67,8 +67,11 @@ export class ClusterStatusStore {
   updateFaults(faults: readonly ActiveFault[]): void {
     const old = this.#status.faults;
     // Only the lost replies and the nodes of an active fault can change, and `command` contains the nodes.
-    const isSame = ({ id, command, lostReplies }: ActiveFault, at: number): boolean =>
-      id === old[at]?.id && command === old[at].command && lostReplies === old[at].lostReplies;
+    const isSame = ({ id, command, lostReplies, hits }: ActiveFault, at: number): boolean =>
+      id === old[at]?.id &&
+      command === old[at].command &&
+      lostReplies === old[at].lostReplies &&
+      hits?.length === old[at].hits?.length;
     if (faults.length === old.length && faults.every(isSame)) return;
     this.#status = { ...this.#status, faults };
     this.#announce();

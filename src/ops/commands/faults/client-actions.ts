@@ -1,4 +1,5 @@
 /** Turns the arguments of `cut`, `link` and `lose-reply` into faults of clients. */
+import { defined } from '../../../base/defined.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import {
   type ClientLinkFaultAction,
@@ -6,8 +7,11 @@ import {
   NO_CLIENT_FAULTS,
   parseClientEnd,
 } from '../../../store/fault/client-faults.ts';
+import type { WriteMethod } from '../../../store/fault/client-write.ts';
+import { formatFaultCommand } from '../../../store/fault/cluster-faults.ts';
 import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
-import { MAX_CLIENT_NAME_LENGTH } from '../../../store/fault/plan-limits.ts';
+import { MAX_CLIENT_NAME_LENGTH, MAX_FAULT_PREFIX_LENGTH } from '../../../store/fault/plan-limits.ts';
+import { MAX_FAULT_COMMAND_LENGTH } from '../../cluster/faults/active-fault.ts';
 import type { CommandContext } from '../command.ts';
 import { nodeScope } from '../common-args.ts';
 import { parseNodeSet } from '../node-set.ts';
@@ -49,15 +53,33 @@ export function parseClientLink(
   return { type: 'client-link', ...scope, direction, bothWays, delayMs: drop === 1 ? null : delayMs, forMs };
 }
 
+interface LoseReplyFlags extends Readonly<Record<'count' | 'for' | 'share' | 'nth' | 'seed', number | null>> {
+  readonly prefix: string | null;
+  readonly method: WriteMethod | null;
+}
+
 /** Without a share or a count, only the next reply is lost. */
 export function parseLoseReply(
   context: CommandContext,
   [clients = 'clients', nodes = 'all']: readonly (string | undefined)[],
-  flags: Readonly<Record<'count' | 'for' | 'share', number | null>>,
+  flags: LoseReplyFlags,
 ): LoseReplyFaultAction {
   if (flags.share === 0) throw new UsageError('--share cannot be 0', { next: 'write a probability: 0.3 or 30%' });
   const count = flags.count ?? (flags.share === null ? 1 : null);
-  return { type: 'lose-reply', ...parseScope(context, clients, nodes), share: flags.share ?? 1, count, forMs: flags.for };
+  const { method, nth, prefix, seed, share } = flags;
+  if (nth !== null && share !== null) throw new UsageError('--nth and --share exclude each other', { next: 'leave one out' });
+  if (seed !== null && share === null) throw new UsageError('--seed needs --share', { next: 'add --share 30%' });
+  const action: LoseReplyFaultAction = {
+    type: 'lose-reply',
+    ...parseScope(context, clients, nodes),
+    share: share ?? 1,
+    count,
+    forMs: flags.for,
+    ...defined({ prefix: prefix || undefined, method: method ?? undefined, nth: nth ?? undefined, seed: seed ?? undefined }),
+  };
+  if ((prefix?.length ?? 0) > MAX_FAULT_PREFIX_LENGTH || formatFaultCommand(action).length > MAX_FAULT_COMMAND_LENGTH)
+    throw new UsageError('the prefix is too long', { next: `use at most ${MAX_FAULT_PREFIX_LENGTH} plain characters of it` });
+  return action;
 }
 
 function parseScope(context: CommandContext, clients: string, nodes: string): Pick<LoseReplyFaultAction, 'client' | 'nodes'> {

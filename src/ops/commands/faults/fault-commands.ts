@@ -7,6 +7,7 @@ import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime, parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { WRITE_METHODS } from '../../../store/fault/client-write.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
 import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
 import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
@@ -16,7 +17,7 @@ import {
   type NodeFaultDescriptor,
   type NodeFaultOption,
 } from '../../../store/fault/node-faults.ts';
-import { MAX_LOST_REPLIES } from '../../../store/fault/plan-limits.ts';
+import { MAX_FAULT_SEED, MAX_LOST_REPLIES, MAX_WRITE_NUMBER } from '../../../store/fault/plan-limits.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';
@@ -141,16 +142,17 @@ const link = defineFault(
       duplicate: flag.probability('probability that a message arrives twice'),
       only: flag.choice('affect only this kind of message', MESSAGE_KINDS),
       instead: flag.switch('replace the fault on this link; undo restores it'),
+      seed: flag.integer('with clients at one end: repeat the same random delays', 0, MAX_FAULT_SEED),
       ...LINK_FLAGS,
     },
   },
   (context, args) => {
-    const { drop, delay, duplicate, instead, only } = args.flags;
+    const { drop, delay, duplicate, instead, only, seed } = args.flags;
     if (drop === null && delay === null && duplicate === null) {
       throw new UsageError('what should happen on the link?', { next: 'add --drop 0.3, --delay 80ms..120ms or --duplicate 0.1' });
     }
     const effect = { drop: drop ?? 0, delayMs: delay ?? ([0, 0] as const), duplicate: duplicate ?? 0 };
-    return linkAction(context, args, { ...effect, ...(only && { only }), ...(instead && { instead }) });
+    return linkAction(context, args, { ...effect, ...(only && { only }), ...(instead && { instead }) }, seed);
   },
 );
 
@@ -182,6 +184,10 @@ const loseReply = defineFault(
     flags: {
       count: flag.integer('replies to lose on all nodes together (default 1; no limit with --share)', 1, MAX_LOST_REPLIES),
       share: flag.probability('probability that a reply is lost: 0.3 or 30%'),
+      prefix: flag.key('only writes to keys with this prefix'),
+      method: flag.choice('only writes of this kind', WRITE_METHODS),
+      nth: flag.integer('begin with this one of the matching writes (default 1)', 1, MAX_WRITE_NUMBER),
+      seed: flag.integer('with --share: repeat the same random choices', 0, MAX_FAULT_SEED),
       ...FAULT_FLAGS,
     },
   },
@@ -308,7 +314,9 @@ const faults = defineCommand({
       each.owner,
     ]);
     const table = { columns: ['ID', 'FAULT', 'FOR', 'ENDS IN', 'BY'], rows };
-    const json = { faults: active.map((each) => ({ ...toStoredFault(each), ...defined({ lostReplies: each.lostReplies }) })) };
+    const json = {
+      faults: active.map((each) => ({ ...toStoredFault(each), ...defined({ lostReplies: each.lostReplies, hits: each.hits }) })),
+    };
     return { lines: lines.length === 0 ? ['no faults are active'] : lines, json, exit: 0, table };
   },
 });
@@ -336,11 +344,13 @@ function linkAction(
   context: CommandContext,
   args: CommandArgs<typeof LINK_FLAGS>,
   impairment: Omit<ImpairLinkFaultAction, 'type' | 'from' | 'to' | 'bothWays' | 'forMs'>,
+  seed: number | null = null,
 ): ClusterAction {
   const [sender, receiver] = [getRequiredArgument(args, 'from'), getRequiredArgument(args, 'to')];
   const effect = { bothWays: args.flags.both, ...impairment, forMs: args.flags.for };
   const ofClients = parseClientLink(context, sender, receiver, effect);
-  if (ofClients !== null) return ofClients;
+  if (ofClients !== null) return seed === null || ofClients.delayMs === null ? ofClients : { ...ofClients, seed };
+  if (seed !== null) throw new UsageError('--seed works only with clients at one end', { next: 'leave it out' });
   const [from, to] = [parseLinkEnd(context, sender), parseLinkEnd(context, receiver)];
   if (from === to) throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
   return { type: 'link', from, to, ...effect };
@@ -361,8 +371,10 @@ function parseLinkEnd(context: CommandContext, text: string): NodeId {
   throw new UsageError(`"${text}" names several nodes`, { next: 'name one node, or cut several off with isolate or partition' });
 }
 
-function describeActiveFault({ action, label, lostReplies }: ActiveFault): string {
-  return action.type === 'lose-reply' && lostReplies !== undefined ? `${label} (${lostReplies} of ${action.count} lost)` : label;
+function describeActiveFault({ action, label, lostReplies, hits = [] }: ActiveFault): string {
+  if (action.type !== 'lose-reply' || lostReplies === undefined) return label;
+  const latest = hits.length === 0 ? '' : `${lostReplies > 1 ? ', last' : ''}: ${hits.at(-1)}`;
+  return `${label} (${lostReplies} of ${action.count} lost${latest})`;
 }
 
 function faultId(status: ClusterStatus, text: string | undefined): number | null {

@@ -80,7 +80,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     },
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
-    'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [] })),
+    'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
     'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])] }),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),

@@ -9,6 +9,7 @@ import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { DelayQueue } from '../../../base/delay-queue.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClientFaultApplier } from '../../fault/client-filter.ts';
+import type { ClientWrite } from '../../fault/client-write.ts';
 import type { ClientDirection } from '../../fault/plan.ts';
 
 /** A client notices a loss after this time at the latest, as it would through keep-alive probes. */
@@ -103,8 +104,8 @@ export class ClientLink {
    * Call it when a write has committed. Returns null if the reply is to be sent. Otherwise the reply is lost, and the promise
    * resolves when a client that still waits is to be told that its call has timed out.
    */
-  loseReply(): Promise<void> | null {
-    if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name)) return null;
+  loseReply(write: ClientWrite): Promise<void> | null {
+    if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name, write)) return null;
     return new Promise((resolve) => this.#hold(this.#disturb().unanswered, SILENCE_MS, 0, resolve));
   }
 

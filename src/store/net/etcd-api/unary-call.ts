@@ -4,7 +4,7 @@ import type { EtcdApi } from './api.ts';
 import { type Call, checkWanted, waitsForTurn } from './call.ts';
 import { etcdError } from './errors.ts';
 import type { Reservation } from './request-budget.ts';
-import { isWrite } from './writes.ts';
+import { isWrite, toClientWrite } from './writes.ts';
 
 export interface UnaryRequest {
   readonly method: MethodName;
@@ -53,7 +53,7 @@ function admit(api: EtcdApi, call: Call, request: UnaryRequest): Promise<LostRep
 async function run(api: EtcdApi, call: Call, { method, decode, encode, send }: UnaryRequest): Promise<LostReply | null> {
   checkWanted(call);
   const response = await api.unary(method, decode(), call);
-  const timedOut = call.link.isFaulty && isWrite(method, decode()) ? call.link.loseReply() : null;
+  const timedOut = call.link.isFaulty && isWrite(method, decode()) ? call.link.loseReply(toClientWrite(method, decode())) : null;
   if (timedOut !== null) return { timedOut };
   send(await api.encode(response, call.connection, encode));
   return null;

@@ -1,26 +1,44 @@
 /** Recognizes writes among etcd's calls, for the table of clients and for lost replies. */
+import { bytesToText } from '../../../base/byte-text.ts';
 import type { DeleteRangeResponse, TxnRequest, TxnResponse } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { MethodName } from '../../etcd-proto/services.ts';
+import type { ClientWrite, WriteMethod } from '../../fault/client-write.ts';
 import { allRequests } from './requests.ts';
 
-const WRITES: readonly MethodName[] = [
-  'Put',
-  'DeleteRange',
-  'Compact',
-  'LeaseGrant',
-  'LeaseRevoke',
-  'Lock',
-  'Unlock',
-  'Campaign',
-  'Proclaim',
-  'Resign',
-];
+const WRITES: Readonly<Partial<Record<MethodName, WriteMethod>>> = {
+  Put: 'put',
+  DeleteRange: 'delete',
+  Compact: 'compact',
+  LeaseGrant: 'lease-grant',
+  LeaseRevoke: 'lease-revoke',
+  Lock: 'lock',
+  Unlock: 'unlock',
+  Campaign: 'campaign',
+  Proclaim: 'proclaim',
+  Resign: 'resign',
+};
+
+/** The fields in which requests name the key that they change. */
+interface KeyFields {
+  readonly key?: Uint8Array;
+  readonly name?: Uint8Array;
+  readonly leader?: { readonly key: Uint8Array };
+}
 
 /** Whether the call goes through the log. */
 export function isWrite(method: MethodName, request: unknown): boolean {
-  if (method !== 'Txn') return WRITES.includes(method);
+  if (method !== 'Txn') return method in WRITES;
   return allRequests(request as TxnRequest).some((op) => op.request_range === undefined);
+}
+
+export function toClientWrite(method: MethodName, request: unknown): ClientWrite {
+  const changes =
+    method === 'Txn'
+      ? allRequests(request as TxnRequest).flatMap((op) => op.request_put ?? op.request_delete_range ?? [])
+      : [request as KeyFields];
+  const keys = changes.flatMap(({ key, name, leader }: KeyFields) => key ?? name ?? leader?.key ?? []);
+  return { method: WRITES[method] ?? 'txn', keys: keys.map((key) => bytesToText(key)) };
 }
 
 /** Whether the revision in the response is the call's own. A call that changes nothing reports that of another. */

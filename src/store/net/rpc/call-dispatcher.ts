@@ -9,6 +9,7 @@ import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { InvalidJsonRpcRequest, JsonRpcId, JsonRpcRequest, ParsedRpcFrame } from '../../wire/guard.ts';
 import { isWriteMethod } from '../../wire/methods.ts';
+import { toClientWrite } from './client-write.ts';
 import type { RpcCallContext, RpcSocketOptions } from './rpc-handler.ts';
 import { buildRpcErrorResponse } from './wire-errors.ts';
 
@@ -54,7 +55,7 @@ export class CallDispatcher {
       void this.#server.receive(call, this.#options.context).then((response) => {
         onEnd(1);
         if (response === null) return;
-        const lost = link?.isFaulty && isCommitted(call, response) ? link.loseReply() : null;
+        const lost = link?.isFaulty && isCommitted(call, response) ? link.loseReply(toClientWrite(call)) : null;
         if (lost === null) this.#reply(response, true);
         else void lost.then(() => this.#reply(timedOut(response), true));
       });
@@ -88,7 +89,8 @@ export class CallDispatcher {
     const all = [responses ?? [], refused.map(refusalOf)].flat(2);
     const { link } = this.#options;
     const hasCommitted = (call: JsonRpcRequest): boolean => all.some((each) => each.id === call.id && isCommitted(call, each));
-    const lost = link?.isFaulty && calls.some(hasCommitted) ? link.loseReply() : null;
+    let lost: Promise<void> | null = null;
+    if (link?.isFaulty) for (const call of calls.filter(hasCommitted)) lost ??= link.loseReply(toClientWrite(call));
     if (lost !== null) {
       const errors = all.map(timedOut);
       void lost.then(() => this.#reply(errors, false));

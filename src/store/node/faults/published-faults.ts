@@ -63,8 +63,8 @@ export class PublishedFaults implements NodeFaultController {
     // After a power failure the file may be empty or incomplete.
     const plan: unknown = text === null ? NO_ACTIVE_FAULT_RULES : nullIfMissing(() => JSON.parse(text));
     const clients: unknown = nullIfMissing(() => JSON.parse(readFileSync(join(dirname(file), CLIENT_PLAN_FILE), 'utf8')));
-    this.#options.injector.clients.claim = (fault, number) =>
-      claimFile(join(dirname(file), LOST_REPLIES_FOLDER, `${fault}.${number}`));
+    this.#options.injector.clients.claim = (fault, number, write) =>
+      claimFile(join(dirname(file), LOST_REPLIES_FOLDER, `${fault}.${number}`), write);
     const checked = RPC_METHODS['fault.set'].params.safeParse({ plan: plan && clients ? { ...plan, clients } : plan });
     if (!checked.success) this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
     else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) this.set(checked.data.plan);
@@ -72,10 +72,10 @@ export class PublishedFaults implements NodeFaultController {
 }
 
 /** The nodes that share a plan file share the count of a fault. If the file cannot be created, this node counts by itself. */
-function claimFile(path: string): boolean {
+function claimFile(path: string, text: string): boolean {
   nullIfMissing(() => mkdirSync(dirname(path), { mode: 0o700 }));
   try {
-    writeFileSync(path, '', { flag: 'wx', mode: 0o600 });
+    writeFileSync(path, text, { flag: 'wx', mode: 0o600 });
     return true;
   } catch (error) {
     return systemErrorCodeOf(error) !== 'EEXIST';

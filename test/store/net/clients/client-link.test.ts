@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { ClientFaultApplier } from '../../../../src/store/fault/client-filter.ts';
+import type { ClientWrite } from '../../../../src/store/fault/client-write.ts';
 import type { ClientFaultEffect } from '../../../../src/store/fault/plan.ts';
 import { SILENCE_MS } from '../../../../src/store/net/clients/client-link.ts';
 import { nameClient } from '../../../../src/store/net/clients/client-name.ts';
@@ -26,6 +27,7 @@ function node(leases = new Set<string>()) {
   return { table, set, connect };
 }
 
+const PUT: ClientWrite = { method: 'put', keys: ['a/1'] };
 const CUT: ClientFaultEffect = { effect: 'cut', direction: 'replies' };
 const SLOW: ClientFaultEffect = { effect: 'delay', direction: 'replies', delayMs: [10, 500] };
 
@@ -95,7 +97,7 @@ describe('lost replies', () => {
     const timedOut = vi.fn();
     const lost = [1, 2, 3].map(() => {
       set(twice);
-      return connect().link.loseReply()?.then(timedOut) !== undefined;
+      return connect().link.loseReply(PUT)?.then(timedOut) !== undefined;
     });
     expect(lost).toEqual([true, true, false]);
     await vi.advanceTimersByTimeAsync(SILENCE_MS - 1);
@@ -104,11 +106,32 @@ describe('lost replies', () => {
     expect(timedOut).toHaveBeenCalledTimes(2);
   });
 
+  it('hit the n-th write that has the method and the prefix', () => {
+    const { connect, set } = node();
+    const { link } = connect();
+    set({ effect: 'lose-reply', share: 1, count: 1, method: 'put', prefix: 'a/', nth: 2 });
+    const writes: ClientWrite[] = [{ method: 'put', keys: ['b/1'] }, PUT, { method: 'txn', keys: ['a/1'] }, PUT, PUT];
+    expect(writes.map((write) => link.loseReply(write) !== null)).toEqual([false, false, false, true, false]);
+  });
+
+  it('are the same for the same seed, also if the plan is sent again', () => {
+    const draw = (seed: number, isResent: boolean): boolean[] => {
+      const { connect, set } = node();
+      const { link } = connect();
+      return Array.from({ length: 40 }, (_, at) => {
+        if (at === 0 || isResent) set({ effect: 'lose-reply', share: 0.5, count: null, seed });
+        return link.loseReply(PUT) !== null;
+      });
+    };
+    expect(draw(7, true)).toEqual(draw(7, false));
+    expect(draw(8, false)).not.toEqual(draw(7, false));
+  });
+
   it('hit about their share', () => {
     const { connect, set } = node();
     const { link } = connect();
     set({ effect: 'lose-reply', share: 0.3, count: null });
-    expect(Array.from({ length: 1_000 }, () => link.loseReply()).filter(Boolean).length / 1_000).toBeCloseTo(0.3, 1);
+    expect(Array.from({ length: 1_000 }, () => link.loseReply(PUT)).filter(Boolean).length / 1_000).toBeCloseTo(0.3, 1);
   });
 });
 

@@ -1,7 +1,7 @@
 /** Faults of clients and the list of clients, on both ports of nodes in this process. n0 leads. */
 
 import { once } from 'node:events';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -85,6 +85,18 @@ describe.each(Object.entries(PORTS))('%s', (port, open) => {
     await viaLeader(`${port}/second`);
     await viaFollower(`${port}/third`);
     expect(lost.state).toBe('waiting');
+    await inject(null);
+    await expect.poll(() => lost.state, WAIT).toBe('failed');
+  });
+
+  it('loses the reply to the n-th write under a prefix, counted on all nodes together', async () => {
+    const [viaLeader, viaFollower] = [await open(0, 'web'), await open(1, 'web')];
+    await inject('web', { effect: 'lose-reply', share: 1, count: 1, method: 'put', prefix: 'orders/', nth: 2 });
+    await viaLeader('orders/1');
+    await viaLeader('stock/1');
+    const lost = follow(viaFollower('orders/2'));
+    const claim = join(nodes.folder, LOST_REPLIES_FOLDER, `${faults}.2`);
+    await expect.poll(() => readFileSync(claim, 'utf8'), WAIT).toBe('put orders/2 by web');
     await inject(null);
     await expect.poll(() => lost.state, WAIT).toBe('failed');
   });
