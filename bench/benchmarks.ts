@@ -8,6 +8,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['counts', 'counts.ts'],
   ['etcd', 'etcd/compare.ts'],
   ['etcd-outages', 'etcd/outages.ts'],
+  ['explore', 'explore.ts'],
   ['figures', 'figures.ts'],
   ['fleet', 'etcd/fleet.ts'],
   ['limits', 'limits/run.ts'],

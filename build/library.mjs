@@ -70,17 +70,22 @@ const withoutZod = {
   },
 };
 
-const { output } = await build({
-  input: { client: `${DIST}cli/client-library.d.ts` },
-  plugins: [withoutZod, withoutBrands, dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
-  output: { format: 'es', codeSplitting: false },
-  write: false,
-});
+async function bundleDeclarations(file, external = []) {
+  const { output } = await build({
+    input: { types: file },
+    external,
+    plugins: [withoutZod, withoutBrands, dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
+    output: { format: 'es', codeSplitting: false },
+    write: false,
+  });
+  return output[0].code;
+}
 
+const CLIENT_IMPORT = /[./\w]*\/client-library\.[jt]s/;
 const types = {
-  client: output[0].code,
-  // They import only the types of the client, whose classes must be declared once.
-  testing: readFileSync(`${DIST}cli/testing/testing-library.d.ts`, 'utf8').replace(/\.\.\/client-library\.[jt]s/, './client.cjs'),
+  client: await bundleDeclarations(`${DIST}cli/client-library.d.ts`),
+  // They import the types of the client, whose classes must be declared once.
+  testing: (await bundleDeclarations(`${DIST}cli/testing/testing-library.d.ts`, [CLIENT_IMPORT])).replace(CLIENT_IMPORT, './client.cjs'),
 };
 
 for (const [name, text] of Object.entries(types)) {

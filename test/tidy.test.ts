@@ -26,7 +26,7 @@ const ROWS: readonly (readonly string[])[] = [
   ['ops/backup'],
   ['lab/sim', 'lab/bench'],
   ['lab/torture', 'lab/scenario'],
-  ['lab/lesson', 'lab/debug'],
+  ['lab/lesson', 'lab/debug', 'lab/explore'],
   ['console', 'lab/commands'],
   ['console/launch'],
   ['cli'],

@@ -30,6 +30,7 @@ export const LOADERS: Loaders = {
   restore: async () => (await import('../ops/backup/restore.ts')).runRestoreCommand,
   bench: async () => (await import('../lab/commands/bench.ts')).runBenchmarkCommand,
   simulate: async () => (await import('../lab/commands/simulate.ts')).runSimulationCommand,
+  explore: async () => (await import('./explore/explore-command.ts')).runExploreCommand,
   scenario: async () => (await import('../console/launch/scenario.ts')).runScenarioCommand,
   debug: async () => (await import('../console/launch/debug.ts')).runDebugCommand,
   learn: async () => (await import('../console/launch/learn.ts')).runLessonCommand,

@@ -1,7 +1,22 @@
 /** The test that each runner runs, with the libraries as it has loaded them. */
 const assert = require('node:assert/strict');
 
-module.exports = async function failover({ ClusterError, RaftKvClient, RpcError }, { startCluster }) {
+module.exports = async function failover({ ClusterError, RaftKvClient, RpcError }, { explore, startCluster }) {
+  const writesOnce = async (world) => {
+    await world.spawn('app', async (client) => {
+      assert.ok(client instanceof RaftKvClient);
+      await new Promise((resolve) => setTimeout(resolve, 1_000));
+      await client.put('k', Uint8Array.of(0xff)).catch(() => client.put('k', 'again'));
+    });
+    assert.equal((await world.client().get('k')).kv.version, 1);
+  };
+  const { setTimeout: before } = globalThis;
+  await assert.rejects(
+    explore(writesOnce, { file: false, replay: 'lose-reply at app#1' }),
+    /the reply is lost +failover\.cjs:\d+/,
+  );
+  assert.equal(globalThis.setTimeout, before);
+
   const cluster = await startCluster({ nodes: 3, etcdApi: true });
   try {
     const kv = await cluster.client({ defaultDeadlineMs: 30_000 });

@@ -1,9 +1,10 @@
-/** The entry point of `raftkv-tui/testing`: clusters of real processes for the tests of other programs. */
+/** The entry point of `raftkv-tui/testing`: clusters of real processes, and the search for failures, for users' tests. */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { poll } from '../../base/wait.ts';
 import { checkCalls, oneOf, optional, type Signature, text } from '../../client/check-calls.ts';
 import { withoutArguments } from '../../client/signatures.ts';
 import { invalidInput, refuseUnknown } from '../../client/strict-input.ts';
+import type { ExploreFaultKind, ExploreOptions, ExploreResult, SpawnOptions, WorldOf } from '../../lab/explore/api.ts';
 import { findNodeBehind, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
@@ -17,6 +18,19 @@ import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
 import { type LocalClientOptions, RaftKvClient } from '../client-library.ts';
 import { isNextTickFake } from '../real-time.ts';
 import { createTestHome } from './test-home.ts';
+
+export type { ExploreFaultKind, ExploreOptions, ExploreResult, SpawnOptions };
+export type World = WorldOf<RaftKvClient>;
+
+/**
+ * Runs `test` many times against a cluster in virtual time, with faults at the calls of the programs that it spawns. Rejects
+ * with a report of the first run that fails.
+ */
+export async function explore(test: (world: World) => unknown, options: ExploreOptions = {}): Promise<ExploreResult> {
+  const { search } = await import('../../lab/explore/search.ts');
+  // Each client of the world is one that the last argument has created.
+  return search(test as (world: unknown) => unknown, options, (settings) => new RaftKvClient(settings));
+}
 
 export interface TestClusterOptions {
   /** `etcd` runs members of the `etcd` on the PATH. Default `raftkv`, the nodes of this store. */

@@ -2,6 +2,7 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { MAX_WRITE_NUMBER } from '../../store/fault/plan-limits.ts';
 import type { StartClusterOptions } from '../cluster/launch/lifecycle.ts';
 import {
   type CommandDefinition,
@@ -420,6 +421,26 @@ export const PROGRAM_COMMANDS = [
       trace: flag.file('write all events of the last seed to a file, one JSON line each'),
     },
     examples: ['simulate', 'simulate --seed 7 --trace seed-7.ndjson', 'simulate --seeds 1000 --json'],
+    effect: 'reads',
+  }),
+  program('explore', {
+    group: 'proofs',
+    summary: 'Run your program on new clusters, and lose the reply to each of its writes in turn.',
+    params: [param('<command...>', 'the program and its arguments, after --; it finds the cluster in ETCDCTL_ENDPOINTS')],
+    flags: {
+      check: flag.text("shell code that judges the keys after each run (default: the program's exit code decides)", 'line'),
+      setup: flag.text('shell code that prepares the keys before each run, without faults', 'line'),
+      prefix: flag.key('try only the writes to keys with this prefix'),
+      only: flag.integer('run once, and lose the reply to this write', 1, MAX_WRITE_NUMBER - 1),
+      maxRuns: flag.integer('stop after this many runs', 2, MAX_WRITE_NUMBER).default(100),
+      timeout: flag.duration('a run fails if the program takes longer (default 60s)'),
+      nodes: flag.integer('nodes of each cluster', 1, LIMITS.maxNodes).default(1),
+    },
+    examples: [
+      'explore -- python3 test_counter.py',
+      "explore --check 'python3 check.py' -- python3 count.py",
+      'explore --only 3 --json -- go test -count 1 ./store',
+    ],
     effect: 'reads',
   }),
   program('debug', {

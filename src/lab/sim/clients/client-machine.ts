@@ -60,7 +60,7 @@ export class ClientMachine {
   }
 }
 
-function withTap(dial: NodeDialer, tap: RequestTap): NodeDialer {
+export function withTap(dial: NodeDialer, tap: RequestTap): NodeDialer {
   return async (options) => {
     const connection = await dial(options);
     return {

@@ -15,6 +15,8 @@ export interface ConfigDifferences {
   readonly wrongList: SimWrongMemberListFault | null;
   /** A node that reports neither `lacks` nor `history` until it is updated, as one of an older release. */
   readonly older?: { readonly node: NodeId; readonly lacks: string };
+  /** The timeouts of all other processes. Default: those of a real node. */
+  readonly usual?: Pick<SimNodeRaftSettings, 'heartbeatMs' | 'electionMs'>;
 }
 
 /** A simulated node with a wrong member list. About half of its processes start with `voters`, until the list is corrected. */
@@ -73,12 +75,12 @@ export class SimNodeRaftSettingsSource {
   }
 
   of(id: NodeId, life: number): SimNodeRaftSettings {
-    const { older, timeouts, wrongList } = this.#differences;
+    const { older, timeouts, usual: common = USUAL, wrongList } = this.#differences;
     const random = this.#random.fork(`${id} ${life}`);
     const pick = (choices: readonly number[], usual: number): number => choices[random.integer(0, choices.length)] ?? usual;
     const own = { heartbeatMs: pick(HEARTBEATS_MS, USUAL.heartbeatMs), electionMs: pick(ELECTIONS_MS, USUAL.electionMs) };
     const slow = { ...USUAL, electionMs: 3 * USUAL.electionMs };
-    const times = timeouts === 'each process' ? own : timeouts === id ? slow : USUAL;
+    const times = timeouts === 'each process' ? own : timeouts === id ? slow : common;
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;

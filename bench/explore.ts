@@ -1,0 +1,68 @@
+/**
+ * How often a test of 20 calls runs per second in `explore` and with `startCluster`, and how long the search takes for the eight
+ * programs of test/lab/explore/programs.ts, in their naive and careful forms.
+ * Run with: npm run bench -- explore [--only rate|naive|careful]
+ */
+import type { RaftKvClient } from '../src/cli/client-library.ts';
+import type * as Testing from '../src/cli/testing/testing-library.ts';
+import { argumentsOf } from './arguments.ts';
+
+const { only } = argumentsOf(import.meta.filename, { only: { type: 'string' } }).values;
+const WARM_UP_RUNS = 100;
+const VIRTUAL_RUNS = 200;
+const REAL_RUNS = 5;
+const QUIET = { log: () => {}, file: false } as const;
+
+async function twentyCalls(client: RaftKvClient): Promise<void> {
+  for (let round = 0; round < 10; round += 1) {
+    await client.put(`key/${round}`, 'value');
+    await client.get(`key/${round}`);
+  }
+}
+
+async function perSecond(runs: number, run: () => Promise<unknown>): Promise<number> {
+  const startedAt = performance.now();
+  for (let done = 0; done < runs; done += 1) await run();
+  return (1_000 * runs) / (performance.now() - startedAt);
+}
+
+async function measureRates(): Promise<void> {
+  // The built library, whose nodes start as fast as they do for its users.
+  const { explore, startCluster }: typeof Testing = await import(new URL('../dist/testing.js', import.meta.url).href);
+  const test = (world: Testing.World): unknown => world.spawn('app', twentyCalls);
+  const runOnce = (): Promise<unknown> => explore(test, { ...QUIET, replay: 'delay 1ms at app#1' });
+  await perSecond(WARM_UP_RUNS, runOnce);
+  const plain = await perSecond(VIRTUAL_RUNS, runOnce);
+  const startedAt = performance.now();
+  const { runs } = await explore(test, QUIET);
+  const searching = (1_000 * runs) / (performance.now() - startedAt);
+  const real = await perSecond(REAL_RUNS, async () => {
+    await using cluster = await startCluster();
+    await twentyCalls(await cluster.client());
+  });
+  console.log(`startCluster: ${real.toFixed(2)} runs/s`);
+  console.log(`explore, without an outage: ${plain.toFixed(1)} runs/s, ${Math.round(plain / real)} times as many`);
+  console.log(
+    `explore, over a search of ${runs} runs: ${searching.toFixed(1)} runs/s, ${Math.round(searching / real)} times as many`,
+  );
+}
+
+async function measureSearches(isCareful: boolean): Promise<void> {
+  const { explore } = await import('../src/cli/testing/testing-library.ts');
+  const { PROGRAMS } = await import('../test/lab/explore/programs.ts');
+  for (const [name, test] of Object.entries(PROGRAMS)) {
+    const startedAt = performance.now();
+    const outcome = await explore((world) => test(world, isCareful), QUIET).then(
+      ({ summary }) => summary,
+      (error: Error) => `fails with ${Object(error).replay ?? error.message}`,
+    );
+    console.log(
+      `${name}, ${isCareful ? 'careful' : 'naive'}: ${((performance.now() - startedAt) / 1_000).toFixed(1)} s, ${outcome}`,
+    );
+    if (outcome.startsWith('fails') === isCareful) process.exitCode = 1;
+  }
+}
+
+if ((only ?? 'naive') === 'naive') await measureSearches(false);
+if ((only ?? 'careful') === 'careful') await measureSearches(true);
+if ((only ?? 'rate') === 'rate') await measureRates();

@@ -1,0 +1,69 @@
+/** The published types of `explore`. They are generic in the client, whose published class is in a higher layer. */
+
+export type ExploreFaultKind =
+  | 'delay'
+  | 'lose-reply'
+  | 'crash'
+  | 'compact'
+  | 'pause-after'
+  | 'pause'
+  | 'cut-off'
+  | 'lose-request'
+  | 'late-request'
+  | 'kill-leader';
+
+export interface ExploreOptions {
+  /** Repeats only the run with these faults. A failure prints the text. */
+  readonly replay?: string | undefined;
+  /** The kinds of fault to try. Default: all. */
+  readonly faults?: readonly ExploreFaultKind[];
+  /** The number of runs with several faults, after all single faults. Default 100. */
+  readonly combinations?: number;
+  /** Determines the latencies, the combinations and `Math.random`. Default 1. */
+  readonly seed?: number;
+  /** The search starts no further run after this much real time. Default 20,000. */
+  readonly budgetMs?: number;
+  /** The search ends after this many runs. Default 5,000. */
+  readonly maxRuns?: number;
+  /** The virtual time that the test may take. A run with faults may take this much longer. Default 60,000. */
+  readonly timeoutMs?: number;
+  /** The length of a pause or a cut-off. Default: 2 s more than the program's longest lease, from 6 s to 62 s. */
+  readonly outageMs?: number;
+  /** Where to save a failure for `raftkv-tui debug`; false saves none. Default: a new temporary file. */
+  readonly file?: string | false;
+  /** Gets the summary of a search that has found nothing. Default: `console.log`. */
+  readonly log?: (summary: string) => void;
+}
+
+export interface ExploreResult {
+  readonly runs: number;
+  /** The calls and watch events of the programs in the run without faults. */
+  readonly calls: number;
+  /** The single faults that fit those calls, and how many of them were tried. */
+  readonly singleFaults: { readonly total: number; readonly tried: number };
+  readonly combinations: number;
+  /** False if `budgetMs` or `maxRuns` has cut the search short. */
+  readonly isComplete: boolean;
+  readonly summary: string;
+}
+
+export interface SpawnOptions {
+  /** Whether `main` is called again after a crash. Default true. */
+  readonly restart?: boolean;
+  /** The default deadline of the program's client. Default 5,000. */
+  readonly defaultDeadlineMs?: number;
+}
+
+export interface WorldOf<Client> {
+  /**
+   * Starts one process of the application, with a client of its own. Faults hit only such programs. Resolves with the result of
+   * `main`, or with undefined if an error of the store or a crash without a restart has ended the program.
+   */
+  spawn<T>(name: string, main: (client: Client) => T | Promise<T>, options?: SpawnOptions): Promise<T | undefined>;
+  /** The test's own client, to prepare and check the keys. No fault is aimed at it. */
+  client(): Client;
+  /** Waits in virtual time. */
+  sleep(ms: number): Promise<void>;
+  /** No fault starts after this call. Resolves when the active ones have ended, and the programs have had time to reconnect. */
+  heal(): Promise<void>;
+}

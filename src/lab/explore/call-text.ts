@@ -1,0 +1,87 @@
+/** Describes the calls of programs and their results in a few words. */
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import type { TransactionRequest, TransactionStep } from '../../client/transaction.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+
+const MAX_VALUE_LENGTH = 32;
+const MAX_LISTED = 3;
+
+function word(value: unknown): string {
+  if (ArrayBuffer.isView(value)) return `(${value.byteLength} bytes)`;
+  if (typeof value !== 'string') return String(value);
+  const text = value.length > MAX_VALUE_LENGTH ? `${value.slice(0, MAX_VALUE_LENGTH)}…` : value;
+  // JSON is easier to read without a second layer of quotes.
+  return /^[[{][ -~…]*$/.test(text) ? text : quoteWordIfNeeded(text);
+}
+
+function list(items: readonly string[]): string {
+  const more = items.length - MAX_LISTED;
+  return items.slice(0, MAX_LISTED).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+function describeKeys(query: unknown): string {
+  if (typeof query !== 'object') return word(query);
+  const { key, prefix, start = '', end = '', fromRevision } = Object(query);
+  const range = start === '' && end === '' ? `${prefix ?? ''}*` : `${start}..${end}`;
+  return `${key === undefined ? range : word(key)}${fromRevision === undefined ? '' : ` from revision ${fromRevision}`}`;
+}
+
+function describeStep(step: TransactionStep): string {
+  if ('put' in step) return `put ${word(step.put)} ${word(step.value)}`;
+  const [verb, keys] = Object.entries(step)[0] ?? [];
+  return `${verb} ${describeKeys(keys)}`;
+}
+
+function describeTransaction({ compare = [], success = [] }: TransactionRequest): string {
+  const condition = compare.length === 0 ? '' : `if ${list(compare.map(({ key }) => word(key)))}: `;
+  return condition + list(success.map(describeStep));
+}
+
+/** The arguments have not been checked, so they may be anything. */
+export function describeCall(method: string, args: readonly unknown[]): string {
+  try {
+    const [first] = args;
+    if (method === 'transaction') return `transaction ${describeTransaction(first as TransactionRequest)}`;
+    if (['range', 'watch', 'deleteRange'].includes(method)) return `${method} ${describeKeys(first)}`;
+    const plain = args.filter((arg) => arg === null || ArrayBuffer.isView(arg) || ['string', 'number'].includes(typeof arg));
+    return [method, ...plain.map(word)].join(' ');
+  } catch {
+    return method;
+  }
+}
+
+const describeKey = ({ key, value }: KeyValue): string => `${word(key)} = ${word(value)}`;
+
+export function describeResult(result: unknown): string {
+  if (result === null) return 'null';
+  if (result === undefined) return 'ok';
+  if (typeof result !== 'object' || ArrayBuffer.isView(result)) return word(result);
+  const fields = Object(result);
+  const at = fields.revision === undefined ? '' : `, revision ${fields.revision}`;
+  if ('type' in fields) return `${fields.kv ? `put ${describeKey(fields.kv)}` : `delete ${word(fields.key)}`}${at}`;
+  if ('fence' in fields) return `acquired, token ${fields.token}`;
+  if ('kv' in fields) return fields.kv === null ? 'not found' : word(fields.kv.value);
+  if ('kvs' in fields) return `${list(fields.kvs.map(describeKey)) || 'no keys'}${at}`;
+  if ('swapped' in fields) return fields.swapped ? `swapped${at}` : `not swapped, is ${word(fields.current)}`;
+  if ('succeeded' in fields) return fields.succeeded ? `succeeded${at}` : 'the condition failed';
+  if ('deleted' in fields && at !== '') return `deleted ${Number(fields.deleted)}${at}`;
+  if ('value' in fields) return `${word(fields.value)}${at}`;
+  return 'ttlMs' in fields ? `lease ${fields.id} for ${fields.ttlMs} ms` : `ok${at}`;
+}
+
+export function describeError(error: unknown): string {
+  if (error instanceof RpcError) return error.kind;
+  if (Object(error).name === 'SuppressedError') return describeError(Object(error).suppressed);
+  const { name, message = errorMessageOf(error) } = Object(error);
+  return `${name === undefined ? '' : `${name}: `}${String(message).split('\n', 1)[0]}`;
+}
+
+export function stringifyArguments(args: readonly unknown[]): string {
+  try {
+    return JSON.stringify(args);
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,288 @@
+import { ClusterError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import { createSeededRandom, type RandomSource } from '../../base/random.ts';
+import { formatDuration } from '../../base/text/duration.ts';
+import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../base/text/quote.ts';
+import type { ClusterClient } from '../../client/client.ts';
+import { LeaseLostError } from '../../client/kept-leases.ts';
+import { ClaimTimeoutError } from '../../client/lock/locks.ts';
+import { CallMonitor } from '../sim/clients/call-monitor.ts';
+import { SIM_IMMEDIATE_FIRST_START } from '../sim/faults/first-start.ts';
+import { SimCluster } from '../sim/machine/cluster.ts';
+import type { SimNode } from '../sim/machine/node.ts';
+import type { SpawnOptions, WorldOf } from './api.ts';
+import { describeError } from './call-text.ts';
+import { RejectionCatcher, watchRealIo } from './escapes.ts';
+import { FaultInjector, RESTART_MS } from './fault-injector.ts';
+import { PROGRAM_NAME, type ProgramFault } from './faults.ts';
+import { currentProgram, replaceGlobals } from './globals.ts';
+import type { Journal, Row } from './journal.ts';
+import { type CreateClient, Program, type ProgramHost } from './program.ts';
+import { sourceLineOf } from './source-line.ts';
+
+export const NODES = 3;
+/** Heartbeats are most of the work of a run, so they are rarer than by default. */
+const TIMEOUTS = { heartbeatMs: 400, electionMs: 2_000 };
+const START_TIMEOUT_MS = 15_000;
+/** A program's `Date` begins at 2030-01-01 00:00 UTC. */
+const EPOCH_MS = Date.UTC(2030, 0, 1);
+/** After the last fault, `heal` waits this long: a client may first have to give up a connection attempt of 2 s. */
+const RECONNECT_MS = 3_000;
+const SETTLE_MS = 100;
+/** Ends a loop of calls that fail at once, in which no virtual time would pass. */
+const MAX_CALLS = 20_000;
+const MAX_CAUSES = 5;
+const MAX_SAVED_VALUE_LENGTH = 200;
+export const TEST = 'test';
+const STORE = 'store';
+
+export interface RunSetting {
+  readonly test: (world: WorldOf<ClusterClient>) => unknown;
+  readonly createClient: CreateClient;
+  readonly seed: number;
+  readonly timeoutMs: number;
+  readonly outageMs: number | undefined;
+}
+
+export type RunFailure =
+  | { readonly type: 'error'; readonly error: unknown; readonly program: string }
+  /** `waits` has a sentence for each program that has not finished. */
+  | { readonly type: 'stuck' | 'real-io'; readonly reason: string; readonly waits: readonly string[] };
+
+export interface RunResult extends Journal {
+  readonly failure: RunFailure | null;
+  readonly elapsedMs: number;
+}
+
+/**
+ * One run of a user's test on a new simulated cluster. The test is itself a program, at which no fault is aimed. The run never
+ * returns to Node's event loop before it ends. So real I/O cannot complete within it, and no other test runs meanwhile.
+ */
+export class ExploreRun {
+  readonly #setting: RunSetting;
+  readonly #random: RandomSource;
+  readonly #cluster: SimCluster;
+  readonly #injector: FaultInjector;
+  readonly #journal: Journal = { rows: [], commands: [], openings: [], hits: [] };
+  /** The newest process of each name. */
+  readonly #programs = new Map<string, Program>();
+  readonly #callCounts = new Map<string, number>();
+  #calls = 0;
+  #startedAt = 0;
+  #revision = 0;
+  #isOver = false;
+  #failure: RunFailure | null = null;
+
+  constructor(setting: RunSetting, faults: readonly ProgramFault[]) {
+    this.#setting = setting;
+    this.#random = createSeededRandom(setting.seed);
+    this.#cluster = new SimCluster({
+      random: this.#random.fork('cluster'),
+      nodes: NODES,
+      latencyMs: [0.2, 1.5],
+      syncMs: [0.5, 3],
+      segmentBytes: 65_536,
+      valuesRepeat: true,
+      differences: { timeouts: 'none', wrongList: null, usual: TIMEOUTS },
+      note: () => {},
+      onTurn: (node) => this.#noteChanges(node),
+    });
+    const monitor = new CallMonitor(this.#cluster);
+    this.#cluster.callProbeOf = (node) => monitor.probeOf(node);
+    const record = (row: Partial<Row> & Pick<Row, 'text'>): void => this.#record(row);
+    const { outageMs } = setting;
+    this.#injector = new FaultInjector({ cluster: this.#cluster, faults, outageMs, journal: this.#journal, record });
+  }
+
+  /** Rejects only if the store itself violates an invariant. */
+  async run(looksForRealIo: boolean): Promise<RunResult> {
+    const cluster = this.#cluster;
+    const { queue } = cluster;
+    cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: true });
+    await cluster.until(() => cluster.hasLeader() && cluster.isFilled(), START_TIMEOUT_MS);
+    this.#startedAt = queue.now;
+    const restoreGlobals = replaceGlobals();
+    const rejections = new RejectionCatcher();
+    const stopWatching = looksForRealIo ? watchRealIo() : () => {};
+    try {
+      this.#startTest();
+      await queue.advance(Number.POSITIVE_INFINITY, () => {
+        rejections.adopt();
+        const { timeoutMs } = this.#setting;
+        if (queue.now > Math.max(this.#startedAt, this.#injector.quietAt) + timeoutMs) this.#giveUp(timeoutMs);
+        return this.#isOver;
+      });
+      const failure = this.#failure ?? this.#findRealIo();
+      return { ...this.#journal, failure, elapsedMs: queue.now - this.#startedAt };
+    } finally {
+      for (const program of this.#programs.values()) program.exit();
+      stopWatching();
+      rejections.stop();
+      restoreGlobals();
+    }
+  }
+
+  #startTest(): void {
+    const onError = (error: unknown): void => this.#end({ type: 'error', error, program: TEST });
+    const test = this.#createProgram(TEST, { onError, beforeCall: () => {}, afterResult: () => {}, onCrash: () => {} });
+    const sleep = async (ms: number): Promise<void> => {
+      if (!Number.isFinite(ms) || ms < 0) throw new TypeError('world.sleep takes a number of milliseconds.');
+      await (currentProgram.getStore() ?? test).timers.wait('timeout', ms, undefined);
+    };
+    const world: WorldOf<ClusterClient> = {
+      spawn: (name, main, options) => this.#spawn(name, main, options),
+      client: () => test.client,
+      sleep,
+      heal: async () => {
+        const injector = this.#injector;
+        injector.isDisarmed = true;
+        await sleep(SETTLE_MS);
+        if (injector.quietAt > 0) await sleep(Math.max(0, injector.quietAt + RECONNECT_MS - this.#cluster.queue.now));
+        this.#record({ program: TEST, text: 'has healed all faults' });
+      },
+    };
+    test.inContext(() => {
+      Promise.resolve(this.#setting.test(world)).then(() => this.#end(null), onError);
+    });
+  }
+
+  #spawn<T>(name: string, main: (client: ClusterClient) => T | Promise<T>, options: SpawnOptions = {}): Promise<T | undefined> {
+    if (typeof name !== 'string' || !PROGRAM_NAME.test(name) || typeof main !== 'function')
+      throw new TypeError("The call is world.spawn('worker-1', async (client) => …). A name has letters, digits and ._@-");
+    if (this.#programs.has(name) || name === STORE)
+      throw new TypeError(`The name '${name}' is taken. Give each program its own.`);
+    const { restart = true, defaultDeadlineMs, ...unknown } = options;
+    const [other] = Object.keys(unknown);
+    if (other !== undefined) throw new TypeError(`world.spawn has no option '${other}'. It has restart and defaultDeadlineMs.`);
+    const { promise, resolve } = Promise.withResolvers<T | undefined>();
+    const start = (): void => {
+      const program: Program = this.#createProgram(name, {
+        defaultDeadlineMs,
+        beforeCall: (call) => this.#injector.beforeCall(program, call),
+        afterResult: (number, site) => this.#injector.afterResult(program, number, site),
+        onError: (error) => {
+          this.#record({ program: name, text: `exits with an uncaught ${describeError(error)}` });
+          program.exit();
+          if (isErrorOfStore(error)) resolve(undefined);
+          else this.#end({ type: 'error', error, program: name });
+        },
+        onCrash: () => {
+          if (!restart) return resolve(undefined);
+          this.#cluster.queue.after(RESTART_MS, () => {
+            this.#record({ program: name, text: 'is started again' });
+            start();
+          });
+        },
+      });
+      const finish = (result: T): void => {
+        program.isMainRunning = false;
+        if (program.isAlive) resolve(result);
+      };
+      program.inContext(() => void Promise.resolve(main(program.client)).then(finish, (error: unknown) => program.fail(error)));
+    };
+    start();
+    return promise;
+  }
+
+  #createProgram(
+    name: string,
+    hooks: Pick<ProgramHost, 'beforeCall' | 'afterResult' | 'onError' | 'onCrash' | 'defaultDeadlineMs'>,
+  ): Program {
+    const program = new Program(name, {
+      ...hooks,
+      cluster: this.#cluster,
+      // A program that is started again draws other numbers, as a new process would.
+      random: this.#random.fork(`program ${name} after call ${this.#callCounts.get(name) ?? 0}`),
+      createClient: this.#setting.createClient,
+      epochMs: EPOCH_MS - Math.floor(this.#startedAt),
+      record: (row) => this.#record({ ...row, program: name }),
+      nextNumber: () => {
+        const number = (this.#callCounts.get(name) ?? 0) + 1;
+        this.#callCounts.set(name, number);
+        this.#calls += 1;
+        if (this.#calls > MAX_CALLS) this.#stuck(`The test has made more than ${MAX_CALLS} calls in one run.`);
+        return number;
+      },
+    });
+    this.#programs.set(name, program);
+    if (this.#isOver) program.exit();
+    return program;
+  }
+
+  #record(row: Partial<Row> & Pick<Row, 'text'>): void {
+    const atMs = this.#cluster.queue.now - this.#startedAt;
+    if (!this.#isOver)
+      this.#journal.rows.push({ atMs, program: STORE, call: null, result: null, isFault: false, site: null, ...row });
+  }
+
+  /** Notes each revision when the first node applies it. */
+  #noteChanges({ replica }: SimNode): void {
+    const { commands, rows } = this.#journal;
+    while (replica !== null && this.#revision < replica.machine.revision) {
+      this.#revision += 1;
+      for (const change of replica.machine.history.changesOf(this.#revision)) {
+        if (change.type === 'put') {
+          const { key, value } = change.kv;
+          const text = typeof value === 'string' ? value.slice(0, MAX_SAVED_VALUE_LENGTH) : '(large or binary)';
+          commands.push({ before: rows.length, line: `put ${quoteConsoleShellWord(key)} ${quoteConsoleShellWord(text)}` });
+          continue;
+        }
+        commands.push({ before: rows.length, line: `del ${quoteConsoleShellWord(change.key)}` });
+        if (change.origin.session === null)
+          this.#record({ text: `deletes ${quoteWordIfNeeded(change.key)}, whose lease has ended` });
+      }
+    }
+  }
+
+  #end(failure: RunFailure | null): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#failure = failure;
+    if (failure?.type === 'error') this.#failure = this.#findRealIo() ?? failure;
+  }
+
+  #giveUp(timeoutMs: number): void {
+    const since = this.#journal.hits.length > 0 ? ' after the last fault' : '';
+    this.#stuck(`The test has not finished within ${formatDuration(timeoutMs)} of virtual time${since}.`);
+  }
+
+  #stuck(reason: string): void {
+    const running = [...this.#programs.values()].filter((each) => each.isAlive && each.isMainRunning);
+    // An idle test most likely waits for one of the programs.
+    const isWorthNaming = ({ name, waits }: Program): boolean => name !== TEST || waits.size > 0 || running.length === 1;
+    const waits = running.filter(isWorthNaming).flatMap(describeWait);
+    this.#end(this.#findRealIo(true) ?? { type: 'stuck', reason, waits });
+    for (const program of this.#programs.values()) program.exit();
+  }
+
+  /** A program that has started real I/O, and has neither a call nor a timer to wait for, must be waiting for that I/O. */
+  #findRealIo(includesTest = false): RunFailure | null {
+    const waits = [...this.#programs.values()].flatMap(({ name, realIo, isAlive, isMainRunning, waits: calls, timers }) => {
+      const isIdle = isAlive && isMainRunning && (includesTest || (name !== TEST && calls.size === 0 && !timers.hasPending));
+      return realIo !== null && isIdle
+        ? [`${name} has started ${realIo.what} at ${sourceLineOf(realIo.site) || 'an unknown line'}.`]
+        : [];
+    });
+    return waits.length === 0
+      ? null
+      : { type: 'real-io', reason: 'The test waits for real I/O, which cannot finish in virtual time.', waits };
+  }
+}
+
+function describeWait({ name, waits, timers }: Program): readonly string[] {
+  if (waits.size > 0)
+    return [...waits].slice(0, 3).map(({ text, site }) => `${name} waits for ${text} at ${sourceLineOf(site)}.`);
+  if (timers.hasPending) return [`${name} waits for a timer.`];
+  return [`${name} has no call and no timer pending. It waits for a program, or for a promise that nothing settles.`];
+}
+
+/** Whether the store documents the error, or its cause. An invalid argument is a bug of the program instead. */
+function isErrorOfStore(error: unknown, depth = 0): boolean {
+  if (error instanceof RpcError) return error.kind !== 'INVALID_PARAMS';
+  if (error instanceof LeaseLostError || error instanceof ClaimTimeoutError || error instanceof ClusterError) return true;
+  // `await using` joins two errors in a SuppressedError, and `Promise.any` several in an AggregateError.
+  const { cause, error: last, errors, name, suppressed } = Object(error);
+  const joined = name === 'SuppressedError' ? [last, suppressed] : errors;
+  const parts: readonly unknown[] = Array.isArray(joined) && joined.length > 0 ? joined : [cause];
+  return depth < MAX_CAUSES && parts.every((part) => isErrorOfStore(part, depth + 1));
+}

@@ -1,0 +1,114 @@
+/**
+ * Replaces the timers, the clocks and `Math.random` for the length of one run. Each replacement asks which program is calling,
+ * and passes the calls of all other code, such as the test runner's, to the original.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { syncBuiltinESMExports } from 'node:module';
+import { promisify } from 'node:util';
+import type { RandomSource } from '../../base/random.ts';
+import type { ProgramTimers } from './program-timers.ts';
+import type { Site } from './source-line.ts';
+
+/** What the code outside of a program needs to know about it. */
+export interface ProgramContext {
+  readonly timers: ProgramTimers;
+  readonly random: RandomSource;
+  /** The real I/O that the program has started last, in a run that looks for it. */
+  realIo: { readonly what: string; readonly site: Site } | null;
+  /** Handles an error that the program has not caught. */
+  fail(error: unknown): void;
+}
+
+export const currentProgram = new AsyncLocalStorage<ProgramContext>();
+
+type Callback = (...args: unknown[]) => void;
+type Virtual = (program: ProgramContext, args: never, original: Callback) => unknown;
+type Abortable = { readonly signal?: AbortSignal } | undefined;
+
+const clear: Virtual = ({ timers }, [handle]: [unknown], original) => void (timers.clear(handle) || original(handle));
+
+const TIMERS: Readonly<Record<string, Virtual>> = {
+  setTimeout: ({ timers }, [run, ms, ...args]: [Callback, unknown]) => timers.set('timeout', run, ms, args),
+  setInterval: ({ timers }, [run, ms, ...args]: [Callback, unknown]) => timers.set('interval', run, ms, args),
+  setImmediate: ({ timers }, [run, ...args]: [Callback]) => timers.set('immediate', run, 0, args),
+  clearTimeout: clear,
+  clearInterval: clear,
+  clearImmediate: clear,
+};
+
+const PROMISE_TIMERS: Readonly<Record<string, Virtual>> = {
+  setTimeout: ({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) =>
+    timers.wait('timeout', ms, value, options?.signal),
+  setImmediate: ({ timers }, [value, options]: [unknown, Abortable]) => timers.wait('immediate', 0, value, options?.signal),
+  async *setInterval({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) {
+    for (;;) yield await timers.wait('timeout', ms, value, options?.signal);
+  },
+};
+
+const abortAfter: Virtual = ({ timers }, [ms]: [number]) => {
+  const controller = new AbortController();
+  const reason = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
+  timers.set('timeout', () => controller.abort(reason), ms, []);
+  return controller.signal;
+};
+
+/** Returns the function that restores all originals. */
+export function replaceGlobals(): () => void {
+  const restorers: (() => void)[] = [];
+  const replace = (owner: object, name: string, value: unknown): void => {
+    const own = Object.getOwnPropertyDescriptor(owner, name);
+    Object.defineProperty(owner, name, { value, writable: true, configurable: true, enumerable: own?.enumerable ?? false });
+    restorers.push(() => (own === undefined ? Reflect.deleteProperty(owner, name) : Object.defineProperty(owner, name, own)));
+  };
+  const divert = (owner: object, virtuals: Readonly<Record<string, Virtual>>): void => {
+    for (const [name, virtual] of Object.entries(virtuals)) {
+      const original: unknown = Reflect.get(owner, name);
+      if (typeof original === 'function') replace(owner, name, diverted(original as Callback, virtual));
+    }
+  };
+  const restore = (): void => {
+    for (const each of restorers.splice(0).reverse()) each();
+    syncBuiltinESMExports();
+  };
+  try {
+    divert(globalThis, TIMERS);
+    divert(process.getBuiltinModule('node:timers'), TIMERS);
+    divert(process.getBuiltinModule('node:timers/promises'), PROMISE_TIMERS);
+    divert(AbortSignal, { timeout: abortAfter });
+    divert(Math, { random: ({ random }) => random.next() });
+    divert(globalThis.performance, { now: ({ timers }) => timers.clock.performance?.now() });
+    divert(process.hrtime, { bigint: ({ timers }) => BigInt(Math.round(timers.clock.performance?.now() ?? 0)) * 1_000_000n });
+    divert(process, { hrtime: ({ timers }, [previous]: [[number, number]]) => timers.clock.hrtime(previous) });
+    divert(globalThis.Date, { now: ({ timers }) => timers.clock.now });
+    replace(globalThis, 'Date', virtualDate(globalThis.Date));
+    syncBuiltinESMExports();
+  } catch (error) {
+    restore();
+    throw error;
+  }
+  return restore;
+}
+
+/** A proxy keeps the original's other properties, such as those by which a runner recognizes its own fake timers. */
+function diverted(original: Callback, virtual: Virtual): Callback {
+  return new Proxy(original, {
+    apply: (target, self, args) => {
+      const program = currentProgram.getStore();
+      return program === undefined ? Reflect.apply(target, self, args) : virtual(program, args as never, target);
+    },
+    get: (target, name) => {
+      const isPromiseForm = name === promisify.custom && Object.getOwnPropertyDescriptor(target, name)?.get !== undefined;
+      return isPromiseForm
+        ? Reflect.get(process.getBuiltinModule('node:timers/promises'), target.name)
+        : Reflect.get(target, name);
+    },
+  });
+}
+
+/** The dates of a program are ordinary ones, so that assertions can compare them with any other. */
+function virtualDate(original: DateConstructor): DateConstructor {
+  return new Proxy(original, {
+    construct: (target, args, newTarget) => Reflect.construct(target, args.length === 0 ? [target.now()] : args, newTarget),
+    apply: (target) => new target(target.now()).toString(),
+  });
+}

@@ -1,0 +1,108 @@
+import { type Clock, createClock } from '@sinonjs/fake-timers';
+import type { SimProcess } from '../sim/machine/sim-process.ts';
+
+/** Node treats a longer delay as 1 ms. */
+const LONGEST_DELAY_MS = 2 ** 31 - 1;
+/** An immediate takes some virtual time, so that a loop of them does not stop the clock. */
+const IMMEDIATE_MS = 0.1;
+/** Covers the rounding of a sum of times. */
+const EPSILON_MS = 1e-6;
+
+type Callback = (...args: unknown[]) => void;
+
+/** The handles of all programs, since one program may clear the timer of another. */
+const cancellers = new WeakMap<object, () => void>();
+
+/**
+ * The timers and clocks of one program. A fake clock of @sinonjs/fake-timers keeps them, and follows the time of the simulated
+ * process: it catches up whenever the program uses it, and whenever a timer is due. Each callback then gets a turn of its own in
+ * that process, so it waits during a pause and never runs after a crash.
+ */
+export class ProgramTimers {
+  readonly #process: SimProcess;
+  readonly #inContext: (run: () => void) => void;
+  readonly #epochMs: number;
+  readonly #fake: Clock;
+  /** The timers that will still fire, by their numbers. */
+  readonly #pending = new Map<number, () => void>();
+
+  constructor(simProcess: SimProcess, epochMs: number, inContext: (run: () => void) => void) {
+    this.#process = simProcess;
+    this.#inContext = inContext;
+    this.#epochMs = epochMs;
+    this.#fake = createClock(this.#wallTime());
+  }
+
+  get hasPending(): boolean {
+    return this.#pending.size > 0;
+  }
+
+  /** The fake clock, at the current virtual time. */
+  get clock(): Clock {
+    const behindMs = this.#wallTime() - this.#fake.now;
+    if (behindMs > 0) this.#fake.jump(behindMs);
+    return this.#fake;
+  }
+
+  set(kind: 'timeout' | 'interval' | 'immediate', callback: Callback, delay: unknown, args: readonly unknown[]): object {
+    if (typeof callback !== 'function') throw new TypeError('The callback of a timer must be a function.');
+    const isValid = Number(delay) >= 1 && Number(delay) <= LONGEST_DELAY_MS;
+    const timeoutMs = isValid ? Math.trunc(Number(delay)) : 1;
+    const delayMs = kind === 'immediate' ? 0 : timeoutMs;
+    let isCancelled = false;
+    const wake = (): void => void this.#process.after(delayMs || IMMEDIATE_MS, () => this.clock.tick(0));
+    const onDue = (): void => {
+      if (kind === 'interval') wake();
+      else this.#pending.delete(Number(handle));
+      this.#process.after(0, () => isCancelled || this.#inContext(() => callback.apply(handle, [...args])));
+    };
+    const handle = this.clock[kind === 'interval' ? 'setInterval' : 'setTimeout'](onDue, delayMs) as unknown as NodeJS.Timeout;
+    const cancel = (): void => {
+      isCancelled = true;
+      if (this.#pending.delete(Number(handle))) this.#fake.clearTimeout(Number(handle));
+    };
+    const start = (): NodeJS.Timeout => {
+      this.#pending.set(Number(handle), cancel);
+      wake();
+      return handle;
+    };
+    const refresh = handle.refresh.bind(handle);
+    handle.refresh = () => {
+      if (isCancelled) return handle;
+      this.clock.tick(0);
+      refresh();
+      return start();
+    };
+    cancellers.set(handle, cancel);
+    return Object.assign(start(), { close: cancel, [Symbol.dispose]: cancel });
+  }
+
+  /** Returns false if the timer is not a virtual one. */
+  clear(handle: unknown): boolean {
+    const cancel = typeof handle === 'number' ? this.#pending.get(handle) : cancellers.get(Object(handle));
+    cancel?.();
+    return cancel !== undefined;
+  }
+
+  /** Like `setTimeout` and `setImmediate` of node:timers/promises. */
+  wait<T>(kind: 'timeout' | 'immediate', delay: unknown, value: T, signal?: AbortSignal): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const abort = (): void => {
+        this.clear(handle);
+        const error = new Error('The operation was aborted', { cause: signal?.reason });
+        reject(Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' }));
+      };
+      const end = (): void => {
+        signal?.removeEventListener('abort', abort);
+        resolve(value);
+      };
+      const handle = this.set(kind, end, delay, []);
+      if (signal?.aborted === true) abort();
+      else signal?.addEventListener('abort', abort, { once: true });
+    });
+  }
+
+  #wallTime(): number {
+    return this.#epochMs + Math.floor(this.#process.clock.now() + EPSILON_MS);
+  }
+}

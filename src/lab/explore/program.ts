@@ -1,0 +1,184 @@
+import { LIMITS } from '../../base/limits.ts';
+import type { RandomSource } from '../../base/random.ts';
+import type { ClientOptions, ClusterClient } from '../../client/client.ts';
+import type { NodeDialer } from '../../client/connection.ts';
+import { ClientMachine, type RequestTap, withTap } from '../sim/clients/client-machine.ts';
+import type { SimCluster } from '../sim/machine/cluster.ts';
+import { SIM_CLUSTER_ID, SIM_TOKENS } from '../sim/machine/host.ts';
+import type { SimProcess } from '../sim/machine/sim-process.ts';
+import { describeError, describeResult } from './call-text.ts';
+import { currentProgram, type ProgramContext } from './globals.ts';
+import type { Row } from './journal.ts';
+import { ProgramTimers } from './program-timers.ts';
+import type { Site } from './source-line.ts';
+import { type CallPlan, type CallTracer, trace } from './traced-client.ts';
+
+export type CreateClient = (options: ClientOptions) => ClusterClient;
+
+export interface NumberedCall extends CallPlan {
+  readonly number: number;
+}
+
+export interface ProgramHost {
+  readonly cluster: SimCluster;
+  readonly random: RandomSource;
+  readonly createClient: CreateClient;
+  /** The wall-clock time at which the simulator's clock was at 0. */
+  readonly epochMs: number;
+  readonly defaultDeadlineMs?: number | undefined;
+  nextNumber(): number;
+  record(row: Partial<Row> & Pick<Row, 'text'>): void;
+  beforeCall(call: NumberedCall): void;
+  afterResult(number: number, site: Site): void;
+  onError(error: unknown): void;
+  onCrash(): void;
+}
+
+export type RequestTrap = (node: string, method: string, params: object) => void;
+
+/**
+ * One process of a user's application, from its start to its crash: a simulated machine, the published client and virtual
+ * timers. The run gives `client` to the user's code, and calls that code through `inContext`. Each call passes through `call` or
+ * `receive`, which let the host inject faults before it and after its result, and hold it while the process is paused.
+ */
+export class Program implements ProgramContext, CallTracer {
+  readonly name: string;
+  readonly machine: ClientMachine;
+  readonly client: ClusterClient;
+  readonly timers: ProgramTimers;
+  readonly random: RandomSource;
+  readonly deadlineMs: number;
+  /** The calls that have no result yet. */
+  readonly waits = new Set<{ readonly text: string; readonly site: Site }>();
+  realIo: ProgramContext['realIo'] = null;
+  isMainRunning = true;
+  hasWatch = false;
+  watchesAllKeys = false;
+  longestLeaseMs = 0;
+  readonly #host: ProgramHost;
+  readonly #process: SimProcess;
+  #traps: { readonly call: NumberedCall; readonly trap: RequestTrap }[] = [];
+  #pauses = 0;
+
+  constructor(name: string, host: ProgramHost) {
+    this.name = name;
+    this.#host = host;
+    this.random = host.random.fork('program');
+    this.deadlineMs = host.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
+    this.machine = new ClientMachine(host.cluster, `program ${name}`, host.random.fork('client'));
+    this.#process = this.machine.simProcess;
+    this.timers = new ProgramTimers(this.#process, host.epochMs, (run) => this.inContext(run));
+    this.client = trace(this.#connect(), this);
+  }
+
+  get isAlive(): boolean {
+    return this.#process.isAlive;
+  }
+
+  inContext(run: () => void): void {
+    try {
+      currentProgram.run(this, run);
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  fail(error: unknown): void {
+    if (this.isAlive) this.#host.onError(error);
+  }
+
+  /** Returns the function that ends this pause. Pauses may overlap. */
+  pause(): () => void {
+    this.#pauses += 1;
+    this.#process.pause();
+    return () => {
+      this.#pauses -= 1;
+      if (this.#pauses === 0) this.#process.resume();
+    };
+  }
+
+  /** No code of the program runs after this: its timers do not fire, and its calls do not return. */
+  exit(): void {
+    this.#process.end();
+    this.#host.cluster.network.ports.abandon(this.#process, false);
+  }
+
+  crash(): void {
+    this.exit();
+    this.#host.onCrash();
+  }
+
+  /** Calls `trap` when the request that decides the call is about to be sent. */
+  setTrap(call: NumberedCall, trap: RequestTrap): void {
+    this.#traps.push({ call, trap });
+  }
+
+  noteWatch(coversAllKeys: boolean): void {
+    this.hasWatch = true;
+    this.watchesAllKeys ||= coversAllKeys;
+  }
+
+  async call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T> {
+    const call = { ...plan, number: this.#host.nextNumber() };
+    if (this.isAlive) this.#host.beforeCall(call);
+    const result = new Promise<T>((resolve) => this.#process.enter(() => this.inContext(() => resolve(run()))));
+    try {
+      return await this.#await(call, result, describeResult, () => call.number);
+    } finally {
+      this.#traps = this.#traps.filter((each) => each.call !== call);
+    }
+  }
+
+  receive<T>(text: string, site: Site, arrival: Promise<T>, describe: (value: T) => string): Promise<T> {
+    return this.#await({ text, site }, arrival, describe, () => this.#host.nextNumber());
+  }
+
+  async #await<T>(
+    wait: { readonly text: string; readonly site: Site; readonly input?: string },
+    outcome: Promise<T>,
+    describe: (value: T) => string,
+    numberOf: () => number,
+  ): Promise<T> {
+    this.waits.add(wait);
+    const result = await outcome.then(describe, (error: unknown) => `throws ${describeError(error)}`);
+    this.waits.delete(wait);
+    if (this.isAlive) {
+      const number = numberOf();
+      this.#host.record({ text: wait.text, input: wait.input, site: wait.site, call: number, result });
+      this.#host.afterResult(number, wait.site);
+    }
+    await new Promise<void>((resolve) => this.#process.enter(resolve));
+    return outcome;
+  }
+
+  /** The client calls the user's callbacks from its timers and sockets, so those must run in the program's context too. */
+  #connect(): ClusterClient {
+    const { endpoints, runtime } = this.machine;
+    const bound =
+      <Args extends unknown[]>(run: (...args: Args) => void) =>
+      (...args: Args): void =>
+        this.inContext(() => run(...args));
+    const after = (ms: number, run: () => void): (() => void) => runtime.clock.after(ms, bound(run));
+    const tapped = withTap(this.machine.dial, this.#tap);
+    const dial: NodeDialer = (options) =>
+      tapped({ ...options, onNotification: bound(options.onNotification), onClose: bound(options.onClose) });
+    return this.#host.createClient({
+      endpoints,
+      token: SIM_TOKENS.client,
+      clusterId: SIM_CLUSTER_ID,
+      clientName: this.name,
+      defaultDeadlineMs: this.deadlineMs,
+      dial,
+      runtime: { ...runtime, clock: { ...runtime.clock, after, inBackground: after } },
+    });
+  }
+
+  readonly #tap: RequestTap = (node, send) => (method, params, timeoutMs) => {
+    const { key, ttlMs } = Object(params);
+    if (method === 'lease.grant') this.longestLeaseMs = Math.max(this.longestLeaseMs, ttlMs);
+    const sprung = this.#traps.filter(({ call }) => call.requests.includes(method) && (key ?? call.key) === (call.key ?? key));
+    if (sprung.length > 0) this.#traps = this.#traps.filter((each) => !sprung.includes(each));
+    for (const { trap } of sprung) trap(node, method, params);
+    return send(method, params, timeoutMs);
+  };
+}

@@ -1,0 +1,154 @@
+/**
+ * Wraps the client that a program gets, and the locks, leases, elections and watches that it returns, so that each of the
+ * program's own calls passes through its tracer. The calls that the client makes for itself do not.
+ */
+import { RpcError } from '../../base/errors.ts';
+import { setRetry } from '../../client/call-errors.ts';
+import { KeptLease } from '../../client/kept-leases.ts';
+import { OwnedName } from '../../client/lock/locks.ts';
+import { describeCall, describeResult, stringifyArguments } from './call-text.ts';
+import { captureSite, type Site } from './source-line.ts';
+
+export interface CallPlan {
+  readonly text: string;
+  readonly input: string;
+  readonly site: Site;
+  /** The methods of the request that decides the call. A fault of requests waits for the first of them. */
+  readonly requests: readonly string[];
+  readonly isWrite: boolean;
+  readonly key?: string | undefined;
+  readonly deadlineMs?: number | undefined;
+}
+
+export interface CallTracer {
+  /** Runs a call that sends requests. */
+  call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T>;
+  /** Waits for something that the program receives, such as the event of a watch. It gets its number when it arrives. */
+  receive<T>(text: string, site: Site, arrival: Promise<T>, describe: (value: T) => string): Promise<T>;
+  noteWatch(coversAllKeys: boolean): void;
+}
+
+type Method = (...args: unknown[]) => never;
+
+const READS = ['kv.get', 'kv.range', 'kv.history', 'lease.keepAlive', 'lease.timeToLive', 'lease.list'];
+const WRITES = ['kv.put', 'kv.delete', 'kv.cas', 'kv.txn', 'kv.compact'];
+const REVOKE = ['lease.revoke'];
+
+const named = (requests: readonly string[], names: string): [string, readonly string[]][] =>
+  names.split(' ').map((name) => [name, requests]);
+
+const REQUESTS = new Map([
+  ...named(READS, 'get getBytes range history mirror leader keepLeasesAlive leaseTimeToLive listLeases'),
+  ...named(WRITES, 'put delete cas transaction deleteRange update compact lock tryLock campaign lead retryUnknown'),
+  ...named(['lease.grant'], 'lease grantLease'),
+  ...named(REVOKE, 'revokeLease release revoke end'),
+]);
+const ON_ONE_KEY = ['get', 'getBytes', 'put', 'delete', 'cas', 'update'];
+
+/** `subject` names a lock, lease or election in the text of its calls. */
+export function trace<T extends object>(target: T, tracer: CallTracer, subject: readonly unknown[] = []): T {
+  const methods = new Map<string | symbol, unknown>();
+  return new Proxy(target, {
+    get: (_, property) => {
+      const value: unknown = Reflect.get(target, property);
+      if (typeof value !== 'function' || property === 'constructor' || Object.hasOwn(target, property)) return value;
+      if (!methods.has(property)) {
+        const disposal = ['release', 'revoke', 'end'].find((name) => name in target);
+        const name = property === Symbol.asyncDispose ? disposal : property;
+        methods.set(property, traceMethod(String(name), value.bind(target), tracer, subject));
+      }
+      return methods.get(property);
+    },
+  });
+}
+
+function traceMethod(name: string, method: Method, tracer: CallTracer, subject: readonly unknown[]): unknown {
+  if (name === 'election') return (...args: unknown[]) => trace(method(...args), tracer, args.slice(0, 1));
+  const requests = REQUESTS.get(name);
+  const isStream = ['watch', 'observe', 'entries'].includes(name);
+  if (requests === undefined && !isStream) return method;
+  return function traced(...args: unknown[]): unknown {
+    const [site, text, [first]] = [captureSite(traced), describeCall(name, [...subject, ...args]), args];
+    if (name === 'watch' || name === 'observe') tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
+    if (name === 'mirror') tracer.noteWatch(first === '');
+    if (name === 'watch') return traceWatch(text, site, tracer, method, args);
+    if (requests === undefined) return traceStream(text, site, tracer, method(...args));
+    const [, work] = args;
+    if (name === 'lead' && typeof work === 'function') {
+      args[1] = async (leadership: unknown) =>
+        work(await tracer.receive(text, site, Promise.resolve(leadership), describeResult));
+    }
+    const key = ON_ONE_KEY.includes(name) ? String(first) : undefined;
+    const plan = {
+      text,
+      input: stringifyArguments(args),
+      site,
+      requests,
+      isWrite: requests !== READS,
+      key,
+      deadlineMs: deadlineIn(args),
+    };
+    return traceCall(plan, tracer, () => method(...args), name === 'campaign' ? subject : args.slice(0, 1));
+  };
+}
+
+function deadlineIn(args: readonly unknown[]): number | undefined {
+  const { deadlineMs } = Object(args.at(-1));
+  return typeof deadlineMs === 'number' ? deadlineMs : undefined;
+}
+
+async function traceCall(
+  plan: CallPlan,
+  tracer: CallTracer,
+  run: () => Promise<unknown>,
+  subject: readonly unknown[],
+): Promise<unknown> {
+  try {
+    const result = await tracer.call(plan, run);
+    if (result instanceof KeptLease) return trace(result, tracer, [result.id]);
+    return result instanceof OwnedName ? trace(result, tracer, subject) : result;
+  } catch (error) {
+    if (error instanceof RpcError && error.retry !== undefined) {
+      const { retry } = error;
+      setRetry(error, function retried(options): Promise<unknown> {
+        const text = plan.text.replace(/^(?:retry )?/, 'retry ');
+        const again = { ...plan, text, site: captureSite(retried), deadlineMs: options?.deadlineMs };
+        return traceCall(again, tracer, () => retry(options), subject);
+      });
+    }
+    throw error;
+  }
+}
+
+/** The start of a watch counts as a result, so that faults can strike before its first event. */
+function traceWatch(text: string, site: Site, tracer: CallTracer, watch: Method, args: readonly unknown[]): unknown {
+  const [query, options = {}, ...rest] = args;
+  const { onStart } = Object(options);
+  // The client refuses these arguments.
+  if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart)) return watch(...args);
+  let hasStarted = false;
+  const noteStart = (node: string, revision: number): void => {
+    if (!hasStarted) void tracer.receive(text, site, Promise.resolve(), () => `started at revision ${revision}`);
+    hasStarted = true;
+    onStart?.(node, revision);
+  };
+  return traceStream(text, site, tracer, watch(query, { ...options, onStart: noteStart }, ...rest));
+}
+
+function traceStream(
+  text: string,
+  site: Site,
+  tracer: CallTracer,
+  stream: AsyncIterable<unknown>,
+): AsyncIterableIterator<unknown> {
+  const iterator = stream[Symbol.asyncIterator]();
+  const describe = ({ done, value }: IteratorResult<unknown>): string => (done === true ? 'ended' : describeResult(value));
+  return {
+    next: () => tracer.receive(text, site, iterator.next(), describe),
+    return: async (value) => (await iterator.return?.(value)) ?? { done: true, value },
+    throw: (error) => iterator.throw?.(error) ?? Promise.reject(error),
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+  };
+}

@@ -1,0 +1,212 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import timers, { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type ExploreOptions, explore, type World } from '../../../src/cli/testing/testing-library.ts';
+import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
+import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
+import { PROGRAMS } from './programs.ts';
+
+type Test = (world: World) => unknown;
+type Failure = Error & { readonly replay: string; readonly file: string };
+
+vi.setConfig({ testTimeout: 120_000 });
+const QUIET = { log: () => {}, file: false, budgetMs: 100_000 } as const;
+const ONCE = { ...QUIET, replay: 'no faults' };
+
+const failureOf = (test: Test, options: ExploreOptions = {}): Promise<Failure> =>
+  explore(test, { ...QUIET, ...options }).then(
+    () => expect.fail('The search has found nothing.'),
+    (error: Failure) => error,
+  );
+
+const putOnce: Test = (world) => world.spawn('app', (client) => client.put('k', 'v'));
+
+describe.each(Object.entries(PROGRAMS))('%s', (_, test) => {
+  it('is found and reduced to one fault, which the careful form survives', async () => {
+    const { message, replay } = await failureOf((world) => test(world, false));
+    expect(message).toMatch(/reduced to 1 fault.*⚡[^\n]+programs\.ts:\d+/s);
+    // `npm run bench -- explore` gives each careful form a whole search.
+    const kind = replay.split(' ')[0] as 'crash';
+    expect(await explore((world) => test(world, true), { ...QUIET, faults: [kind], combinations: 0 })).toMatchObject({
+      isComplete: true,
+    });
+  });
+});
+
+describe('a failure', () => {
+  it('that needs two faults is reduced to them', async () => {
+    const { replay } = await failureOf(
+      async (world) => {
+        let starts = 0;
+        await world.spawn('app', async (client) => {
+          starts += 1;
+          for (const key of ['a', 'b']) await client.put(key, '');
+        });
+        assert.ok(starts < 3);
+      },
+      { faults: ['crash', 'delay'] },
+    );
+    expect(replay).toMatch(/^crash at app#\d, crash at app#\d$/);
+  });
+
+  it('says what a program waits for', async () => {
+    const { message } = await failureOf(
+      async (world) => {
+        await world.client().lock('busy');
+        await world.spawn('app', (client) => client.lock('busy'));
+      },
+      { timeoutMs: 1_000 },
+    );
+    expect(message).toMatch(/app waits for lock busy at .*search\.test\.ts:\d+/);
+  });
+
+  it('is saved as a scenario that the debugger opens', async () => {
+    const test: Test = async (world) => {
+      await world.spawn('app', (client) => client.put('a key', 'line 1\n"2"'));
+      assert.fail('It is wrong.');
+    };
+    const { file } = await failureOf(test, { replay: 'kill-leader at app#1', file: undefined as never });
+    onTestFinished(() => rmSync(dirname(file), { recursive: true }));
+    const timeline = await loadScenario(parseScenarioScript(file, readFileSync(file, 'utf8')));
+    await timeline.until(() => timeline.run.step === timeline.moves.length, 60_000);
+    expect(timeline.run.narration).toContain('It is wrong.');
+    expect(timeline.run.events.map(({ text }) => text)).toContain('kill leader');
+    expect(await timeline.run.env.peek(null)('kv.get', { key: 'a key' }, {})).toMatchObject({ kv: { value: 'line 1\n"2"' } });
+  });
+
+  it('includes a bug in a task that nothing awaits, but not an error of the store there', async () => {
+    const test =
+      (task: (world: World) => Promise<unknown>): Test =>
+      async (world) => {
+        await world.spawn('app', () => void task(world));
+        await world.sleep(100);
+      };
+    const bug = test((world) => world.sleep(1).then(() => JSON.parse('{')));
+    expect((await failureOf(bug, ONCE)).message).toMatch(/SyntaxError.*Thrown by app/s);
+    expect(
+      await explore(
+        test((world) => world.client().leaseTimeToLive(99)),
+        ONCE,
+      ),
+    ).toMatchObject({ runs: 1 });
+  });
+});
+
+describe('the faults', () => {
+  it('end a program whose call and whose release both fail, without failing the run', async () => {
+    const test: Test = (world) =>
+      world.spawn('app', async (client) => {
+        await using lock = await client.lock('name');
+        await client.get(lock.key);
+      });
+    expect(await explore(test, { ...QUIET, replay: 'cut-off at app#1' })).toMatchObject({ runs: 1 });
+  });
+
+  it.each([
+    ['lose-reply', 'v', 'v'],
+    ['lose-request', null, null],
+    ['late-request', null, 'v'],
+  ])('%s leaves the write in doubt', async (kind, atDeadline, atEnd) => {
+    const seen: unknown[] = [];
+    const test: Test = async (world) => {
+      const read = async (): Promise<number> => seen.push((await world.client().get('k')).kv?.value ?? null);
+      seen.push(await world.spawn('app', (client) => client.put('k', 'v').catch(({ outcome }) => outcome)));
+      await read();
+      await world.heal();
+      await read();
+    };
+    await explore(test, { ...QUIET, replay: `${kind} at app#1` });
+    expect(seen).toEqual(['unknown', atDeadline, atEnd]);
+  });
+
+  it.each([
+    ['pause-after', [0, 6]],
+    ['crash', [0]],
+  ])('%s holds the timers of its program', async (kind, expected) => {
+    const seconds = new Set<number>();
+    const test: Test = async (world) => {
+      const start = Date.now();
+      const main = (client: ReturnType<World['client']>): unknown => {
+        setInterval(() => seconds.add(Math.floor((Date.now() - start) / 1_000)), 2);
+        return client.get('k');
+      };
+      void world.spawn('app', main, { restart: false });
+      await world.sleep(6_500);
+    };
+    await explore(test, { ...QUIET, replay: `${kind} at app#1` });
+    expect([...seconds]).toEqual(expected);
+  });
+});
+
+describe('its limits', () => {
+  it('shows where two runs differ', async () => {
+    const { message } = await failureOf((world) => world.spawn('app', (client) => client.put('id', randomUUID())));
+    expect(message).toMatch(/not deterministic.*one run: +app#1 put id .*search\.test\.ts:\d+/s);
+  });
+
+  it('shows where a program starts real I/O', async () => {
+    const { message } = await failureOf((world) => world.spawn('app', () => readFile(import.meta.filename)), {
+      timeoutMs: 1_000,
+    });
+    expect(message).toMatch(/app has started a file operation at .*search\.test\.ts:\d+/);
+  });
+
+  it('says what it has covered, and when it was cut short', async () => {
+    const whole = await explore(putOnce, { ...QUIET, combinations: 3 });
+    expect(whole.summary).toBe('explore found no failure in 14 runs: every single fault at 1 call, and 3 random combinations.');
+    const cut = await explore(putOnce, { ...QUIET, maxRuns: 3 });
+    expect(cut).toMatchObject({ isComplete: false, runs: 3, summary: expect.stringMatching(/1 of 9 .*CUT SHORT by maxRuns/) });
+  });
+
+  it.each<[Test, object, string]>([
+    [putOnce, { budget: 1 }, 'did you mean budgetMs'],
+    [putOnce, { replay: 'crash' }, 'The option replay must be'],
+    [putOnce, { replay: 'crash at other#1' }, 'met no call'],
+    [(world) => world.client().put('k', 'v'), {}, 'No program has made a call'],
+  ])('refuses a search that would prove nothing: %#', async (test, options, reason) => {
+    expect((await failureOf(test, options)).message).toContain(reason);
+  });
+});
+
+describe('virtual time', () => {
+  it('covers the timers, clocks and random numbers of a program', async () => {
+    const observe = async (): Promise<unknown[]> => {
+      const seen: unknown[] = [];
+      await explore(async () => {
+        const [wall, monotonic] = [Date.now(), performance.now()];
+        clearTimeout(setTimeout(() => seen.push('cancelled'), 10));
+        await delay(1_000);
+        await promisify(setTimeout)(1_000);
+        await timers.setTimeout(5_000, null, { signal: AbortSignal.timeout(1_000) }).catch(({ name }) => seen.push(name));
+        seen.push(Date.parse(new Date().toISOString()) - wall, Math.round(performance.now() - monotonic), Math.random());
+      }, ONCE);
+      return seen;
+    };
+    const first = await observe();
+    expect(first).toEqual(['AbortError', 3_000, 3_000, expect.any(Number)]);
+    expect(await observe()).toEqual(first);
+  });
+
+  it.each([false, true])('restores the globals after a failure; fake timers: %s', async (isFake) => {
+    if (isFake) vi.useFakeTimers({ toFake: ['setTimeout', 'setInterval', 'Date'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const globals = (): unknown[] => [
+      setTimeout,
+      clearInterval,
+      Date,
+      Date.now,
+      Math.random,
+      performance.now,
+      process.hrtime,
+      timers.setTimeout,
+    ];
+    const before = globals();
+    expect((await failureOf((world) => world.sleep(5).then(() => assert.fail('wrong')))).message).toContain('wrong');
+    expect(globals().filter((value, at) => value !== before[at])).toEqual([]);
+  });
+});
