@@ -9,7 +9,7 @@ import type { State } from '../../src/console/state/state.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
-import { ShellHistory } from '../../src/ops/shell/line-history.ts';
+import { LineHistory } from '../../src/ops/shell/line-history.ts';
 import { consoleState, keys, screenText } from './console-state.ts';
 import { FakeDriver } from './fake-driver.ts';
 import { FakeStore, fakeBackend } from './fake-kv.ts';
@@ -32,7 +32,7 @@ export class ConsoleSession {
     const nothing = (): void => {};
     const effects = new EffectRunner({
       driver: this.driver,
-      history: new ShellHistory(null),
+      history: new LineHistory(null),
       dispatch: (message) => this.#console.dispatch(message),
       take: (message) => this.#console.take(message),
       state: () => this.state,

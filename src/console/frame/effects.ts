@@ -15,7 +15,7 @@ import { nameChange, runAction } from '../../ops/commands/gate.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
 import type { LastFailure } from '../../ops/explain/explanation-context.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
-import type { ShellHistory } from '../../ops/shell/line-history.ts';
+import type { LineHistory } from '../../ops/shell/line-history.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import { withTargets } from '../actions/commands.ts';
@@ -31,7 +31,7 @@ import { OutputBatcher } from './output-batcher.ts';
 
 export interface EffectContext {
   readonly driver: ClusterDriver;
-  readonly history: ShellHistory;
+  readonly history: LineHistory;
   dispatch(message: Message): void;
   /** Applies a message without drawing, for data that the next frame brings soon enough. */
   take(message: Message): void;

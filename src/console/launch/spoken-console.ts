@@ -4,7 +4,7 @@ import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { describeFinding, isOutage } from '../../ops/explain/finding.ts';
 import { listFindings } from '../../ops/explain/findings.ts';
-import { InteractiveShell } from '../../ops/shell/shell-session.ts';
+import { ShellSession } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { healthOf, listCauses, nextStepOf } from '../state/diagnosis.ts';
@@ -19,7 +19,7 @@ export async function runScreenReaderConsole(
   writable: boolean,
 ): Promise<number> {
   const limits = writable ? {} : { readOnlyReason: 'Read-only. To allow changes: attach --write' };
-  const session = new InteractiveShell(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
+  const session = new ShellSession(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
     ...limits,
     spoken: true,
   });

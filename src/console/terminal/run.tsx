@@ -9,7 +9,7 @@ import { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { saveClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/job-control.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
-import { ShellHistory } from '../../ops/shell/line-history.ts';
+import { LineHistory } from '../../ops/shell/line-history.ts';
 import type { Size } from '../drawing/layout.ts';
 import { ASCII_GLYPHS, type Background, selectTheme, toAnsi, UTF8_GLYPHS } from '../drawing/theme.ts';
 import { EffectRunner } from '../frame/effects.ts';
@@ -92,7 +92,7 @@ class Session {
     this.#recording = options.replay?.recording ?? new ClusterRecording();
     this.#replay = options.replay !== undefined;
     this.#navigator = new RecordingNavigator(this.#recording);
-    const history = new ShellHistory(options.historyFile);
+    const history = new LineHistory(options.historyFile);
     this.#effects = this.#createEffectRunner(history);
     const glyphs = options.ascii ? ASCII_GLYPHS : UTF8_GLYPHS;
     const draw = (state: Parameters<typeof renderFrame>[0]): Screen => {
@@ -122,7 +122,7 @@ class Session {
     this.#reportKeyProblem(options.keys?.problems[0]);
   }
 
-  #createEffectRunner(history: ShellHistory): EffectRunner {
+  #createEffectRunner(history: LineHistory): EffectRunner {
     return new EffectRunner({
       driver: this.#driver,
       history,

@@ -121,7 +121,9 @@ export function parseIntegerInRange(text: string, label: string, min: number, ma
 }
 
 function parseProbability(text: string, label: string): number {
-  const value = /^\d+(\.\d+)?%$/.test(text) ? Number(text.slice(0, -1)) / 100 : /^\d*\.?\d+$/.test(text) ? Number(text) : -1;
+  let value = -1;
+  if (/^\d+(\.\d+)?%$/.test(text)) value = Number(text.slice(0, -1)) / 100;
+  else if (/^\d*\.?\d+$/.test(text)) value = Number(text);
   if (value >= 0 && value <= 1) return value;
   throw new UsageError(`${label} cannot be "${text}"`, { next: 'write a probability: 0.3 or 30%' });
 }

@@ -22,7 +22,8 @@ export function createOutputFormatSetting({
   readonly json: boolean;
   readonly table?: boolean;
 }): OutputFormatSetting {
-  let format: OutputFormat = json ? 'json' : table ? 'table' : 'simple';
+  const textFormat = table ? 'table' : 'simple';
+  let format: OutputFormat = json ? 'json' : textFormat;
   return {
     format: () => format,
     set: (wanted) => {

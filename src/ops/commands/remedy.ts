@@ -41,8 +41,9 @@ function flagsSelecting({ dir, operatorDir }: RemedyTarget['status']): readonly 
 /** One text for each step. A condition is said once, before the first step that has it. */
 export function formatRemedySteps(steps: readonly RemedyStep[], target: RemedyTarget): readonly string[] {
   return steps.map((step, i) => {
-    const when = step.when === undefined ? '' : step.when === steps[i - 1]?.when ? 'and then: ' : `${step.when}: `;
-    return `${when}${formatRemedyStep(step, target)}`;
+    const text = formatRemedyStep(step, target);
+    if (step.when === undefined) return text;
+    return step.when === steps[i - 1]?.when ? `and then: ${text}` : `${step.when}: ${text}`;
   });
 }
 

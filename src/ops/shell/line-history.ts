@@ -18,7 +18,7 @@ function parseShellHistory(text: string): readonly string[] {
     .slice(-MAX_HISTORY_LINES);
 }
 
-export class ShellHistory {
+export class LineHistory {
   readonly #file: string | null;
   #lines: string[];
 

@@ -21,8 +21,8 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
   try {
     await driver.refresh(1_000);
     if (interactive) {
-      const { InteractiveShell } = await import('./shell-session.ts');
-      return await new InteractiveShell(io, globals, driver, shellHistoryPath(io.env)).run();
+      const { ShellSession } = await import('./shell-session.ts');
+      return await new ShellSession(io, globals, driver, shellHistoryPath(io.env)).run();
     }
     const before = new Set(driver.status().faults.map(({ id }) => id));
     const exit = await runScript(invocation, driver, lines);

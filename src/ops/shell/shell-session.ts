@@ -22,7 +22,7 @@ import {
   type LineEditorState,
   replaceEditorText,
 } from './line-editor.ts';
-import { ShellHistory } from './line-history.ts';
+import { LineHistory } from './line-history.ts';
 import { describeSkipped, listCommands, splitCommands, stopsCommandList } from './pasted-text.ts';
 import { parseShellLineToCommand } from './run-line.ts';
 import {
@@ -44,11 +44,11 @@ export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnlyR
   readonly spoken?: boolean;
 }
 
-export class InteractiveShell {
+export class ShellSession {
   readonly #io: CliIo;
   readonly #color: boolean;
   readonly #driver: ClusterDriver;
-  readonly #history: ShellHistory;
+  readonly #history: LineHistory;
   readonly #limits: Pick<CommandContext, 'readOnlyReason'>;
   readonly #spoken: boolean;
   readonly #ended = Promise.withResolvers<number>();
@@ -76,7 +76,7 @@ export class InteractiveShell {
     this.#color = globals.color;
     this.#output = createOutputFormatSetting(globals);
     this.#driver = driver;
-    this.#history = new ShellHistory(historyFile);
+    this.#history = new LineHistory(historyFile);
   }
 
   async run(): Promise<number> {

@@ -31,7 +31,8 @@ class Comparison {
   async add(records: readonly ImportRecord[], kv: KvClient, options: CallOptions): Promise<void> {
     const compare = async (record: ImportRecord): Promise<readonly [ImportRecord, Change]> => {
       const { kv: stored } = await kv.get(record.key, options);
-      return [record, stored === null ? 'new' : stored.value === record.value ? 'unchanged' : 'changed'];
+      if (stored === null) return [record, 'new'];
+      return [record, stored.value === record.value ? 'unchanged' : 'changed'];
     };
     for (const [record, change] of await Promise.all(records.map(compare))) {
       const earlier = CHANGES[this.#keys.swap(record.key, TAGS[change]) - 1];

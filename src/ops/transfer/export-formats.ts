@@ -87,7 +87,8 @@ const PROTECTED_CSV: ExportFileSyntax = {
 /** `isSpecial`: at least one key or value needs the protected layout (`needsEscaping`). */
 export function selectExportLayout(format: ExportFormat, isSpecial: boolean): ExportFileSyntax {
   if (!isSpecial) return SHAPES[format];
-  return format === 'csv' ? PROTECTED_CSV : format === 'json' ? JSON_ARRAY : SHAPES[format];
+  if (format === 'csv') return PROTECTED_CSV;
+  return format === 'json' ? JSON_ARRAY : SHAPES[format];
 }
 
 /** Whether an export in this format must read all keys before it writes the first: the beginning of the file depends on them. */

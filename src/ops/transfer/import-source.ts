@@ -41,8 +41,8 @@ export async function openImportSource(
   input: Readable,
   signal: AbortSignal,
 ): Promise<ImportByteSource> {
-  const device = (): Readable => createReadStream(path, { highWaterMark: PIECE_BYTES });
-  const stream = stats === null ? input : stats.isFIFO() ? openPipe(path) : device();
+  const open = (isPipe: boolean): Readable => (isPipe ? openPipe(path) : createReadStream(path, { highWaterMark: PIECE_BYTES }));
+  const stream = stats === null ? input : open(stats.isFIFO());
   const stop = (): void => {
     stream.destroy();
   };

@@ -8,11 +8,11 @@ import { printLinesOrJson } from '../terminal/print.ts';
 import type { ImportPosition } from './checkpoint.ts';
 import { excerpt } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
-import type { KeyValueImporter } from './importer.ts';
+import type { Importer } from './importer.ts';
 import { describeBad, type Tally } from './tally.ts';
 
 export interface ImportSummaryInput {
-  readonly importer: KeyValueImporter;
+  readonly importer: Importer;
   readonly tally: Tally;
   readonly reader: ImportReader;
   readonly start: ImportPosition;
@@ -53,12 +53,9 @@ function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: Import
   const place = failedRecord === null ? '' : ` (line ${formatWithCommas(failedRecord.line)}, key ${excerpt(failedRecord.key)})`;
   const stopped = `stopped after line ${formatWithCommas(position.line)}`;
   const error = failure === null ? null : failureOf(commandResultFromError(failure, true));
-  const why =
-    error !== null
-      ? `${stopped}: ${describeError(error)}${place}`
-      : stoppedBy !== null
-        ? describeBad(stoppedBy)
-        : `${stopped}: interrupted`;
+  let why = `${stopped}: interrupted`;
+  if (error !== null) why = `${stopped}: ${describeError(error)}${place}`;
+  else if (stoppedBy !== null) why = describeBad(stoppedBy);
   const resume = canResume ? 'the same command continues from there' : 'a pipe cannot be resumed';
   const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written; ${resume}`;
   const result = failure === null && position.records === 0 && imported === 0 ? 'nothing was written' : written;

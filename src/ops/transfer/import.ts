@@ -12,7 +12,7 @@ import { type ImportReader, openReader, readOptions } from './import-reader.ts';
 import { type ImportResumeState, loadImportResumeState } from './import-resume.ts';
 import { type ImportByteSource, openImportSource, statImportFile } from './import-source.ts';
 import { printImportSummary } from './import-summary.ts';
-import { KeyValueImporter } from './importer.ts';
+import { Importer } from './importer.ts';
 import { Tally } from './tally.ts';
 
 const CHECKPOINT_MS = 1_000;
@@ -37,7 +37,7 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     if (flags.restart && checkpoint !== null) removeImportCheckpoint(checkpoint);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;
-    const importer = new KeyValueImporter(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });
+    const importer = new Importer(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });
     const startedAt = performance.now();
     await copy(invocation, { driver, source, reader, tally, resume, checkpoint }, importer);
     const elapsedMs = performance.now() - startedAt;
@@ -69,7 +69,7 @@ interface ImportJob {
   readonly checkpoint: string | null;
 }
 
-async function copy({ io, globals }: CliCommandInvocation<'import'>, work: ImportJob, importer: KeyValueImporter): Promise<void> {
+async function copy({ io, globals }: CliCommandInvocation<'import'>, work: ImportJob, importer: Importer): Promise<void> {
   const { source, reader, checkpoint, tally } = work;
   const { start } = work.resume;
   const progress = new ProgressBar(io.err, globals.quiet);

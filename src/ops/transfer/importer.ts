@@ -19,7 +19,7 @@ interface Slot {
   written?: VerificationKey;
 }
 
-export class KeyValueImporter {
+export class Importer {
   readonly #kv: KvClient;
   readonly #options: KeyValueImportOptions;
   /** In file order, from the oldest unacknowledged record on. Finished records after it are included. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { InteractiveShell } from '../../../src/ops/shell/shell-session.ts';
+import { ShellSession } from '../../../src/ops/shell/shell-session.ts';
 import type { CliIo, GlobalCliOptions } from '../../../src/ops/terminal/io.ts';
 import { FakeInput, FakeOutput } from '../../support/screen.ts';
 import { clusterStatusOf, type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
@@ -28,7 +28,7 @@ let cluster: FakeCluster;
 let input: FakeInput;
 let output: FakeOutput;
 let ended: Promise<number>;
-let session: InteractiveShell;
+let session: ShellSession;
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'raftkv-shell-'));
@@ -36,7 +36,7 @@ beforeEach(() => {
   input = new FakeInput();
   output = new FakeOutput(90, 20);
   const io = { out: output, err: output, input, env: {}, open: async () => cluster } as unknown as CliIo;
-  session = new InteractiveShell(io, GLOBALS, cluster, join(dir, 'history'));
+  session = new ShellSession(io, GLOBALS, cluster, join(dir, 'history'));
   ended = session.run();
 });
 afterEach(async () => {
@@ -149,7 +149,7 @@ describe('for a screen reader', () => {
     await ended;
     input = new FakeInput();
     const io = { out: output, err: output, input, env: {}, open: async () => cluster } as unknown as CliIo;
-    session = new InteractiveShell(io, GLOBALS, cluster, join(dir, 'history'), { spoken: true });
+    session = new ShellSession(io, GLOBALS, cluster, join(dir, 'history'), { spoken: true });
     ended = session.run();
     await type('put');
     await shows('test n1*> put');

@@ -6,7 +6,7 @@ import { asLogIndex, asTerm } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import type { KvClient, Written } from '../../../src/client/kv-client.ts';
 import { IMPORT_START_POSITION } from '../../../src/ops/transfer/checkpoint.ts';
-import { KeyValueImporter } from '../../../src/ops/transfer/importer.ts';
+import { Importer } from '../../../src/ops/transfer/importer.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';
 
@@ -166,8 +166,8 @@ describe('Importer', () => {
     return { kv: Object.assign(fakeCluster().kv, { put }), pending, order };
   }
   const record = (line: number, key: string, value: string) => ({ type: 'record' as const, line, end: line * 10, key, value });
-  const importerOf = (kv: KvClient, inFlight = 4): KeyValueImporter =>
-    new KeyValueImporter(kv, { inFlight, deadlineMs: 1_000, signal: new AbortController().signal, start: IMPORT_START_POSITION });
+  const importerOf = (kv: KvClient, inFlight = 4): Importer =>
+    new Importer(kv, { inFlight, deadlineMs: 1_000, signal: new AbortController().signal, start: IMPORT_START_POSITION });
   const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
   it('knows only what is certain without a gap', async () => {

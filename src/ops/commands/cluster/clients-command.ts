@@ -37,7 +37,8 @@ export const CLIENTS_COMMAND = defineCommand({
       ...[each.calls, each.errors, each.watches, each.leases].map(formatWithCommas),
     ]);
     const hasAnswer = list.unlisted.length < driver.status().nodes.length;
-    const listed = rows.length > 0 ? alignTextColumns([columns, ...rows], [3, 4, 5, 6, 7, 8]) : hasAnswer ? [NO_CLIENTS] : [];
+    const withoutRows = hasAnswer ? [NO_CLIENTS] : [];
+    const listed = rows.length > 0 ? alignTextColumns([columns, ...rows], [3, 4, 5, 6, 7, 8]) : withoutRows;
     return { lines: [...listed, ...describeUnlisted(list)], json: list, exit: hasAnswer ? 0 : 4 };
   },
 });

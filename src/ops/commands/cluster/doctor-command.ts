@@ -24,7 +24,8 @@ export const DOCTOR_COMMAND = defineCommand({
     const target = remedyTargetOf(context);
     const lines = formatFindings(problems, target);
     const hasFailed = problems.some(({ kind, severity }) => severity === 'error' || kind === 'uncompared');
-    const exit = problems.some(isOutage) ? 4 : hasFailed ? 1 : 0;
+    const exitWithoutOutage = hasFailed ? 1 : 0;
+    const exit = problems.some(isOutage) ? 4 : exitWithoutOutage;
     const troubles = problems.map((finding) => findingJson(finding, target));
     return {
       lines: [...(lines.length === 0 ? ['No problems found.'] : lines), ...notes],

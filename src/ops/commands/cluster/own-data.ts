@@ -37,7 +37,10 @@ export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId)
   let missing = 0;
   let [mine, theirs] = [await own.next(), await others.next()];
   while (mine.done !== true || theirs.done !== true) {
-    const order = mine.done === true ? 1 : theirs.done === true ? -1 : compareKeys(mine.value.key, theirs.value.key);
+    let order: number;
+    if (mine.done === true) order = 1;
+    else if (theirs.done === true) order = -1;
+    else order = compareKeys(mine.value.key, theirs.value.key);
     if (mine.done !== true && order <= 0) {
       const { key, value, modRevision } = mine.value;
       const leader = theirs.done !== true && order === 0 ? theirs.value : null;

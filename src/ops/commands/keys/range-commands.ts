@@ -47,7 +47,8 @@ export const RANGE_COMMAND = defineCommand({
       keysOnly: args.flags.keysOnly,
       countOnly: args.flags.count,
     };
-    const columns = args.flags.valuesOnly ? 'values' : query.keysOnly ? 'keys' : 'both';
+    const withKeys = query.keysOnly ? 'keys' : 'both';
+    const columns = args.flags.valuesOnly ? 'values' : withKeys;
     return listRange(context, query, readOptions(context, args), columns);
   },
 });

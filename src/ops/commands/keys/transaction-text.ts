@@ -67,9 +67,10 @@ const OPERATIONS = [
     if (!prefix && !fromKey && !values.has('end')) return { get: start };
     return { range: { ...(prefix ? { prefix: start } : { start, end: values.get('end') ?? null }), ...query } };
   }),
-  operation({ name: 'del', params: [key], flags: DEL_FLAGS }, (start, { flags }) => ({
-    delete: flags.prefix ? { prefix: start } : flags.fromKey ? { start } : start,
-  })),
+  operation({ name: 'del', params: [key], flags: DEL_FLAGS }, (start, { flags }) => {
+    if (flags.prefix) return { delete: { prefix: start } };
+    return { delete: flags.fromKey ? { start } : start };
+  }),
 ];
 
 /** One statement per element: comparisons, an optional `then`, operations, `else`, operations. Throws UsageError. */
@@ -153,5 +154,7 @@ function parseOperation(statement: string, dialect: Dialect): TransactionStep {
 
 function operationName(word: CommandLineWord | undefined): string {
   const name = word?.text.toLowerCase() ?? '';
-  return name === 'delete' ? 'del' : name === 'set' ? 'put' : name === 'range' ? 'get' : name;
+  if (name === 'delete') return 'del';
+  if (name === 'set') return 'put';
+  return name === 'range' ? 'get' : name;
 }

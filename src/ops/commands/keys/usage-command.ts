@@ -47,5 +47,7 @@ function formatUsage(
   ];
 }
 
-const writerName = ({ name, session }: KeyStorageUsageByPrefix['rows'][number]['writers'][number]): string =>
-  session === null ? (name ?? 'no session') : name === null ? `session ${session}` : `${name} (session ${session})`;
+function writerName({ name, session }: KeyStorageUsageByPrefix['rows'][number]['writers'][number]): string {
+  if (session === null) return name ?? 'no session';
+  return name === null ? `session ${session}` : `${name} (session ${session})`;
+}

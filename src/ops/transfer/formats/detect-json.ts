@@ -80,7 +80,10 @@ function byMembers(sample: Sample): Detection | null {
   const header = objectOf(members.find(({ name }) => name === 'header')?.source);
   const isOfEtcd = 'cluster_id' in header || 'raft_term' in header;
   const kv = objectOf(parts.find(({ type }) => type === 'element')?.text);
-  if ('key' in kv) return isOfEtcd || isEtcdRecord(kv) ? 'etcd' : fromBase64(kv['key']) === null ? null : ['etcd', 'json'];
+  if ('key' in kv) {
+    if (isOfEtcd || isEtcdRecord(kv)) return 'etcd';
+    return fromBase64(kv['key']) === null ? null : ['etcd', 'json'];
+  }
   return isOfEtcd && members.every(({ name }) => ETCD_MEMBERS.includes(name)) ? 'etcd' : null;
 }
 

@@ -98,8 +98,8 @@ export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | 
     const missing = key === undefined ? (wanted.key ?? 'key') : (wanted.value ?? 'value');
     return `the header has no column "${missing}"; it has ${list(row)}: name one with --${key === undefined ? 'key' : 'value'}-column`;
   }
-  const doubled = secondKey !== undefined ? key : secondValue !== undefined ? value : null;
-  if (doubled !== null) return `two columns are named "${row[doubled]}"`;
+  if (secondKey !== undefined) return `two columns are named "${row[key]}"`;
+  if (secondValue !== undefined) return `two columns are named "${row[value]}"`;
   return { key, value, marks: names.indexOf(MARK_COLUMN), names: row };
 }
 

@@ -78,7 +78,8 @@ class LineSplitter {
   }
 
   #take(): RawLine {
-    const bytes = this.#tooLong ? null : this.#parts.length === 1 ? (this.#parts[0] ?? null) : Buffer.concat(this.#parts);
+    let bytes: RawLine['bytes'] = null;
+    if (!this.#tooLong) bytes = this.#parts.length === 1 ? (this.#parts[0] ?? null) : Buffer.concat(this.#parts);
     this.#parts = [];
     this.#buffered = 0;
     this.#tooLong = false;

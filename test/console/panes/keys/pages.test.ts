@@ -9,7 +9,7 @@ import type { Effect, Message } from '../../../../src/console/state/messages.ts'
 import { RecordingNavigator } from '../../../../src/console/state/recording-navigator.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
-import { ShellHistory } from '../../../../src/ops/shell/line-history.ts';
+import { LineHistory } from '../../../../src/ops/shell/line-history.ts';
 import { consoleState, keys } from '../../../support/console-state.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
@@ -28,7 +28,7 @@ class Bench {
     this.state = consoleState({ columns: 80, rows: 24 }, this.driver.status());
     const env = {
       driver: this.driver,
-      history: new ShellHistory(null),
+      history: new LineHistory(null),
       quit: () => {},
       suspend: () => {},
       redraw: () => {},
