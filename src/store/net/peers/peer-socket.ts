@@ -25,8 +25,8 @@ export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCu
   /** Called with each valid Raft message that names this peer as its sender. Without it, received messages are ignored. */
   readonly onMessage?: (message: RaftMessage) => void;
   readonly onReport?: (report: DiskReport) => void;
-  /** Called with each frame and each ping from the peer. */
-  readonly onHeard?: () => void;
+  /** Called with each frame and each ping from the peer. `isReport`: the frame is a report about its disk. */
+  readonly onHeard?: (isReport: boolean) => void;
   readonly onClose: (why: string) => void;
 }
 
@@ -67,7 +67,7 @@ export class PeerSocket {
     });
     socket.on('ping', (data) => {
       this.#pingText = data.toString();
-      options.onHeard?.();
+      options.onHeard?.(false);
     });
     this.#liveness = new LivenessMonitor(socket, {
       clock: host.clock,
@@ -137,9 +137,9 @@ export class PeerSocket {
   #receive(text: string): void {
     // Raft messages that arrive after this node has closed the connection are ignored.
     if (!this.isOpen) return;
-    this.#noteFrame();
     const { onMessage, onReport, self, peer, log } = this.#options;
     const report = decodeDiskReport(text);
+    this.#noteFrame(report !== null);
     if (report !== null) {
       onReport?.(report);
       return;
@@ -155,9 +155,9 @@ export class PeerSocket {
     if (onMessage !== undefined) for (const message of frame.messages) onMessage(message);
   }
 
-  #noteFrame(): void {
+  #noteFrame(isReport = false): void {
     this.#liveness.heard();
-    this.#options.onHeard?.();
+    this.#options.onHeard?.(isReport);
   }
 
   #abort(why: string): void {

@@ -197,9 +197,10 @@ export class PeerTransport implements RaftTransport {
         if (admitted) disks?.peers.reported(id, admitted, report);
       },
       pingText: () => (this.#options.isOutOfFiles?.() === true ? OUT_OF_FILES : ''),
-      onHeard: () => {
-        peer.heardAt = this.#clock.now();
-        if (admitted) admitted.heardAt = peer.heardAt;
+      onHeard: (isReport) => {
+        // Link faults do not drop the reports about disks, so a report does not show that the link works.
+        if (!isReport) peer.heardAt = this.#clock.now();
+        if (admitted) admitted.heardAt = this.#clock.now();
       },
       onClose: () => {
         if (admitted) disks?.peers.closed(id, admitted);
