@@ -2,6 +2,7 @@
 
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
+import { alignStatuses } from '../../ops/explain/one-moment.ts';
 import { withoutDuplicateFaults } from '../state/event-runs.ts';
 import { onVisibleNode } from '../state/filter.ts';
 import { logEntries } from '../state/logs.ts';
@@ -70,7 +71,7 @@ export function showMoment(state: State, { moment, move, begins = null }: Messag
     );
   }
   const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
-  return showData({ ...state, live, moment, flash: null }, moment);
+  return showData({ ...state, live, moment, flash: null }, { ...moment, status: alignStatuses(moment.status) });
 }
 
 export function returnToLive(state: State): State {

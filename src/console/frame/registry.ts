@@ -1,5 +1,6 @@
 /** Collects the keys of all panes, and creates the first state. */
 
+import { alignStatuses } from '../../ops/explain/one-moment.ts';
 import type { KeyBinding } from '../input/keymap.ts';
 import { NO_METRICS } from '../state/metrics.ts';
 import { type Binding, type Panes, type Registry, registry, type View } from '../state/pane.ts';
@@ -54,6 +55,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     predictions: NO_PREDICTIONS,
     torture: null,
     ...start,
+    status: alignStatuses(start.status),
     pinned,
     writable: start.writable && pinned === null,
     keymap: start.capabilities.has('virtual-time') ? inVirtualTime(keymap) : keymap,

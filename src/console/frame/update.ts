@@ -1,5 +1,6 @@
 /** The reducer: computes the next state and its effects from a message. Pure, since messages carry the time. */
 
+import { alignStatuses } from '../../ops/explain/one-moment.ts';
 import { appendOutput, ask, finishCommand } from '../actions/commands.ts';
 import { showMoment } from '../actions/travel.ts';
 import { addEvents } from '../state/events.ts';
@@ -70,7 +71,9 @@ function apply(state: State, message: Message): State {
   }
 }
 
-function takeData(before: State, { status, ownsNodes, checks, events, dropped }: Message & { type: 'data' }): State {
+function takeData(before: State, message: Message & { type: 'data' }): State {
+  const { ownsNodes, checks, events, dropped } = message;
+  const status = alignStatuses(message.status);
   const { now, wall, live } = before;
   const items = live === null ? addEvents(before.events.items, events) : before.events.items;
   const state = {

@@ -9,12 +9,7 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { isOutdated } from '../../ops/explain/connectivity.ts';
 import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
 import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
-import {
-  clampLogPositionsToLeader,
-  countLaggingEntries,
-  doesClusterReportLogEntries,
-  lacksSnapshot,
-} from '../../ops/explain/log-cells.ts';
+import { countLaggingEntries, doesClusterReportLogEntries, lacksSnapshot } from '../../ops/explain/log-cells.ts';
 import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
 import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -151,7 +146,7 @@ function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
 function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number, pad: number): readonly Row[] {
   const { status, glyphs } = scene;
   const { word, glyph, style } = nodeState(node, status);
-  const commit = String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-');
+  const commit = String(node.status?.commitIndex ?? '-');
 
   const room = width - 2 - 2 * pad;
   const pair = (label: string, value: string): Row => [
@@ -247,7 +242,7 @@ function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: numbe
     // A role has room for the votes of an election, so that the columns stay in place.
     column('', 90, (node) => renderPhrase(roleOf(scene, node), width < 60 ? 12 : 17), { minWidth: width < 60 ? 12 : 17 }),
     column('', 80, (node) => [dim('term '), span(String(node.status?.term ?? '-'))]),
-    column('', 70, (node) => [dim('commit '), span(String(clampLogPositionsToLeader(node, status)?.commitIndex ?? '-'))]),
+    column('', 70, (node) => [dim('commit '), span(String(node.status?.commitIndex ?? '-'))]),
     column('', 50, (node) => contactOf(scene, node, 14)),
     column('', 60, (node) => renderPhrase(problemOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4)),
   ];

@@ -6,7 +6,7 @@ import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
 import { formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
-import { clampLogPositionsToLeader, lacksMetrics } from '../../ops/explain/log-cells.ts';
+import { lacksMetrics } from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { labelled, panelTitle, wrapLabelled } from '../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../drawing/rows.ts';
@@ -26,8 +26,7 @@ export function renderNodeDetails(state: State, node: ObservedNode, width: numbe
   const name = node.names?.[0] ? sanitizeUntrustedText(node.names[0], width) : node.id;
   const title = panelTitle(`NODE ${name}`, width, glyphs);
   const measured = (text: string): string => (lacksMetrics(node) ? '-' : text);
-  const positions = clampLogPositionsToLeader(node, state.status);
-  if (status === null || positions === null) return [title, head, process, textRow(' It has not answered yet.', 'dim')];
+  if (status === null) return [title, head, process, textRow(' It has not answered yet.', 'dim')];
   return [
     title,
     head,
@@ -38,14 +37,14 @@ export function renderNodeDetails(state: State, node: ObservedNode, width: numbe
       ['leader', status.leader ?? 'unknown'],
     ]),
     ...wrapLabelled(width, [
-      ['last', `${positions.lastIndex} (T${status.lastTerm})`],
-      ['on disk', String(Math.min(status.durableIndex, positions.lastIndex))],
-      ['commit', String(positions.commitIndex)],
-      ['applied', String(positions.appliedIndex)],
+      ['last', `${status.lastIndex} (T${status.lastTerm})`],
+      ['on disk', String(status.durableIndex)],
+      ['commit', String(status.commitIndex)],
+      ['applied', String(status.appliedIndex)],
     ]),
     ...wrapLabelled(width, [
       ['keys', measured(formatWithCommas(status.keys))],
-      ['revision', formatWithCommas(positions.revision)],
+      ['revision', formatWithCommas(status.revision)],
       ['sessions', formatWithCommas(status.sessions)],
     ]),
     labelled([

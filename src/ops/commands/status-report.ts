@@ -9,7 +9,8 @@ import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
 import { isAdvice } from '../explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
 import { listFindings } from '../explain/findings.ts';
-import { clampLogPositionsToLeader, lacksMetrics } from '../explain/log-cells.ts';
+import { lacksMetrics } from '../explain/log-cells.ts';
+import { alignStatuses } from '../explain/one-moment.ts';
 
 /** Creates the output of `status --json`. Its fields are a stable interface for programs. */
 export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string, unknown>> {
@@ -116,8 +117,8 @@ export function formatLeader(cluster: ClusterStatus): string {
 export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
   const up = cluster.nodes.filter(isServing).length;
   const problems = isStopped(cluster) ? [] : listProblems(cluster);
-  const rows = cluster.nodes.map((node) => {
-    const at = clampLogPositionsToLeader(node, cluster);
+  const rows = alignStatuses(cluster).nodes.map((node) => {
+    const at = node.status;
     const numbers = [
       node.status?.term,
       at?.commitIndex,

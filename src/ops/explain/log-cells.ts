@@ -23,30 +23,6 @@ export function doesClusterReportLogEntries({ nodes }: ClusterStatus): boolean {
 /** Whether a member of etcd serves no metrics, as on a gRPC-only port. Its keys, memory and sync times are then unknown. */
 export const lacksMetrics = ({ database }: ObservedNode): boolean => database?.quotaBytes === null;
 
-export interface NodeLogIndexesAndRevision {
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly lastIndex: number;
-  readonly revision: number;
-}
-
-/**
- * Returns a node's log positions for display; null before its first status. Statuses have different ages, so a
- * follower's positions may exceed its leader's; they are then limited to those of the leader.
- */
-export function clampLogPositionsToLeader(node: ObservedNode, cluster: ClusterStatus): NodeLogIndexesAndRevision | null {
-  const { status } = node;
-  const leader = findLeaderNode(cluster);
-  if (status === null || leader?.status == null || leader.id === node.id) return status;
-  const { commitIndex, lastIndex, revision } = leader.status;
-  return {
-    commitIndex: Math.min(status.commitIndex, commitIndex),
-    appliedIndex: Math.min(status.appliedIndex, commitIndex),
-    revision: Math.min(status.revision, revision),
-    lastIndex: followsLeader(node, leader) ? Math.min(status.lastIndex, lastIndex) : status.lastIndex,
-  };
-}
-
 export function followsLeader({ state, status }: ObservedNode, leader: ObservedNode): boolean {
   return state === 'up' && status !== null && status.leader === leader.id && status.term === leader.status?.term;
 }

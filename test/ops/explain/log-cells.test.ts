@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
-import { asLogIndex } from '../../../src/base/brand.ts';
+import { asLogIndex, asTerm } from '../../../src/base/brand.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../src/console/frame/frame.ts';
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
-import { clampLogPositionsToLeader, findLogDivergence, logMatrixCellAt } from '../../../src/ops/explain/log-cells.ts';
+import { findLogDivergence, logMatrixCellAt } from '../../../src/ops/explain/log-cells.ts';
+import { alignStatuses } from '../../../src/ops/explain/one-moment.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { fakeClusterStatus, fakeLog, withNode } from '../../support/fake-picture.ts';
 
@@ -20,7 +21,7 @@ const later = withNode(
 );
 
 it('never shows a follower ahead of its leader', () => {
-  expect(later.nodes.map((node) => clampLogPositionsToLeader(node, later)?.commitIndex)).toEqual([3, 3, 3]);
+  expect(alignStatuses(later).nodes.map((node) => node.status?.commitIndex)).toEqual([3, 3, 3]);
   for (const [columns, rows] of [
     [80, 24],
     [120, 40],
@@ -45,13 +46,9 @@ it('does not show an entry as absent that the leader knows to be on the follower
   expect(states).toEqual(['logged', 'absent']);
 });
 
-it('leaves the log of a node that does not follow as it is', () => {
-  const apart = withNode(later, 'n2', {}, { leader: null });
-  const [, node] = apart.nodes;
-  expect(node === undefined ? null : clampLogPositionsToLeader(node, apart)).toMatchObject({
-    commitIndex: 3,
-    lastIndex: asLogIndex(903),
-  });
+it('leaves a longer log of an earlier term as it is', () => {
+  const apart = withNode(later, 'n1', {}, { ...fakeLog([1, 1, 2], 2), term: asTerm(2) });
+  expect(alignStatuses(apart).nodes[1]?.status?.lastIndex).toBe(903);
 });
 
 it('calls an entry lost only once a rival is committed, as in figure 8 of the paper', () => {

@@ -44,12 +44,12 @@ export function isConnected(cluster: ClusterStatus, id: NodeId, peer: NodeId): b
 
 /** The state of the link from one running node to another. The sender knows its connection, the receiver what arrives. */
 export function observeLink(cluster: ClusterStatus, from: ObservedNode, to: ObservedNode): ObservedLinkState {
-  if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) return isBlocked(cluster, from.id, to.id) ? 'cut' : 'ok';
+  // The nodes notice an injected cut only after some seconds of silence.
+  if (isBlocked(cluster, from.id, to.id)) return 'cut';
+  if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) return 'ok';
   const [sent, received] = [reportOn(from, to.id), reportOn(to, from.id)];
   if (sent?.connected === false) return 'lost';
   if (received?.silentMs !== undefined) return isPeerSilent(received) ? 'cut' : 'ok';
-  // Simulated nodes, older releases and their recordings do not report what arrives.
-  if (isBlocked(cluster, from.id, to.id)) return 'cut';
   return sent === undefined ? 'unknown' : 'ok';
 }
 
