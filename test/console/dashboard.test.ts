@@ -5,7 +5,7 @@ import { plainText } from '../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, selectTheme, toAnsi, UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
 import { expectScreen } from '../support/golden.ts';
-import { playScene, type SCENES } from '../support/played-scenes.ts';
+import { playScene } from '../support/recorded-scenes.ts';
 import { FakeOutput } from '../support/screen.ts';
 import { searchSample } from '../support/search-size.ts';
 
@@ -13,14 +13,14 @@ beforeAll(() => void vi.stubEnv('TZ', 'UTC'));
 afterAll(() => void vi.unstubAllEnvs());
 
 /** What each picture must tell in words: which node leads, whether writes work, and what is broken. */
-const FACTS: Readonly<Record<keyof typeof SCENES, readonly RegExp[]>> = {
-  idle: [/n1 leads term 1/, /LEADER/, /Writes survive 2/, /start traffic/],
-  traffic: [/n1 leads term 1/, /50 commits\/s/, /traffic\/ \(6 keys\)/, /user:42/],
+const FACTS: Readonly<Record<string, readonly RegExp[]>> = {
+  idle: [/n\d leads term 1/, /all logs are equal/, /LEADER/, /Writes survive 2/, /start traffic/],
+  traffic: [/n\d leads term 1/, /all 5 .*\/k\d=#\d+/, /\d\d commits\/s/, /traffic\/ \(6 keys\)/, /user:42/],
   election: [/WRITES STOPPED: no leader/, /down/, /candidate/, /\S{3} 2\/3/],
-  partitioned: [/n1 leads term 2/, /majority: serves/, /minority/, /conflicts/],
-  'no-quorum': [/WRITES STOPPED for 6s: 2 of 5 nodes/, /down.*down.*down.*pre-vote/, /\S{3} 2\/3/, /Next: heal/],
+  partitioned: [/n\d leads term \d/, /majority: serves/, /minority/, /conflicts/],
+  'no-quorum': [/WRITES STOPPED for \ds: 2 of 5 nodes/, /down.*down.*down.*pre-vote/, /\S{3} 2\/3/, /Next: heal/],
 };
-const CASES = (Object.keys(FACTS) as (keyof typeof SCENES)[]).flatMap((name) =>
+const CASES = Object.keys(FACTS).flatMap((name) =>
   [[80, 24] as const, [120, 40] as const, [200, 60] as const].map(([columns, rows]) => ({ name, columns, rows })),
 );
 
@@ -30,7 +30,7 @@ it.each(process.env['UPDATE_GOLDENS'] === '1' ? CASES : searchSample(CASES, 2))(
     const { state, text } = await playScene(name, { columns, rows });
     const ascii = renderFrame(state, ASCII_GLYPHS).rows.map(plainText).join('\n');
     expect(ascii).toMatch(/^[ -~\n]+$/);
-    for (const fact of FACTS[name]) for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
+    for (const fact of FACTS[name] ?? []) for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
     const terminal = new FakeOutput(columns, rows);
     const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) => toAnsi(row, selectTheme('dark', false)));
     await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));

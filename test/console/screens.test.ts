@@ -1,21 +1,19 @@
 /** Every view at three sizes, as a terminal shows it. UPDATE_GOLDENS=1 rewrites the pictures; read the difference. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../src/base/brand.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { checkInWindows } from '../../src/check/windows.ts';
 import type { ReadOptions } from '../../src/client/kv-client.ts';
 import type { ConsoleOptions } from '../../src/console/terminal/options.ts';
 import type { TortureProgress, TortureRunOutcome, TortureRunState } from '../../src/lab/torture/progress.ts';
-import type { ClusterEvent, LinearizabilityStatus } from '../../src/ops/cluster/driver.ts';
-import type { KeyValue } from '../../src/store/kv/commands.ts';
-import type { KeyVersion } from '../../src/store/kv/history.ts';
+import type { LinearizabilityStatus } from '../../src/ops/cluster/driver.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
 import { fakeChecks, NO_TRAFFIC } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakeClusterStatus, withNode } from '../support/fake-picture.ts';
-import { HOSTILE, sceneDriver, tellScene } from '../support/fake-scene.ts';
+import { fakeClusterStatus, withNode } from '../support/fake-picture.ts';
+import { HOSTILE, sceneDriver } from '../support/fake-scene.ts';
 import { expectGolden, expectScreen } from '../support/golden.ts';
+import { driverOfScene, loadScene, playScene } from '../support/recorded-scenes.ts';
 import { searchSample } from '../support/search-size.ts';
 import { strayBytes } from '../support/terminal-bytes.ts';
 
@@ -34,16 +32,9 @@ const SIZES = [
   [200, 60],
 ] as const;
 
-const TORN_STATE = 'the same applied index is the same state: {"index":1280,"n1":77,"n2":78}';
+const TROUBLE = loadScene('trouble');
 
-/** `node` wins term 2, so many milliseconds after the fault. */
-const won = (node: string, ms: number): Partial<ClusterEvent> & { readonly text: string } => ({
-  text: 'won term 2 with 3 of 5 in 20 ms',
-  time: asWallClockTime(FAKE_NOW + 3_000 + ms),
-  node: asNodeId(node),
-  kind: 'role',
-  raft: { type: 'role', role: 'leader', term: asTerm(2), leader: asNodeId(node), reason: '' },
-});
+const TORN_STATE = 'the same applied index is the same state: {"index":1280,"n1":77,"n2":78}';
 
 /** What a put, and a read that misses it, come to. */
 function tornTraffic(): Partial<LinearizabilityStatus> {
@@ -65,7 +56,8 @@ const LOOKS = process.env['UPDATE_GOLDENS'] === '1' ? ALL_LOOKS : searchSample(A
 
 describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, rows, look, noColor }) => {
   it('draws every view', async () => {
-    const driver = sceneDriver();
+    const driver = driverOfScene(TROUBLE);
+    const last = TROUBLE.status.nodes[0]?.status?.lastIndex ?? 0;
     const bench = new ConsoleBench(driver, columns, rows, { noColor });
     const edges: string[] = [];
     const shows = (text: string, name: string): void => {
@@ -77,24 +69,23 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
       expectScreen(steady(text), `${name}-${columns}x${rows}`);
       expectScreen(steady(bench.output.styled), `${look}/${name}-${columns}x${rows}`);
     };
-    await bench.output.until(has('4/5 up', 'fault'));
-    tellScene(driver);
-    shows(await bench.output.until(has('asks for pre-')), 'overview');
+    shows(await bench.output.until(has('4/5 up', '> isolate n5', 'z=3', 'city:ulm')), 'overview');
     shows(await bench.type('jf', has('FAULT ON n2')), 'fault-menu');
     shows(await bench.type('k', has('y/N')), 'confirm');
     await bench.type('n', has('Cancelled'), 250);
     // The commands of older entries are loaded after the first frame.
-    const isLoaded = (text: string): boolean => !/^│ +\d{4} +\d+ +n1[ n\d!·]*│/m.test(text);
-    shows(await bench.type('2', (text) => has('ENTRY 1286', 'value 1286')(text) && isLoaded(text)), 'log');
-    shows(await bench.type('hw', has('why 1285', 'does not have it')), 'why');
+    const isLoaded = (text: string): boolean => !/^│ +\d{3} +\d+ +n1[ n\d!·]*│/m.test(text);
+    shows(await bench.type('2', (text) => has(`ENTRY ${last}`, 'put z')(text) && isLoaded(text)), 'log');
+    shows(await bench.type('hw', has(`why ${last - 1}`, 'does not have it')), 'why');
     await bench.type('\x1b', (text) => !text.includes('does not have it'));
     shows(await bench.type('3', has('FROM')), 'links');
     await bench.type('4', has('KEYS 1 of 250'));
     shows(await bench.type('jj', (text) => has('KEYS 3 of 250')(text) && !text.includes('loading')), 'keys');
-    shows(await bench.type('5', has('EVENTS 5', 'following')), 'events');
+    shows(await bench.type('5', has('EVENTS', 'following')), 'events');
     await bench.type('9', has('is not checked'));
-    driver.setChecks(fakeChecks());
-    shows(await bench.output.until(has('linearizable', '1,284')), 'checks');
+    driver.setChecks(TROUBLE.checks);
+    shows(await bench.output.until(has('invariants verified')), 'checks');
+    // Correct nodes never violate an invariant, so this verdict is invented.
     driver.setChecks(fakeChecks({ 'state-machine-safety': TORN_STATE }, tornTraffic()));
     shows(await bench.output.until(has('INVARIANT VIOLATED', 'NOT LINEARIZABLE')), 'checks-broken');
     shows(await bench.type('\r', has('log-matching: holds')), 'checks-report');
@@ -121,85 +112,38 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
   }, 30_000);
 });
 
-const version = (value: string, at: number, session: number): KeyVersion => ({
-  type: 'put',
-  revision: asRevision(at),
-  kv: {
-    key: 'city:ulm',
-    value,
-    createRevision: asRevision(at < 1_271 ? 1_270 : 1_280),
-    modRevision: asRevision(at),
-    version: at === 1_284 ? 2 : 1,
-  },
-  origin: { index: asLogIndex(at + 4), time: asWallClockTime(FAKE_NOW - (1_284 - at) * 60_000), session },
-});
-
 describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, rows, look, noColor }) => {
   it('shows its versions, what changed, and what each node has of it', async () => {
-    const driver = new FakeDriver(withNode(fakeClusterStatus(5), 'n4', { state: 'down' }));
-    const newest = version('{"people":129942,"river":"Donau","twin":["Neu-Ulm"]}', 1_284, 7);
-    const older = version('{"people":126329,"river":"Donau"}', 1_280, 9);
-    driver.kv.set('city:ulm', newest.type === 'put' ? newest.kv.value : '');
-    const gone: KeyVersion = {
-      type: 'delete',
-      revision: asRevision(1_271),
-      key: 'city:ulm',
-      origin: { index: asLogIndex(1_275), time: asWallClockTime(FAKE_NOW - 780_000), session: null },
-    };
-    driver.kv.versions.set('city:ulm', [newest, older, gone, version('first', 1_270, 9)]);
-    const kvAt = ({ node }: ReadOptions = {}): KeyValue | null => (node === asNodeId('n3') ? kvOf(older) : kvOf(newest));
-    driver.kv.get = async (_key: string, options?: ReadOptions) => ({
-      kv: kvAt(options),
-      revision: options?.node === asNodeId('n3') ? 1_281 : 1_284,
-    });
-    driver.kv.history = async () => ({
-      versions: driver.kv.versions.get('city:ulm') ?? [],
-      more: false,
-      compactedBelow: asRevision(1_200),
-      revision: asRevision(1_284),
-    });
+    const driver = driverOfScene(TROUBLE);
+    const { copies = {}, versions = [] } = TROUBLE.key ?? {};
+    driver.kv.versions.set('city:ulm', versions);
+    driver.kv.get = async (_key: string, options?: ReadOptions) => copies[options?.node ?? 'n1'] ?? { kv: null, revision: 0 };
     const bench = new ConsoleBench(driver, columns, rows, { noColor });
     const shows = (text: string, name: string): void => {
       expectScreen(text, `${name}-${columns}x${rows}`);
       expectScreen(bench.output.styled, `${look}/${name}-${columns}x${rows}`);
     };
     await bench.output.until(has('4/5 up'));
-    await bench.type('4', has('KEYS 1 of 1', 'city:ulm'));
-    shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 1280', 'behind')), 'open-key');
+    await bench.type('4', has('KEYS 1 of', 'city:ulm'));
+    shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 3', 'behind')), 'open-key');
     shows(await bench.type('jj', has('VERSIONS 3 of 4', 'DELETED')), 'open-key-deleted');
-    await bench.type('\x1b', has('KEYS 1 of 1'));
+    await bench.type('\x1b', has('KEYS 1 of'));
     await bench.type('d', () => !bench.output.alternate);
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
   }, 30_000);
 });
 
-const kvOf = (of: KeyVersion): KeyValue | null => (of.type === 'put' ? of.kv : null);
-
 describe.each(SIZES)('a fault and its forecast at %ix%i', (columns, rows) => {
   it('appears in the faults, in the events, and under the event', async () => {
-    const driver = new FakeDriver(fakeClusterStatus(5, [1, 1, 1, 1]));
-    const bench = new ConsoleBench(driver, columns, rows);
-    driver.wall = () => bench.clock.wall();
     const size = `${columns}x${rows}`;
-    await bench.output.until(has('5/5 up'));
-    bench.input.write('7');
-    for (const command of ['isolate n5', 'kill n1']) {
-      await driver.act(
-        command === 'kill n1'
-          ? { type: 'kill', nodes: [asNodeId('n1')], forMs: null }
-          : { type: 'isolate', nodes: [asNodeId('n5')], forMs: null },
-      );
-      await bench.output.until(has(command, 'measuring'));
-      if (command === 'isolate n5') bench.clock.pass(3_000);
-    }
-    await bench.type('j', has('FAULT 2'));
-    driver.emit(won('n2', 96));
-    bench.clock.pass(400);
-    driver.setClusterStatus(withNode(driver.status(), 'n2', {}, { role: 'leader' }));
-    expectScreen(await bench.output.until(has('n2 leads term 2 after 96 ms', 'as predicted')), `predicted-${size}`);
-    await driver.act({ type: 'heal', fault: 1 });
-    expectScreen(await bench.output.until(has('ENDED 1')), `predicted-ended-${size}`);
-    expectScreen(await bench.type('5\r', has('EVENT', 'Predicted: n1 drops out')), `predicted-event-${size}`);
+    const active = await (await playScene('predicted', { columns, rows })).press('7', 'j');
+    expect(active).toMatch(/FAULT 2 .*as predicted.*\n.*\n.*leads term \d after \d+ ms/);
+    expectScreen(active, `predicted-${size}`);
+    const session = await playScene('predicted-ended', { columns, rows });
+    expect(await session.press('7', 'j')).toContain('ENDED 1');
+    expectScreen(session.text, `predicted-ended-${size}`);
+    expect(await session.press('5', '/as predicted', 'enter', 'enter')).toMatch(/Predicted: n\d drops out/);
+    expectScreen(session.text, `predicted-event-${size}`);
   });
 });
 
@@ -227,8 +171,8 @@ const ENDS: readonly (readonly [string, TortureRunOutcome])[] = [
 
 describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
   it('appears above the checks, and on the status line of every other view', async () => {
-    const driver = sceneDriver();
-    driver.setChecks(fakeChecks());
+    const driver = driverOfScene(TROUBLE);
+    driver.setChecks(TROUBLE.checks);
     driver.setCapabilities([]);
     let show: (told: TortureRunState) => void = () => {};
     const torture: ConsoleOptions['torture'] = (tell) => {
@@ -267,8 +211,8 @@ describe.each(SIZES)('a torture run at %ix%i', (columns, rows) => {
 
 describe('the console', () => {
   it('shows a healthy cluster in ASCII', async () => {
-    const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3, [1, 1, 1, 2], 4)), 80, 24, { ascii: true, noColor: true });
-    const text = await bench.output.until(has('3/3 up', 'All nodes follow n1'));
+    const bench = new ConsoleBench(driverOfScene(loadScene('idle')), 80, 24, { ascii: true, noColor: true });
+    const text = await bench.output.until(has('5/5 up', 'All nodes follow', 'no-op', 'won term 1'));
     expectScreen(text, 'healthy-ascii-80x24');
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
     bench.input.write('d');

@@ -14,7 +14,7 @@ async function play(fault: string, ms = 7_000): Promise<SimulatedConsole> {
   let count = 0;
   const write = (): void => {
     for (const value of [++count, ++count])
-      cluster.driver.kv.put(`traffic/1fce/k${(value % 6) + 1}`, `${value}`, { deadlineMs: 1_000 }).catch(() => {});
+      cluster.driver.kv.put(`traffic/1fce/k${(value % 6) + 1}`, `${value}`, { deadlineMs: 200 }).catch(() => {});
   };
   for (const key of ['a', 'b']) await cluster.type(`put own/${key} 1`);
   expect(await cluster.pass(5_000, write)).toContain('n2 leads term 1');
@@ -59,7 +59,7 @@ describe.each([
     const totals = { acknowledged: 1_200, refused: 100, unknown: 10 };
     await session.send({ type: 'traffic', report: { ...NO_TRAFFIC, isRunning: true, totals } });
     const ascii = renderFrame(session.state, ASCII_GLYPHS).rows.map(plainText).join('\n');
-    for (const fact of [...shown, /1,200 acknowledged +x 100 refused +\? 10 unknown/, /own\/a/, /own\/b/])
+    for (const fact of [...shown, /1,200 acknowledged +\S 100 refused +\S 10 unknown/, /own\/a/, /own\/b/])
       for (const text of [session.text, ascii]) expect(text).toMatch(fact);
     expect(firstAnnouncement(cluster)).toMatch(spoken);
     // A long key in a block of the log loses its prefix.

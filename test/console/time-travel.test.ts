@@ -19,6 +19,7 @@ import { fakeChecks } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../support/fake-picture.ts';
 import { expectScreen } from '../support/golden.ts';
+import { driverOfScene, loadScene } from '../support/recorded-scenes.ts';
 
 const zone = process.env['TZ'];
 beforeAll(() => {
@@ -196,7 +197,15 @@ describe('the past on the screen', () => {
     [80, 24],
     [120, 40],
     [200, 60],
-  ])(
+  ])('draws a paused moment at %ix%i', async (columns, rows) => {
+    const bench = new ConsoleBench(driverOfScene(loadScene('idle')), columns, rows);
+    await bench.output.until(has('won term 1', 'no-op'));
+    expectScreen(await bench.type('p', has('PAST', 'Showing')), `past-${columns}x${rows}`);
+    bench.input.write('d');
+    await bench.ended;
+  });
+
+  it.each([[80, 24]])(
     'says which moment it is, at %ix%i',
     async (columns, rows) => {
       const driver = new FakeDriver(led('n1', 1));
@@ -208,10 +217,7 @@ describe('the past on the screen', () => {
       driver.emit(won(2, 5_100, 'n2', 2));
       await bench.output.until(has('won term 2', 'n2 leads'));
       await bench.type('<', has('n2 leads', 'PAST', 'step 2 of 2'));
-      expectScreen(
-        await bench.type('<', has('n1 leads', 'Showing 12:04:31.320', 'step 1 of 2', 'PAST')),
-        `past-${columns}x${rows}`,
-      );
+      await bench.type('<', has('n1 leads', 'Showing 12:04:31.320', 'step 1 of 2', 'PAST'));
       await bench.type('4', has('KEYS', 'as of rev'));
       await bench.type('8', has('SHELL'));
       await bench.type('put a 1\r', has('this is a past moment'));

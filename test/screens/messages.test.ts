@@ -23,7 +23,7 @@ it.runIf(RUNS_FULL_SEARCHES)(
     await owner.press(':kill leader\r', (text) => /2\/3 up {2}● n\d leads/.test(text));
 
     const isWhole = (text: string): boolean =>
-      /pre-candidate.* pre-vote T[^\n]*granted.*pre-vote-reply[^\n]*majority.* vote T[^\n]*granted.* vote-reply[^\n]*majority.* leader T.* append T[^\n]*appended.*append-reply/s.test(
+      /pre-candidate.* PreVote T[^\n]*granted.*PreVote result[^\n]*majority.* RequestVote T[^\n]*granted.* RequestVote result[^\n]*majority.* leader T.* AppendEntries T[^\n]*appended.*AppendEntries result/s.test(
         text.slice(Math.max(0, text.indexOf(': the connection'))),
       ) && text.includes(': the connection');
     const later = open(['attach'], 119, 150);

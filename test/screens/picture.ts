@@ -9,8 +9,8 @@ import { animationSvg, captionElement, type SvgFrame } from '../support/screen-s
 const PICTURE = resolve(import.meta.dirname, '../../docs/console.svg');
 const TITLE =
   'The console on five real nodes: traffic flows, the leader is killed, another node is elected, the restarted node catches up, and a partition cuts two nodes off.';
-const COLUMNS = 100;
-const ROWS = 34;
+const COLUMNS = 112;
+const ROWS = 36;
 const FRAME_MS = 400;
 
 class Recording {
@@ -36,7 +36,6 @@ class Recording {
 
 async function record(screen: PtyScreen): Promise<string> {
   await screen.until((text) => text.includes('All nodes follow n'));
-  await screen.press(':put user:42 ann\r', (text) => /user:42 {2,}ann/.test(text));
   const leader = Number(/● n(\d) leads/.exec(screen.text)?.[1]);
   await screen.press('l'.repeat(leader - 1), (text) => text.includes(`▸n${leader}`));
   const recording = new Recording(screen);

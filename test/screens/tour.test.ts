@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parseTours } from '../docs/examples.ts';
 import { MANUAL_PAGES, readPage } from '../docs/pages.ts';
 import { freshHome } from '../process/in-home.ts';
-import { PtyScreen } from '../support/pty-screen.ts';
+import { answer, PtyScreen } from '../support/pty-screen.ts';
 import { searchCases } from '../support/search-size.ts';
 
 const NAMED_KEYS: Readonly<Record<string, string>> = { Enter: '\r', Esc: '\x1b' };
@@ -31,8 +31,14 @@ it.each(searchCases(TOURS, TOURS.slice(0, 1)))('follows the tour of $page that b
     await screen?.until((text) => !hasTexts(text));
     for (const input of inputs) {
       const [, command] = /^(?:npx )?raftkv-tui (.*)/.exec(input) ?? [];
-      if (command === undefined) screen?.keys(NAMED_KEYS[input] ?? input);
-      else screen = open(command);
+      if (command !== undefined) screen = open(command);
+      else if (input === 'y' && screen !== undefined)
+        await answer(
+          screen,
+          input,
+          screen.until((text) => !text.includes('y/N')),
+        );
+      else screen?.keys(NAMED_KEYS[input] ?? input);
     }
     await (screen ?? expect.fail('A tour begins with a command.')).until(hasTexts);
   }

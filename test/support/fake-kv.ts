@@ -31,6 +31,11 @@ export class FakeStore {
     this.#term = term;
   }
 
+  restore(kv: KeyValue): void {
+    this.rows.set(kv.key, kv);
+    this.#revision = asRevision(Math.max(this.#revision, kv.modRevision));
+  }
+
   readonly table: CallTable = {
     'kv.put': async (params) => {
       this.put(params);
@@ -197,6 +202,11 @@ export class FakeKv extends KvClient {
   /** Without counting as a call. */
   set(key: string, value: string): void {
     this.#store.put({ key, value });
+  }
+
+  /** Adds a key of a recorded store, with its revisions. */
+  restore(kv: KeyValue): void {
+    this.#store.restore(kv);
   }
 
   async *#watch(): AsyncGenerator<PutOrDeleteEvent> {

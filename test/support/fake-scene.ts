@@ -1,4 +1,4 @@
-/** A cluster in trouble, the same one as in the pictures of the documentation: every state of a node, a log and a link at once. */
+/** Statuses for tests of keys and reducers, with every state of a node, a log and a link at once. Golden screens do not use them. */
 import { asMillis, asNodeId } from '../../src/base/brand.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { FakeDriver } from './fake-driver.ts';
@@ -47,7 +47,7 @@ export const HOSTILE: readonly string[] = [
   'wide 漢字 한국어 and 👩‍👩‍👧 é',
 ];
 
-/** The scene with a store, log rows and some history. Events come when the console listens: call `tell`. */
+/** The scene with a store and log rows. */
 export function sceneDriver(): FakeDriver {
   const driver = new FakeDriver(sceneStatus());
   driver.rows = fakeRows(SCENE_TERMS);
@@ -59,16 +59,4 @@ export function sceneDriver(): FakeDriver {
     driver.kv.set(`user:${String(i).padStart(5, '0')}`, value);
   }
   return driver;
-}
-
-export function tellScene(driver: FakeDriver): void {
-  driver.emit({ node: asNodeId('n1'), kind: 'election', text: 'stands for term 8 after 291 ms of silence' });
-  driver.emit({ node: asNodeId('n1'), kind: 'role', text: 'leads term 8, won 3 of 5 in 163 ms' });
-  driver.emit({ node: asNodeId('n4'), kind: 'process', severity: 'warn', text: 'exit by SIGKILL' });
-  driver.emit({ node: null, kind: 'fault', severity: 'warn', text: 'isolate n5', fault: 3 });
-  driver.emit({
-    node: asNodeId('n5'),
-    kind: 'election',
-    text: 'asks for pre-votes for term 9: n2 and n3 refuse, their leader is alive',
-  });
 }

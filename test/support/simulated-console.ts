@@ -1,10 +1,13 @@
 /** The console on simulated nodes. Time passes only when a test lets it, and the console shows it as it shows real time. */
 
+import type { NodeId } from '../../src/base/brand.ts';
 import type { Size } from '../../src/console/drawing/layout.ts';
 import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
-import { MEAN_ROUND_TRIP_MS, VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
+import type { ClusterDriver, ClusterEvent } from '../../src/ops/cluster/driver.ts';
+import { MessageLog } from '../../src/ops/cluster/trace/message-log.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
+import { ClusterStatusStore } from '../../src/ops/cluster/watch/status-store.ts';
 import { ConsoleSession } from './console-session.ts';
 import { fakeChecks } from './fake-checks.ts';
 
@@ -15,14 +18,21 @@ export class SimulatedConsole {
   /** Like the driver of real nodes, it has events in words, and repeats them to a new listener. */
   readonly driver: ClusterDriver;
   readonly session: ConsoleSession;
+  /** While set, one write is sent before each report: 50 a second on five nodes. */
+  hasTraffic = false;
+  onFrame: () => void = () => {};
+  readonly messages = new MessageLog();
+  readonly #statuses: ClusterStatusStore;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #events: ClusterEvent[] = [];
   #sent = 0;
+  #writes = 0;
 
   private constructor(size: Size, nodes: number, seed: number) {
     const env = new VirtualEnvironment({ nodes, snapshotEntries: null }, seed);
     const words = new EventFormatter();
     env.onRecord = (record) => {
+      this.messages.add(record);
       if (record.type === 'role' && record.role === 'down') words.forget(record.node);
     };
     env.driver.onEvent((event) => {
@@ -30,9 +40,10 @@ export class SimulatedConsole {
       if (text) for (const listener of this.#listeners) listener({ ...event, ...text });
     });
     this.env = env;
+    this.#statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes: env.driver.status().nodes });
     this.driver = {
       ...env.driver,
-      status: () => asRealNodesReport(env),
+      status: () => this.#statuses.status,
       onEvent: (listener) => {
         for (const event of this.#events) listener(event);
         this.#listeners.add(listener);
@@ -54,12 +65,47 @@ export class SimulatedConsole {
   async pass(ms: number, beforeFrame: () => void = () => {}): Promise<string> {
     for (let left = ms; left > 0; left -= FRAME_MS) {
       beforeFrame();
-      await this.env.pass(Math.min(left, FRAME_MS));
-      const [{ now }, status, events] = [this.env, this.driver.status(), this.#events.slice(this.#sent)];
-      this.#sent += events.length;
-      this.session.take({ type: 'data', status, ownsNodes: true, checks: fakeChecks(), events, dropped: 0, now, wall: now });
+      // Like real nodes, these report one after the other, so the statuses of a frame have different ages.
+      const { nodes } = this.#statuses.status;
+      for (const { id } of nodes) {
+        this.#write();
+        await this.env.pass(Math.min(left, FRAME_MS) / nodes.length);
+        this.#report(id);
+      }
+      this.#draw();
     }
     return this.session.text;
+  }
+
+  /** Draws a frame of this very moment. */
+  look(): void {
+    for (const { id } of this.#statuses.status.nodes) this.#report(id);
+    this.#draw();
+  }
+
+  #write(): void {
+    if (!this.hasTraffic) return;
+    this.#writes += 1;
+    const key = `traffic/1fce/k${((this.#writes * 5) % 6) + 1}`;
+    this.env.driver.kv.put(key, `#${this.#writes}`, { deadlineMs: 200 }).catch(() => {});
+  }
+
+  /** A node that does not run keeps its last status. */
+  #report(id: NodeId): void {
+    const { driver, now } = this.env;
+    const status = driver.reportedStatus(id);
+    // The console's clock is virtual time, and not the node's wall clock.
+    if (status !== null) this.#statuses.updateNode(id, { status: { ...status, wallTime: now }, seenAt: now });
+  }
+
+  #draw(): void {
+    const { faults, nodes } = this.env.driver.status();
+    this.#statuses.updateFaults(faults);
+    for (const { id, state } of nodes) this.#statuses.updateProcess(id, { state, pid: null }, true);
+    const [{ now }, { status }, events] = [this.env, this.#statuses, this.#events.slice(this.#sent)];
+    this.#sent += events.length;
+    this.session.take({ type: 'data', status, ownsNodes: true, checks: fakeChecks(), events, dropped: 0, now, wall: now });
+    this.onFrame();
   }
 
   /** Runs a command from the prompt, and confirms it if the console asks. */
@@ -76,17 +122,4 @@ export class SimulatedConsole {
   press(...names: readonly string[]): Promise<string> {
     return this.session.pressApart(0, names);
   }
-}
-
-/** A real node reports its links, and keeps its last status when it stops. */
-function asRealNodesReport({ driver }: VirtualEnvironment): ClusterStatus {
-  const cluster = driver.status();
-  const nodes = cluster.nodes.map((node) => {
-    const status = node.status ?? driver.storedStatus(node.id);
-    const links = cluster.nodes
-      .filter((peer) => peer !== node)
-      .map(({ id, state }) => ({ peer: id, connected: state !== 'down', rttMs: MEAN_ROUND_TRIP_MS, queuedBytes: 0 }));
-    return { ...node, status: status && { ...status, links } };
-  });
-  return { ...cluster, nodes };
 }

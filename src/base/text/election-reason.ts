@@ -11,7 +11,7 @@ export const ELECTION_REASONS: Readonly<Record<string, string>> = {
   'too few answered the pre-vote': 'not enough pre-votes',
   'nobody won the election': 'no candidate won',
   '* hands over': '$1 transfers leadership',
-  '* is in term *': '$1 is already in term $2',
+  '* is in term *': 'it learned of term $2 from $1',
   '* campaigns in term *': '$1 asks for votes in term $2',
   'the log misses entries': 'its log is missing entries',
   'the disk is stuck': 'its disk does not respond',

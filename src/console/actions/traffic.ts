@@ -1,10 +1,14 @@
 /** The keys for background traffic. Each runs the command `traffic`, so it passes the same gate as a typed one. */
 
+import type { KvClient } from '../../client/kv-client.ts';
 import { MAX_TRAFFIC_RATE } from '../../ops/commands/console-commands.ts';
 import { keyFor } from '../input/keymap.ts';
+import { READ_DEADLINE_MS } from '../state/load.ts';
+import { startTask } from '../state/messages.ts';
 import { type Binding, homeOf } from '../state/pane.ts';
 import { notify, refuseChange, type State } from '../state/state.ts';
-import { runLine } from './commands.ts';
+import { isTrafficKey, KEY_COUNT } from '../state/traffic-generator.ts';
+import { addEntry, ask, runLine } from './commands.ts';
 import { canChange } from './keys.ts';
 
 const RATES = [2, 10, 20, 50, 100, 200, 500, MAX_TRAFFIC_RATE];
@@ -13,6 +17,35 @@ const refuse = (state: State): State | null =>
   state.capabilities.has('virtual-time')
     ? notify(state, 'Virtual time has no background traffic. Type a request: put x 1')
     : refuseChange(state);
+
+const START = 'traffic on';
+
+/** A store that cannot be read may hold anything. */
+async function mayHoldOtherData(kv: KvClient): Promise<boolean> {
+  const page = kv.range({ keysOnly: true, limit: 2 * KEY_COUNT }, { deadlineMs: READ_DEADLINE_MS, consistency: 'stale' });
+  return page.then(
+    ({ kvs, more }) => more || kvs.some(({ key }) => !isTrafficKey(key)),
+    () => true,
+  );
+}
+
+/** The same key is harmless in other views, so it asks before it writes into a store that is in use. */
+function startTraffic(state: State): State {
+  // The command itself asks on a cluster that confirms all changes, and refuses during a lesson.
+  if (state.capabilities.has('confirmed-changes') || state.lesson !== null) return runLine(state, START, 'key');
+  return startTask(state, {
+    name: 'traffic',
+    run: ({ driver }) => mayHoldOtherData(driver.kv),
+    done: (later, asks) => {
+      if (!asks) return runLine(later, START, 'key');
+      const consequence = {
+        level: 1,
+        text: `writes ${later.traffic.rate} times a second below traffic/, beside your data`,
+      } as const;
+      return ask(addEntry(later, START), { id: later.nextId, line: START, action: null, consequence, where: 'key' });
+    },
+  });
+}
 
 function changeRate(state: State, isFaster: boolean): State {
   const { isRunning, rate } = state.traffic;
@@ -40,11 +73,10 @@ export const TRAFFIC_KEYS: readonly Binding[] = [
     action: 'traffic',
     keys: ['t'],
     hint: 'traffic',
-    summary: 'Start or stop background traffic.',
+    summary: 'Start or stop background traffic; asks if the store holds data.',
     isOffered: (state) =>
       canChange(state) && state.view === homeOf(state) && state.status.faults.length === 0 && state.lesson === null,
-    run: (state) =>
-      state.traffic.isRunning ? runLine(state, 'traffic off', 'key') : (refuse(state) ?? runLine(state, 'traffic on', 'key')),
+    run: (state) => (state.traffic.isRunning ? runLine(state, 'traffic off', 'key') : (refuse(state) ?? startTraffic(state))),
   },
   ...RATE_KEYS,
 ];

@@ -19,7 +19,9 @@ export type Style =
   | 'term0'
   | 'term1'
   | 'term2'
-  | 'term3';
+  | 'term3'
+  | 'term4'
+  | 'plot';
 
 export interface Span {
   readonly text: string;

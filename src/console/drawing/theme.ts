@@ -13,7 +13,7 @@ export interface Theme {
 
 /**
  * Each colour has one meaning: green is healthy, yellow is at risk, red is broken, and cyan marks keys and the selection. Terms
- * have colours of their own, and nothing else has any.
+ * and plots have colours of their own, and nothing else has any.
  */
 const MONO: Theme = {
   styles: {
@@ -33,6 +33,8 @@ const MONO: Theme = {
     term1: '',
     term2: '',
     term3: '',
+    term4: '',
+    plot: '',
   },
   selected: '1',
 };
@@ -45,18 +47,27 @@ const themeOf = (base: Theme, styles: Partial<Theme['styles']>, selected = base.
 /** The SGR parameters of a text colour from the palette of 256. */
 const ink = (colour: number): string => `38;5;${colour}`;
 
-const termsOf = (a: string, b: string, c: string, d: string): Partial<Theme['styles']> => ({
+const termsOf = (a: string, b: string, c: string, d: string, e: string): Partial<Theme['styles']> => ({
   term0: a,
   term1: b,
   term2: c,
   term3: d,
+  term4: e,
 });
 
 const SIGNALS = { active: '1;30;46', key: '1;36', good: '32', warn: '33', bad: '1;31', leader: '1;32' };
 
 const DARK = themeOf(
   MONO,
-  { ...SIGNALS, dim: '90', ghost: '90', band: `1;${ink(231)};48;5;160`, ...termsOf(ink(146), ink(68), ink(140), ink(175)) },
+  {
+    ...SIGNALS,
+    // Bright black is nearly invisible in several common palettes.
+    dim: ink(246),
+    ghost: ink(244),
+    band: `1;${ink(231)};48;5;160`,
+    plot: ink(67),
+    ...termsOf(ink(251), ink(75), ink(211), ink(180), ink(141)),
+  },
   '48;5;237',
 );
 
@@ -72,13 +83,14 @@ const LIGHT = themeOf(
     warn: ink(94),
     bad: `1;${ink(124)}`,
     leader: `1;${ink(22)}`,
-    ...termsOf(ink(60), ink(25), ink(55), ink(90)),
+    plot: ink(24),
+    ...termsOf(ink(238), ink(25), ink(125), ink(58), ink(55)),
   },
   '48;5;254',
 );
 
 /** The 16 standard colours, which users can redefine in their terminal. The row under the cursor is underlined. */
-const SIXTEEN = themeOf(MONO, { ...SIGNALS, band: '1;97;41', ...termsOf('95', '94', '35', '34') }, '1;4');
+const SIXTEEN = themeOf(MONO, { ...SIGNALS, band: '1;97;41', plot: '34', ...termsOf('', '94', '95', '34', '35') }, '1;4');
 
 /** After Okabe and Ito, in the nearest of 256 colours: no red against green. Blue is healthy, so no term is blue. */
 const COLOUR_BLIND = themeOf(DARK, {
@@ -87,7 +99,8 @@ const COLOUR_BLIND = themeOf(DARK, {
   bad: `1;${ink(208)}`,
   leader: `1;${ink(74)}`,
   band: `1;${ink(16)};48;5;208`,
-  ...termsOf(ink(252), ink(139), ink(187), ink(175)),
+  plot: ink(109),
+  ...termsOf(ink(252), ink(139), ink(187), ink(175), ink(108)),
 });
 
 const COLOUR_BLIND_ON_LIGHT = themeOf(LIGHT, {
@@ -95,7 +108,7 @@ const COLOUR_BLIND_ON_LIGHT = themeOf(LIGHT, {
   bad: `1;${ink(125)}`,
   leader: `1;${ink(25)}`,
   band: `1;${ink(231)};48;5;125`,
-  ...termsOf(ink(236), ink(60), ink(54), ink(58)),
+  ...termsOf(ink(236), ink(60), ink(54), ink(58), ink(52)),
 });
 
 export type Background = 'dark' | 'light';
@@ -205,8 +218,8 @@ export interface Glyphs extends DividerGlyphs {
   readonly holds: string;
   readonly broken: string;
   readonly bars: readonly string[];
-  /** Whether the terminal can draw Braille patterns, of which the console's charts consist. */
-  readonly braille: boolean;
+  /** Whether the terminal can draw more than ASCII. */
+  readonly isUnicode: boolean;
 }
 
 export const UTF8_GLYPHS: Glyphs = {
@@ -241,7 +254,7 @@ export const UTF8_GLYPHS: Glyphs = {
   holds: '✓',
   broken: '✗',
   bars: [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
-  braille: true,
+  isUnicode: true,
 };
 
 export const ASCII_GLYPHS: Glyphs = {
@@ -276,5 +289,5 @@ export const ASCII_GLYPHS: Glyphs = {
   holds: '+',
   broken: 'X',
   bars: [' ', '.', '.', ':', ':', '=', '=', '#', '#'],
-  braille: false,
+  isUnicode: false,
 };

@@ -3,16 +3,19 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapTextByWord } from '../../base/text/cell-width.ts';
 import { bodyRows, innerArea, isFramed, MIN_SIZE, sizeClass } from '../drawing/layout.ts';
-import { fitRows, type Row, textRow, truncateRow } from '../drawing/rows.ts';
+import { fitRows, plainText, type Row, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type Drawing, overlayOf, renderDocks, viewOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
 import { framePanel } from '../widgets/box.ts';
+import { drawHistoryPanels, TIMELINE_ROWS } from '../widgets/history-panels.ts';
 import { renderFooter } from './footer.ts';
 import { renderHeader } from './header.ts';
 import { renderStatusLine } from './status-line.ts';
 import { renderTabs } from './tabs.ts';
 import { withFreshNodes } from './virtual-time.ts';
+
+const VIEW_STEP_ROWS = 3;
 
 /** At a past moment, all ages are relative to that moment. */
 export function renderFrame(live: State, glyphs: Glyphs): Drawing {
@@ -50,11 +53,22 @@ function renderBody(state: State, glyphs: Glyphs): Drawing {
   const height = body.height - panel.length;
   // A frame of which only the title would remain is left out.
   const isCut = panel.length > 0 && rows[height - 1]?.some(({ style }) => style === 'title');
-  const above = view.hasFrames ? rows.slice(0, isCut ? height - 1 : height) : framed(rows, height);
+  const used = view.history === undefined ? height : measureView(state, rows, height);
+  const rest = { width: body.width, height: height - used };
+  const history = rest.height === 0 ? [] : drawHistoryPanels(state, rest, glyphs, view.history === 'all');
+  const above = view.hasFrames ? rows.slice(0, isCut ? height - 1 : height) : [...framed(rows, used), ...history];
   return {
     rows: [...fitRows(above, height), ...panel],
     cursor: overlay === undefined && cursor ? { ...cursor, x: cursor.x + border } : null,
   };
+}
+
+/** The height of a view's frame. It changes in steps, so that the panels below it seldom move. */
+function measureView(state: State, rows: readonly Row[], height: number): number {
+  const needed = rows.findLastIndex((row) => plainText(row).trim() !== '') + 2;
+  const used = VIEW_STEP_ROWS * Math.ceil(needed / VIEW_STEP_ROWS);
+  const isLarge = ['M', 'L'].includes(sizeClass(state.size));
+  return isLarge && state.debug === null && height - used >= TIMELINE_ROWS ? used : height;
 }
 
 function renderTooSmall(state: State, glyphs: Glyphs): Drawing {

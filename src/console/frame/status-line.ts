@@ -44,8 +44,8 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
   if (moment !== null) return textRow(` ${momentText(state, moment, wall)}`, 'warn');
   if (torture !== null && shown !== 'torture')
     return [span(' '), ...renderTortureLine(torture, width, glyphs, keyFor(state.keymap, 'quit'))];
-  // In an exercise the faults are the task, so the row explains the logs instead.
-  if (state.debug?.goal != null)
+  // In an exercise and in a lesson on logs the faults are intended, so the row explains the logs instead.
+  if (state.debug?.goal != null || (state.lesson !== null && shown === 'logs'))
     return [
       span(' '),
       solid(' committed ', 'dim'),

@@ -1,26 +1,26 @@
-/** The tab bar. It names the main views and the open one; the others have only their keys. */
+/** The tab bar. It names all views if they fit; otherwise the main ones, the open one, and the key that lists the rest. */
 
 import { clickable, dim, type Row, rowWidth, span, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
-import { keyLabel } from '../input/keymap.ts';
-import { tabOf, tabsOf } from '../state/pane.ts';
+import { keyFor } from '../input/keymap.ts';
+import { tabOf, tabsOf, type View, viewOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
 
 export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
-  const views = tabsOf(state).toSorted((a, b) => Number(b.isMain ?? 0) - Number(a.isMain ?? 0));
-  const active = tabOf(state);
-  const draw = (hasTitles: boolean): Row =>
-    views.flatMap((view, i) => {
-      const key = keyLabel(state.keymap.find(({ action }) => action === `view-${view.id}`)?.keys[0] ?? view.key);
-      const closed = [
-        span(` ${key}`, 'key'),
-        dim(hasTitles && view.isMain ? ` ${view.title} ` : views[i + 1] === active ? ' ' : ''),
-      ];
-      return clickable(view === active ? [span(` ${key} ${view.title} `, 'active')] : closed, {
-        type: 'view',
-        view: view.id,
-      });
-    });
-  const full = [...draw(true), dim(' more')];
-  return truncateRow(rowWidth(full) <= width ? full : draw(false), width, glyphs.ellipsis);
+  const [views, active] = [tabsOf(state), tabOf(state)];
+  // A view that takes keys as text must be left before the keys of other views work.
+  const takesText = viewOf(state).onKey !== undefined;
+  const drawTab = (view: View): Row => {
+    const key = keyFor(state.keymap, `view-${view.id}`);
+    const closed = [span(` ${key}`, takesText ? 'dim' : 'key'), dim(` ${view.title} `)];
+    return clickable(view === active ? [span(` ${key} ${view.title} `, 'active')] : closed, { type: 'view', view: view.id });
+  };
+  const leave = [span(' Esc', 'key'), dim(' leaves')];
+  const more = takesText ? leave : [span(` ${keyFor(state.keymap, 'views')}`, 'key'), dim(' all views')];
+  const withMore = (shown: readonly View[]): Row => [...shown.flatMap(drawTab), ...more];
+  const main = views.filter((view) => view.isMain || view === active);
+  // The last main views give way first.
+  const fewer = main.map((_, dropped) => main.filter((view, i) => view === active || i < main.length - dropped));
+  const rows = [[...views.flatMap(drawTab), ...(takesText ? leave : [])], ...fewer.map(withMore)];
+  return truncateRow(rows.find((row) => rowWidth(row) <= width) ?? withMore([active]), width, glyphs.ellipsis);
 }

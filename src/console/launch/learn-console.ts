@@ -12,6 +12,7 @@ export async function runLessonInConsole(
   lesson: Lesson,
   env: LiveEnvironment,
   language: LessonLanguage,
+  onExercise: (name: string) => void,
 ): Promise<number> {
   const driver = withoutDetach(env.driver);
   let say: (text: string | null) => void = () => {};
@@ -22,7 +23,7 @@ export async function runLessonInConsole(
     );
     say(error === null ? endText[language] : error.message);
   };
-  const controller = new ConsoleLessonController(invocation, driver, { onOver });
+  const controller = new ConsoleLessonController(invocation, driver, { onOver, onExercise });
   try {
     await controller.open(lesson.name);
     return await runFullScreenConsole(invocation, driver, {

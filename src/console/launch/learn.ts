@@ -37,8 +37,13 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
   if (args[0] === undefined && invocation.globals.json) return list(invocation, progress, language);
   const word = args[0] ?? (await choose(invocation, progress, language));
   if (word === null) return 0;
-  const exercise = findExercise(word);
-  if (exercise === undefined) return runLesson(invocation, findLesson(word), progress, language);
+  let exercise: string | undefined = findExercise(word);
+  if (exercise === undefined) {
+    const exit = await runLesson(invocation, findLesson(word), progress, language, (name) => {
+      exercise = name;
+    });
+    if (exercise === undefined || exit !== 0) return exit;
+  }
   return (await import('./debug.ts')).runDebugCommand(invocation, exercise);
 }
 
@@ -78,6 +83,7 @@ async function runLesson(
   lesson: Lesson,
   progress: LessonProgressStore,
   language: LessonLanguage,
+  onExercise: (name: string) => void,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
   const isPlain = flags.plain || globals.json;
@@ -98,7 +104,7 @@ async function runLesson(
         return await runPlainTextLesson(invocation, { lesson, env, progress, language, signal: interrupt.signal });
       }
       const { runLessonInConsole } = await import('./learn-console.ts');
-      return await runLessonInConsole(invocation, lesson, env, language);
+      return await runLessonInConsole(invocation, lesson, env, language, onExercise);
     } finally {
       await env.close();
     }

@@ -30,6 +30,8 @@ export interface LessonControllerOptions {
   /** Called when a lesson in the console has ended, with the error that stopped it; null if it was not stopped by one. */
   readonly onOver?: (lesson: Lesson, error: Error | null) => void;
   readonly scenarios?: ConsoleScenarioPlayer | null;
+  /** Called when the learner chooses a lesson's exercise, just before the console quits. Without it, none is offered. */
+  readonly onExercise?: (name: string) => void;
 }
 
 export class ConsoleLessonController implements LessonController {
@@ -37,6 +39,7 @@ export class ConsoleLessonController implements LessonController {
   readonly #driver: ClusterDriver;
   readonly #onOver: (lesson: Lesson, error: Error | null) => void;
   readonly #scenarios: ConsoleScenarioPlayer | null;
+  readonly #onExercise: ((name: string) => void) | undefined;
   #show: ShowPage = () => {};
   #shown: LessonPage | null = null;
   #class: ActiveLesson | null = null;
@@ -44,12 +47,13 @@ export class ConsoleLessonController implements LessonController {
   constructor(
     invocation: LessonInvocation,
     driver: ClusterDriver,
-    { onOver = () => {}, scenarios = null }: LessonControllerOptions = {},
+    { onOver = () => {}, scenarios = null, onExercise }: LessonControllerOptions = {},
   ) {
     this.#invocation = invocation;
     this.#driver = driver;
     this.#onOver = onOver;
     this.#scenarios = scenarios;
+    this.#onExercise = onExercise;
   }
 
   #player(): ConsoleScenarioPlayer {
@@ -88,7 +92,10 @@ export class ConsoleLessonController implements LessonController {
     };
   };
 
-  readonly input = (input: LessonUserInput): void => this.#class?.run.input(input);
+  readonly input = (input: LessonUserInput): void => {
+    if (input.type !== 'exercise') this.#class?.run.input(input);
+    else if (this.#shown?.exercise !== undefined) this.#onExercise?.(this.#shown.exercise);
+  };
 
   readonly leave = async (): Promise<void> => {
     const left = this.#class;
@@ -125,7 +132,7 @@ export class ConsoleLessonController implements LessonController {
       language,
       progress: this.#invocation.flags.restart ? { ...INITIAL_LESSON_PROGRESS, done: saved.done } : saved,
       signal: leaving.signal,
-      onShown: (shown) => this.#publish(shown),
+      onShown: (shown) => this.#publish({ ...shown, ...(this.#onExercise && lesson.debug && { exercise: lesson.debug }) }),
       onProgress: (updated) => progress.save(lesson.name, updated),
     });
     this.#class = { run, leaving, over: this.#runLesson(lesson, run, leaving.signal) };

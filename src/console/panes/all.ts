@@ -28,6 +28,7 @@ import { nodePage } from './node/node.ts';
 import { outputPage } from './output/output.ts';
 import { problemsPage } from './problems/problems.ts';
 import { shellView } from './shell/shell.ts';
+import { viewMenu } from './views/views.ts';
 
 export const PANES = register({
   views: [
@@ -51,6 +52,7 @@ export const PANES = register({
     outputPage,
     problemsPage,
     helpPage,
+    viewMenu,
     faultMenu,
     nodePage,
     eventPage,

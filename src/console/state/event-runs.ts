@@ -55,7 +55,7 @@ function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
     const isLost =
       terms.get(term + 1)?.some(isCandidacy) && own.every(({ raft }) => raft?.type !== 'role' || raft.leader === null);
     const text = isLost
-      ? `did not win term ${term}${rivals.length === 0 ? '' : `; neither did ${joinWithConjunction(rivals)}`}`
+      ? `did not win term ${term}${rivals.length === 0 ? '' : `; neither did ${joinWithConjunction(rivals, 'or')}`}`
       : `${win?.text ?? `is a candidate for term ${term}`}${against}`;
     for (const step of steps) replaced.set(step, null);
     // The row has the number of the first candidacy, so that the cursor stays on it when a node wins.

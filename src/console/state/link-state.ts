@@ -44,6 +44,8 @@ function linkOf(
   if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined)) return view('down');
   if (from.unknown !== undefined) return view('unknown');
   const observed = observeLink(status, from, to);
-  const hasFault = cuts.has(`${from.id}>${to.id}`) || findNewestLinkFault(status, from.id, to.id) !== null;
+  // Nodes of release 0.4.0 still hear a peer through an injected cut while it commits.
+  if (cuts.has(`${from.id}>${to.id}`)) return view('cut');
+  const hasFault = findNewestLinkFault(status, from.id, to.id) !== null;
   return view(hasFault && (observed === 'ok' || observed === 'unknown') ? 'impaired' : observed);
 }

@@ -8,6 +8,7 @@ import {
   type EntryId,
   findLeaderNode,
   followsLeader,
+  newestVisibleLogIndex,
 } from '../../ops/explain/log-cells.ts';
 import type { LogRow, MemberStatus } from '../../store/replica/status.ts';
 import { type Loading, load, NOT_LOADED } from './load.ts';
@@ -39,6 +40,8 @@ export const logEntries = slot<LogEntries>({ ...NOT_LOADED, loaded: new Map(), l
 const history = slot<History>({ ...NOT_LOADED, entries: [], term: 0 });
 
 const MAX_ROWS = 256;
+/** More single entries never fit in a row. */
+const NEWEST_ENTRIES = 24;
 /** Entries that are read on both sides of a node's commit index, where a conflict begins. */
 const PROBE = { before: 8, count: 128 };
 
@@ -71,8 +74,14 @@ export function rangesOf({ status, debug }: State, first: number, last: number):
     .map(({ id }) => ({ node: id, first, count: last - first + 1 }));
 }
 
+/** The entries that a picture of the logs may show one by one. */
+export function newestRanges(state: State): readonly LogRange[] {
+  const newest = newestVisibleLogIndex(state.status);
+  return rangesOf(state, Math.max(1, newest - NEWEST_ENTRIES + 1), newest);
+}
+
 /** Loads the `wanted` entries, those at which logs conflict, and the beginnings of the newest terms. */
-export function loadLogs(before: State, wanted: readonly LogRange[] = []): State {
+export function loadLogs(before: State, wanted: readonly LogRange[] = [], isBackground = false): State {
   if (before.moment !== null || !doesClusterReportLogEntries(before.status)) return before;
   const state = loadHistory(before);
   const { status } = state;
@@ -85,6 +94,7 @@ export function loadLogs(before: State, wanted: readonly LogRange[] = []): State
   const retained = [...logsOf(state).loaded].filter(([id]) => status.nodes.some((node) => node.id === id && node.state !== 'up'));
   return load(state, logEntries, {
     name: 'logs',
+    isBackground,
     run: ({ driver }) => readRanges(driver, all),
     done: (later, loaded) => logEntries.set(later, { loaded: new Map([...retained, ...loaded]), lastTerms, ranges }),
   });

@@ -2,6 +2,7 @@
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { addPhase, type Phase } from './outage.ts';
+import { addCounterChange, type CounterChange, rateOfCounter } from './polled-counter.ts';
 
 /** Maximum number of metrics samples: ten minutes with one sample a second. */
 const MAX_SAMPLES = 600;
@@ -37,6 +38,8 @@ export interface MetricsHistory {
   /** Metrics samples, oldest first, at most one a second. Seconds without data have no sample. */
   readonly samples: readonly MetricsSample[];
   readonly phases: readonly Phase[];
+  /** For a polled cluster, the recent changes of its counters. */
+  readonly polled?: Readonly<Record<'commit' | 'revision', readonly CounterChange[]>>;
   /** Values collected in the current second. They become a metrics sample when the second is over. */
   readonly open: {
     readonly second: number;
@@ -52,15 +55,20 @@ export interface MetricsHistory {
 export const NO_METRICS: MetricsHistory = { samples: [], phases: [], open: null };
 
 /** Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. */
-export function addMetricsSample(metrics: MetricsHistory, cluster: ClusterStatus, wall: number): MetricsHistory {
+export function addMetricsSample(before: MetricsHistory, cluster: ClusterStatus, wall: number): MetricsHistory {
   const second = Math.floor(wall / SECOND_MS);
   const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
   const leader = findLeaderNode(cluster)?.status;
   const waiting = leader == null ? 0 : leader.lastIndex - leader.commitIndex;
-  const { open } = metrics;
+  const { open } = before;
   const etcdCalls = countEtcdCalls(cluster);
-  const phases = addPhase(metrics.phases, cluster, wall);
+  const phases = addPhase(before.phases, cluster, wall);
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
+  const polled = cluster.polling && {
+    commit: addCounterChange(before.polled?.commit ?? [], commit, wall),
+    revision: addCounterChange(before.polled?.revision ?? [], revision, wall),
+  };
+  const metrics = { ...before, ...(polled && { polled }) };
   const next = { second, leader: cluster.leader, commit, revision, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
   if (open === null || second < open.second) return { ...metrics, phases, open: next };
   if (second === open.second)
@@ -71,9 +79,13 @@ export function addMetricsSample(metrics: MetricsHistory, cluster: ClusterStatus
   const sample = {
     ...sampleOf(cluster, open, commit, seconds),
     writesPerSecond: open.commit === 0 ? 0 : Math.max(0, revision - open.revision) / seconds,
+    ...(polled && {
+      commitsPerSecond: rateOfCounter(polled.commit, wall),
+      writesPerSecond: rateOfCounter(polled.revision, wall),
+    }),
     ...(etcdCalls.size > 0 && { etcdCallsPerSecond: calls / seconds }),
   };
-  return { samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), phases, open: next };
+  return { ...metrics, samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), phases, open: next };
 }
 
 function countEtcdCalls({ nodes }: ClusterStatus): CallCounts {

@@ -125,10 +125,14 @@ export interface View extends Pane {
   /** `view-ID` is the action that opens it. */
   readonly id: string;
   readonly title: string;
-  /** The tab bar names the main views, and lists only the keys of the others. */
+  /** What the menu of views says about it. */
+  readonly about?: string;
+  /** A narrow tab bar names only the main views. */
   readonly isMain?: true;
   /** The view draws its own frames, and gets the whole body. */
   readonly hasFrames?: true;
+  /** The timeline and plots take the rows that the view leaves; with `all`, so do the newest events. */
+  readonly history?: 'all' | 'plots';
   /** The key that opens it, and what the help adds to its description. */
   readonly key: string;
   readonly note?: string;
@@ -159,7 +163,7 @@ export interface View extends Pane {
   /** Takes the keys as text. Null passes a key on to the frame. */
   onKey?(state: State, key: LineEditorInputEvent): State | null;
   /** What the view shows itself, so that the status line does not repeat it. */
-  shows?(state: State): 'torture' | 'output' | null;
+  shows?(state: State): 'torture' | 'output' | 'logs' | null;
   /** Whether the console starts in this view instead of the first. */
   isStart?(state: State): boolean;
 }

@@ -40,12 +40,14 @@ export const NO_TRAFFIC: TrafficReport = { run: 0, isRunning: false, rate: 50, s
 const TICKS_PER_SAMPLE = 10;
 const MAX_SAMPLES = 1_200;
 /** Few, so that the user's own keys stay among the recently changed ones. */
-const KEY_COUNT = 6;
+export const KEY_COUNT = 6;
 const WRITES_PER_READ = 4;
 /** Longer than an election after a crash, and short enough to show an outage immediately. */
 const DEADLINE_MS = 1_000;
 const LEASE_TTL_MS = 15_000;
 const TICKS_PER_RENEWAL = 60;
+
+export const isTrafficKey = (key: string): boolean => /^traffic\/[0-9a-f]+\/k\d$/.test(key);
 
 export class TrafficGenerator {
   readonly #kv: KvClient;

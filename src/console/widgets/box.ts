@@ -33,7 +33,7 @@ const SHAPES = {
   },
 } as const;
 
-export const shapesOf = (glyphs: Glyphs): (typeof SHAPES)[keyof typeof SHAPES] => SHAPES[glyphs.braille ? 'unicode' : 'ascii'];
+export const shapesOf = (glyphs: Glyphs): (typeof SHAPES)[keyof typeof SHAPES] => SHAPES[glyphs.isUnicode ? 'unicode' : 'ascii'];
 
 export interface Box {
   readonly width: number;

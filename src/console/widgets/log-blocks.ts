@@ -2,6 +2,7 @@
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import { LESSON_KEY_PREFIX, type LessonLog } from '../../lab/lesson/shown.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
@@ -27,7 +28,13 @@ export interface LogScene {
   readonly cursor?: number | null;
   /** Under load, the number of entries by which the statuses of healthy nodes differ. */
   readonly normalLag?: number;
+  /** One row stands for all nodes. It has more commands, which name their term only where it changes. */
+  readonly isFolded?: boolean;
+  readonly lesson?: LessonLog;
 }
+
+/** The keys of the console's own traffic differ only after this prefix. */
+const TRAFFIC_FOLDER = /^traffic\/[0-9a-f]+\//;
 
 type Block = LogColumn & LogMatrixCell;
 
@@ -42,13 +49,20 @@ export function drawLogBlocks(
     const labels = cells.map((cell) => `${cell.state === 'doomed' ? 'x ' : ''}${entryLabels(scene, index, cell)[0] ?? ''}`);
     return 3 + Math.max(String(index).length - 1, ...labels.map(measureTextWidth));
   };
-  const columns = planLogColumns(logs, { width, cursor, normalLag, wanted });
+  const columns = planLogColumns(logs, {
+    width,
+    cursor,
+    normalLag,
+    wanted,
+    first: scene.lesson?.first ?? 1,
+    entryShare: scene.isFolded ? 0.7 : 0.5,
+  });
   const starts = new Set<number>();
   const rows = nodes.map((node) => {
     const blocks = blocksOf(node, columns, logs);
     for (const { first } of blocks) starts.add(first);
     const row = blocks.flatMap((block) => {
-      const spans = [drawBlock(scene, node, block), blanks(1)];
+      const spans = [drawBlock(scene, block), blanks(1)];
       return cursor === null ? spans : clickable(spans, { type: 'row', index: block.last });
     });
     const remark = remarksOf(scene, node, blocks);
@@ -59,29 +73,32 @@ export function drawLogBlocks(
 
 export const drawLogLegend = (): Row => [solid(' committed ', 'dim'), dim(' [not committed]')];
 
-/** Joins the neighbouring stretches in which a node's log is the same. */
+/**
+ * Joins the neighbouring stretches in which a node's log is the same. The tip has a block even if it is committed, or a follower
+ * that has not learned of the commit would seem to have more than its leader.
+ */
 function blocksOf(node: ObservedNode, columns: readonly LogColumn[], logs: ClusterStatusWithLogEntries): readonly Block[] {
   const blocks: Block[] = [];
   for (const column of columns) {
     const last = column.type === 'tip' ? Math.max(1, node.status?.lastIndex ?? 0) : column.last;
-    const isIdleTip = column.type === 'tip' && last === column.first - 1;
-    const cell = cellAt(node, column.type === 'tip' && (isIdleTip || last >= column.first) ? last : column.first, logs);
+    if (column.type === 'tip' && last < column.first) break;
+    const showsLast = column.type === 'set-up' || column.type === 'tip';
+    const cell = cellAt(node, showsLast ? last : column.first, logs);
     if (cell.state === 'absent' || cell.state === 'unknown') break;
     const before = blocks.at(-1);
     const isSame =
-      before?.type === 'stretch' && column.type !== 'entry' && before.state === cell.state && before.term === cell.term;
-    if (isSame && column.type === 'stretch') blocks[blocks.length - 1] = { ...before, last, width: before.width + column.width };
-    else if (column.type !== 'tip' || cell.state !== 'committed') blocks.push({ ...column, ...cell, last });
-    else if (isSame) blocks[blocks.length - 1] = { ...before, last };
+      before?.type === 'stretch' && column.type === 'stretch' && before.state === cell.state && before.term === cell.term;
+    if (isSame) blocks[blocks.length - 1] = { ...before, last, width: before.width + column.width };
+    else blocks.push({ ...column, ...cell, last });
   }
   return blocks;
 }
 
-function drawBlock(scene: LogScene, node: ObservedNode, block: Block): Span {
+function drawBlock(scene: LogScene, block: Block): Span {
   const { glyphs } = scene;
   const room = block.width - 3;
   const mark = block.state === 'doomed' ? glyphs.broken : '';
-  const labels = block.type === 'entry' ? entryLabels(scene, block.first, block) : stretchLabels(scene, node, block);
+  const labels = block.type === 'entry' ? entryLabels(scene, block.first, block) : stretchLabels(scene, block);
   // A command is cut rather than left out, as long as some of it remains.
   const isCut = block.type === 'entry' && labels.length > 2 && room >= 7;
   const marked = labels.map((label) => (mark === '' ? label : `${mark}${label.length > 3 ? ' ' : ''}${label}`));
@@ -93,30 +110,38 @@ function drawBlock(scene: LogScene, node: ObservedNode, block: Block): Span {
 
 /** The keys of neighbouring entries often share their prefix, so a long write loses that first: `T1 …/k2=7`. */
 function withoutKeyPrefix(label: string, room: number, { ellipsis }: Glyphs): string {
-  return measureTextWidth(label) <= room ? label : label.replace(/(?<= )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis);
+  return measureTextWidth(label) <= room ? label : label.replace(/(?<=^| )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis);
 }
 
-function entryLabels({ logs }: LogScene, index: number, { state, term }: LogMatrixCell): readonly string[] {
+function entryLabels(
+  { logs, isFolded, lesson, glyphs }: LogScene,
+  index: number,
+  { state, term }: LogMatrixCell,
+): readonly string[] {
   if (term === 0) return state === 'compacted' ? ['snapshot', 'snap'] : [];
-  const row = findLoadedEntry(logs, { index, term });
-  return [...(row === null ? [] : [`T${term} ${shortCommand(row)}`]), `T${term}`, String(term)];
+  const row =
+    findLoadedEntry(logs, { index, term }) ?? lesson?.entries.find((each) => each.index === index && each.term === term);
+  if (row === undefined) return [`T${term}`, String(term)];
+  const command = shortCommand(lesson === undefined ? row : { ...row, text: row.text.replace(LESSON_KEY_PREFIX, '') });
+  const continuesTerm =
+    isFolded && index > (lesson?.first ?? 1) && logs.status.nodes.every((node) => cellAt(node, index - 1, logs).term === term);
+  const label = command.replace(TRAFFIC_FOLDER, `${glyphs.ellipsis}/`);
+  return [continuesTerm ? label : `T${term} ${label}`, `T${term}`, String(term)];
 }
 
 function shortCommand({ kind, text }: LogRow): string {
   if (kind !== 'command') return kind === 'noop' ? 'no-op' : 'members';
-  const command = parseLoggedCommand(text);
+  const command = parseLoggedCommand(text.replace(/(?<=") with lease \d+$/, ''));
   if (command.type === 'open-session') return 'session';
   const isSimple = command.type === 'put' && !command.key.includes('=') && /^[^\s"]+$/.test(command.value);
   return sanitizeUntrustedText(isSimple ? `${command.key}=${command.value}` : text, 40);
 }
 
-function stretchLabels(
-  { glyphs, normalLag = 0 }: LogScene,
-  { status }: ObservedNode,
-  { first, last, state, term, type }: Block,
-): readonly string[] {
+function stretchLabels({ glyphs, normalLag = 0 }: LogScene, { first, last, state, term, type }: Block): readonly string[] {
   if (state === 'compacted') return ['snapshot', 'snap'];
-  const count = last - (type === 'tip' ? Math.max(first - 1, status?.commitIndex ?? 0) : first - 1);
+  if (type === 'set-up') return term === 0 ? [] : [`T${term}`, String(term)];
+  const count = last - first + 1;
+  if (type === 'tip' && state !== 'doomed') return [`${count} more`, String(count)];
   const entries = formatCountWithNoun(count, 'entry', 'entries');
   if (term === 0) return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
   const counted = [
@@ -125,7 +150,7 @@ function stretchLabels(
   ];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
   if (state === 'committed') return [...(normalLag > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
-  return [...(type === 'tip' ? [`${count} more`] : counted), `T${term}`, String(term)];
+  return [...counted, `T${term}`, String(term)];
 }
 
 function remarksOf(
@@ -153,6 +178,7 @@ function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly
     x += cells;
     if (first === cursor) return [{ x: start, text: span(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
     if (type === 'tip') return [];
+    if (type === 'set-up') return [{ x: start + 1, text: dim(String(last)), rank: 1 }];
     const head = {
       x: start + Number(type === 'entry'),
       text: dim(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`),

@@ -14,8 +14,11 @@ import {
 export interface LogColumn {
   readonly first: number;
   readonly last: number;
-  /** `entry` shows a command. `tip` holds the entries that are replicating under load, and keeps its place. */
-  readonly type: 'stretch' | 'entry' | 'tip';
+  /**
+   * `entry` shows a command. `tip` holds the entries that are replicating under load, and keeps its place. `set-up`
+   * holds all entries before a lesson's own.
+   */
+  readonly type: 'stretch' | 'entry' | 'tip' | 'set-up';
   readonly width: number;
 }
 
@@ -24,11 +27,15 @@ export interface LogPlan {
   readonly cursor: number | null;
   /** Under load, the number of entries by which the statuses of healthy nodes differ; otherwise 0. */
   readonly normalLag: number;
+  /** The first entry of a lesson. */
+  readonly first: number;
+  /** The share of the width that the single entries of a long log may take. */
+  readonly entryShare: number;
   /** The cells that the entry at an index would like to have. */
   readonly wanted: (index: number) => number;
 }
 
-const WIDTHS = { entry: 6, longestEntry: 24, stretch: 5, namedStretch: 12, tip: 14 };
+const WIDTHS = { entry: 6, shortestCommand: 11, longestEntry: 24, stretch: 5, namedStretch: 12, tip: 14 };
 
 /** A cell of a log, with the entries of an unknown term counted as what they are known to be. */
 export function cellAt(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell {
@@ -55,20 +62,38 @@ export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan)
       const to = (all[i + 1] ?? end + 1) - 1;
       if (singles.includes(at))
         return { first: at, last: to, type: 'entry', width: Math.min(cap, Math.max(WIDTHS.entry, plan.wanted(at))) };
-      return { first: at, last: to, type: 'stretch', width: to - at < 2 ? WIDTHS.entry : WIDTHS.namedStretch };
+      // A few entries must not look like a large part of a long log.
+      const isSmall = to - at < (end > 100 ? 9 : 2);
+      return { first: at, last: to, type: 'stretch', width: isSmall ? WIDTHS.entry : WIDTHS.namedStretch };
     });
   };
-  // A short log shows every entry. Of a long one, the single entries take up to half of the width.
+  const ofLesson = tip === null ? planLessonColumns(plan, end) : null;
+  if (ofLesson !== null) return ofLesson;
+  // A short log shows every entry. Of a long one, the single entries take their share of the width.
   for (let cap = WIDTHS.longestEntry; tip === null && cap >= WIDTHS.entry && end * WIDTHS.entry <= width; cap -= 1)
     if (sumOf(withEntries(end, cap)) <= width) return withEntries(end, cap);
   // All single entries have one width, so that they keep their places as the log grows.
   const longest = Math.max(...(tip === null ? [0, 1, 2, 3] : []).map((back) => plan.wanted(Math.max(1, (cursor ?? end) - back))));
-  const cap = clamp(4 * Math.ceil(longest / 4), 12, width < 100 ? 16 : 24);
+  const cap = clamp(2 * Math.ceil(longest / 2), 12, width < 100 ? 16 : 24);
   const fixed = (count: number): readonly LogColumn[] =>
     withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));
-  let count = tip === null ? Math.max(1, Math.floor(width / 2 / cap)) : 0;
+  let count = tip === null ? Math.max(1, Math.floor((width * plan.entryShare) / cap)) : 0;
   while (count > 1 && sumOf(fixed(count)) > width) count -= 1;
   return fitColumns([...fixed(count), ...tips], width, cursor ?? newest);
+}
+
+/** One narrow column for the set-up, and one for each later entry; null if their commands do not fit. */
+function planLessonColumns({ first, wanted, width }: LogPlan, end: number): readonly LogColumn[] | null {
+  if (first <= 1 || end < first - 1 || (end - first) * WIDTHS.entry > width) return null;
+  const widths = Array.from({ length: end - first + 1 }, (_, i) => Math.max(WIDTHS.entry, wanted(first + i)));
+  for (let cap = WIDTHS.longestEntry; cap >= WIDTHS.shortestCommand; cap -= 1) {
+    const columns: readonly LogColumn[] = [
+      { first: 1, last: first - 1, type: 'set-up', width: WIDTHS.entry },
+      ...widths.map((cells, i) => ({ first: first + i, last: first + i, type: 'entry', width: Math.min(cap, cells) }) as const),
+    ];
+    if (sumOf(columns) <= width) return columns;
+  }
+  return null;
 }
 
 const sumOf = (columns: readonly LogColumn[]): number => columns.reduce((sum, { width }) => sum + width, 0);
@@ -104,7 +129,7 @@ function fitColumns(wanted: readonly LogColumn[], width: number, focus: number):
     if (columns.findLastIndex(({ first }) => first <= focus) * 2 >= columns.length - 1) columns.shift();
     else columns.pop();
   }
-  const weightOf = ({ type, first, last }: LogColumn): number => (type === 'stretch' ? String(last - first + 1).length ** 2 : 0);
+  const weightOf = ({ type, first, last }: LogColumn): number => (type === 'stretch' ? 6 ** String(last - first + 1).length : 0);
   let spare = width - sumOf(columns);
   let weights = columns.reduce((sum, column) => sum + weightOf(column), 0);
   return columns.map((column) => {

@@ -45,7 +45,8 @@ export function countVotes({ id, state, status }: ObservedNode): readonly [has: 
 export const faultWord = ({ command, kind, label }: ActiveFault): string =>
   kind === 'client-link' ? 'client' : label === command ? kind : 'cut';
 
-const TERM_STYLES = ['term0', 'term1', 'term2', 'term3'] as const;
+/** Five is a prime, so the colours also differ if the terms advance by two, three or four. */
+const TERM_STYLES = ['term0', 'term1', 'term2', 'term3', 'term4'] as const;
 
 /** The colours repeat, so the number of a term is always shown as well. 0 is an unknown term. */
 export const termStyle = (term: number): Style => (term === 0 ? 'dim' : (TERM_STYLES[term % TERM_STYLES.length] ?? 'dim'));

@@ -1,6 +1,7 @@
 /** Plots the cluster's metrics over time, with the faults and elections on the time axis. */
 
-import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
+import { clamp } from '../../base/numbers.ts';
+import { chooseChartMaximum } from '../../base/text/braille.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatDurationMs } from '../../base/text/duration.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
@@ -8,10 +9,11 @@ import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
-import { dim, fitRows, type Row, type Style, span } from '../drawing/rows.ts';
+import { dim, type Row, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type MetricsSample, metricSeries } from '../state/metrics.ts';
 import type { State } from '../state/state.ts';
+import { beside, centre, framePanel } from './box.ts';
 
 interface Plot {
   readonly title: string;
@@ -19,7 +21,13 @@ interface Plot {
   readonly text: (value: number) => string;
   /** Lower limit for the value at the plot's upper edge, so that small fluctuations do not look large. */
   readonly least: number;
+  /** Rates of work have the colour of the timeline's writes. */
+  readonly style?: Style;
+  /** Why the plot may have no values. */
+  readonly none?: string;
 }
+
+const LOOP_DELAY: Plot = { title: 'LOOP DELAY P99', pick: ({ loopMs }) => loopMs, text: formatDurationMs, least: 5 };
 
 const PLOTS: readonly Plot[] = [
   {
@@ -27,10 +35,17 @@ const PLOTS: readonly Plot[] = [
     pick: ({ commitsPerSecond }) => commitsPerSecond,
     text: (value) => formatWithCommas(value),
     least: 10,
+    style: 'good',
   },
-  { title: 'COMMIT LATENCY (EST)', pick: ({ commitMs }) => commitMs, text: formatDurationMs, least: 10 },
-  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 10 },
-  { title: 'LOOP DELAY P99', pick: ({ loopMs }) => loopMs, text: formatDurationMs, least: 10 },
+  {
+    title: 'COMMIT LATENCY (EST)',
+    pick: ({ commitMs }) => commitMs,
+    text: formatDurationMs,
+    least: 10,
+    none: 'no recent writes',
+  },
+  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 2 },
+  LOOP_DELAY,
   { title: 'NOT YET COMMITTED', pick: ({ waiting }) => waiting, text: formatWithCommas, least: 10 },
   { title: 'MEMORY', pick: ({ memoryBytes }) => memoryBytes, text: formatByteSize, least: 1_048_576 },
 ];
@@ -40,59 +55,80 @@ const ETCD_CALLS: Plot = {
   pick: ({ etcdCallsPerSecond = null }) => etcdCallsPerSecond,
   text: (value) => formatWithCommas(value),
   least: 10,
+  style: 'good',
 };
 
-/** Only as many plots are drawn as fit, so the order counts. */
-export function plotsOf({ metrics }: State): readonly Plot[] {
-  return metrics.samples.some((sample) => ETCD_CALLS.pick(sample) !== null) ? PLOTS.toSpliced(1, 0, ETCD_CALLS) : PLOTS;
+/** Only as many plots are drawn as fit, so the order counts. One that the engine does not measure is left out. */
+export function plotsOf({ metrics: { samples } }: State): readonly Plot[] {
+  const all = samples.some((sample) => ETCD_CALLS.pick(sample) !== null) ? PLOTS.toSpliced(1, 0, ETCD_CALLS) : PLOTS;
+  return samples.at(-1)?.loopMs === null ? all.filter((plot) => plot !== LOOP_DELAY) : all;
 }
 
-const MIN_ROWS = 7;
+/** A frame, the time axis and three rows of bars. */
+export const MIN_PLOT_ROWS = 6;
+/** From this height on, a grid of plots has a second row. */
+const TWO_ROWS_FROM = 16;
+const MIN_PLOT_CELLS = 36;
+const LABEL_CELLS = 8;
+/** A wide plot gives each second several cells, so that it fills within about this time. */
+const MAX_SECONDS = 60;
+/** A new console shows only this much time, so that its plots do not begin nearly empty. */
+const YOUNG_SECONDS = 15;
 /** An idle cluster gets a sample only every few seconds. */
 const CURRENT_SECONDS = 5;
 
-const MAX_IN_COLUMN = 4;
-
-/** Draws plots of the first metrics below each other in a column, as many as fit. */
-export function renderPlotColumn(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const count = Math.min(MAX_IN_COLUMN, Math.floor(height / MIN_ROWS));
-  const tall = Math.floor(height / Math.max(1, count));
-  // The timeline beside them has the rate.
-  return plotsOf(state)
-    .slice(1, count + 1)
-    .flatMap((plot) => fitRows(renderPlot(state, plot, width, tall, glyphs), tall));
+/** Fills an area with framed plots. With a single row, the timeline above it stands for the first plot. */
+export function drawPlotPanels(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  if (height === 0) return [];
+  const [columns, rows] = [clamp(Math.floor(width / MIN_PLOT_CELLS), 1, 3), height >= TWO_ROWS_FROM ? 2 : 1];
+  const all = plotsOf(state);
+  const plots = all.slice(all.length > columns * rows ? 1 : 0);
+  const part = (total: number, count: number, i: number): number =>
+    Math.floor((total * (i + 1)) / count) - Math.floor((total * i) / count);
+  return Array.from({ length: rows }, (_, y) =>
+    beside(
+      plots.slice(y * columns, (y + 1) * columns).map((plot, x, { length }) => {
+        const [wide, high] = [part(width, length, x), part(height, rows, y)];
+        return framePanel(renderPlot(state, plot, wide - 2, high - 1, glyphs), wide, high, glyphs);
+      }),
+    ),
+  ).flat();
 }
 
-/** Draws the plot of one metric: its title, the area under the curve, and the time axis. */
+/** Draws the plot of one metric: its title, a bar for each second, and the time axis. */
 export function renderPlot(state: State, plot: Plot, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  const perCell = glyphs.braille ? 2 : 1;
-  const label = 8;
-  const cells = Math.max(1, width - label - 1);
-  const series = metricSeries(state.metrics, state.wall, cells * perCell, plot.pick);
+  const cells = Math.max(1, width - LABEL_CELLS - 1);
+  const age = state.wall / 1_000 - (state.metrics.samples[0]?.second ?? Number.POSITIVE_INFINITY);
+  const perSecond = Math.ceil(cells / (age < YOUNG_SECONDS ? YOUNG_SECONDS : MAX_SECONDS));
+  const series = metricSeries(state.metrics, state.wall, Math.ceil(cells / perSecond), plot.pick);
   const known = series.filter((value) => value !== null);
   const top = chooseChartMaximum(series, plot.least);
-  const draw = glyphs.braille ? drawBrailleChart : drawAsciiChart;
   const room = Math.max(1, height - 2);
   // An older value would pass for the present one, as the latency does while nothing is committed.
   const last = series.slice(-CURRENT_SECONDS).findLast((value) => value !== null);
   const title = last === undefined ? plot.title : `${plot.title} ${plot.text(last)}`;
   const most = known.length === 0 ? [] : [dim(`max ${plot.text(Math.max(...known))}`)];
-  const area = draw(series, room, top).map((line, y): Row => {
-    const mark = y === 0 ? plot.text(top) : y === room - 1 ? '0' : '';
-    return [dim(`${mark.padStart(label - 1)} `), span(line)];
+  // A second with the value 0 has the lowest bar, and one without a value has none.
+  const eighths = series.map((value) => (value === null ? 0 : Math.max(1, Math.ceil((8 * room * value) / top))));
+  const area = Array.from({ length: room }, (_, y): Row => {
+    const bars = eighths.map((count) => (glyphs.bars[clamp(count - 8 * (room - 1 - y), 0, 8)] ?? ' ').repeat(perSecond));
+    const bottom = y === room - 1 ? '0' : '';
+    const mark = y === 0 ? plot.text(top) : bottom;
+    const body = known.length === 0 && y === room >> 1 ? dim(centre(plot.none ?? 'no data yet', cells, glyphs)) : null;
+    return [dim(`${mark.padStart(LABEL_CELLS - 1)} `), body ?? span(bars.join('').slice(-cells), plot.style ?? 'plot')];
   });
-  return [panelTitle(title, width, glyphs, most), ...area, axisRow(state, cells, perCell, label, glyphs)];
+  return [panelTitle(title, width, glyphs, most), ...area, axisRow(state, cells, perSecond, glyphs)];
 }
 
 /** Draws the time axis under a plot, with marks for injected faults (`!`), healed faults (`+`) and elections. */
-function axisRow(state: State, cells: number, perCell: number, label: number, glyphs: Glyphs): Row {
+function axisRow(state: State, cells: number, perSecond: number, glyphs: Glyphs): Row {
   const last = Math.floor(state.wall / 1_000) - 1;
   const marks = new Map<number, readonly [string, Style]>();
   for (const event of state.events.items) {
     const mark = markOf(event, glyphs);
     // An event of the present second has no column yet, and takes the last.
     const ago = Math.max(0, last - Math.floor(event.time / 1_000));
-    const cell = cells - 1 - Math.floor(ago / perCell);
+    const cell = cells - 1 - ago * perSecond;
     // If two events share a cell of the plot's time axis, an injected fault takes precedence.
     if (mark !== null && cell >= 0 && marks.get(cell)?.[0] !== '!') marks.set(cell, mark);
   }
@@ -100,7 +136,7 @@ function axisRow(state: State, cells: number, perCell: number, label: number, gl
     const [glyph, style] = marks.get(x) ?? [glyphs.horizontal, 'dim'];
     return span(glyph, style);
   });
-  return [dim(`${`-${cells * perCell}s`.padStart(label - 1)} `), ...line];
+  return [dim(`${`-${Math.ceil(cells / perSecond)}s`.padStart(LABEL_CELLS - 1)} `), ...line];
 }
 
 function markOf(event: ClusterEvent, glyphs: Glyphs): readonly [string, Style] | null {

@@ -13,8 +13,8 @@ export interface Timeline {
   readonly phases: readonly Phase[];
   /** Writes per second, by the second since 1970. */
   readonly writes: ReadonlyMap<number, number>;
-  /** When writes of the traffic were refused (`x`) or got no answer (`?`). */
-  readonly failures: readonly (readonly [wall: number, sign: 'x' | '?'])[];
+  /** When writes of the traffic were refused, or got no answer so that their outcome is unknown. */
+  readonly failures: readonly (readonly [wall: number, outcome: 'refused' | 'unknown'])[];
   /** The right end, and the moment that time travel shows, in milliseconds since 1970. */
   readonly end: number;
   readonly cursor: number | null;
@@ -90,13 +90,13 @@ function drawWrites(
 ): readonly Row[] {
   // The present second has no figure yet.
   const rateOf = ({ from }: Column): number => writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
-  const signs = new Map(failures.map(([wall, sign]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, sign]));
+  const outcomes = new Map(failures.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]));
   const peak = HEADROOM * Math.max(LEAST_PEAK, ...columns.map(rateOf));
   const cell = (column: Column, x: number, y: number): readonly [string, Style] => {
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
-    const failure = signs.get(column.from);
-    if (failure !== undefined) return [y > 0 ? ' ' : failure, failure === 'x' ? 'bad' : 'warn'];
-    if (isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
+    const failure = outcomes.get(column.from);
+    if (failure === 'unknown') return [y > 0 ? ' ' : shapesOf(glyphs).lasting, 'warn'];
+    if (failure === 'refused' || isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
     const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || column.phases.length === 0 ? ' ' : glyphs.dot, 'dim'];
     return [glyphs.bars[clamp(Math.ceil((8 * height * count) / peak) - 8 * y, 0, 8)] ?? ' ', 'good'];

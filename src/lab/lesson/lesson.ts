@@ -21,7 +21,7 @@ export const LESSON_NAMES = [
 ] as const;
 export type LessonName = (typeof LESSON_NAMES)[number];
 
-/** The console's view that a lesson step describes. The console switches to it when the step begins. */
+/** The console's view that a lesson step describes. The console switches to it when the step begins. `log` is the debugger's picture of logs and messages. */
 export type LessonConsoleView = 'overview' | 'log' | 'links' | 'keys' | 'events' | 'faults';
 
 export interface Lesson {

@@ -1,5 +1,5 @@
 /** Runs one part of a lesson: executes its statements on the cluster, and records their output and the events. */
-import type { NodeId } from '../../base/brand.ts';
+import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
@@ -10,13 +10,13 @@ import { ScenarioNodeNames } from '../scenario/names.ts';
 import { parseScenarioStatement } from '../scenario/statement.ts';
 import { LessonFacts } from './facts.ts';
 import type { Lesson, LessonPart } from './lesson.ts';
+import { LESSON_KEY_PREFIX, type LessonLog } from './shown.ts';
 
 const START_TIMEOUT_MS = 15_000;
 
 export type LessonClusterSize = Pick<Lesson, 'nodes' | 'anySize'>;
 
-/** Prefix of all keys that lessons write. They are deleted when the lesson ends. */
-export const LESSON_KEY_PREFIX = 'lesson:';
+const MAX_ENTRIES = 64;
 
 export class LessonPartRunner {
   readonly #env: ScenarioEnvironment;
@@ -27,6 +27,7 @@ export class LessonPartRunner {
   readonly facts: LessonFacts;
   /** The leader and the newest log index at the last preparation, to detect changes since. */
   #prepared: { readonly leader: NodeId | null; readonly newest: number } | null = null;
+  #log: LessonLog | null = null;
 
   constructor(env: ScenarioEnvironment, lesson: LessonClusterSize) {
     const present = (): readonly NodeId[] => env.driver.status().nodes.map(({ id }) => id);
@@ -59,10 +60,15 @@ export class LessonPartRunner {
       await this.#interpreter.prepare(leader === null ? null : this.#nodeOf(leader), START_TIMEOUT_MS);
       this.#interpreter.enter(new ScenarioContext(this.#env, this.#names));
       this.#prepared = { leader: driver.status().leader, newest: newestVisibleLogIndex(driver.status()) };
+      this.#log = { first: this.#prepared.newest + 1, since: this.#env.wall(), entries: [] };
       return null;
     } catch (error) {
       return errorMessageOf(error);
     }
+  }
+
+  get log(): LessonLog | null {
+    return this.#log;
   }
 
   /** Whether there is no fault, no new leader and no write since the preparation. */
@@ -74,6 +80,7 @@ export class LessonPartRunner {
 
   /** Records the command's output and times. Errors are returned as `problem`; only an AbortError is thrown. */
   async play(text: string): Promise<ScenarioStatementResult> {
+    if (/^(?:kill|pause|power-loss) /.test(text)) await this.#saveEntries();
     const from = this.#env.wall();
     try {
       const statement = parseScenarioStatement(text);
@@ -93,6 +100,16 @@ export class LessonPartRunner {
 
   close(): void {
     this.#unsubscribe();
+  }
+
+  /** A node may stop a moment after it has appended an entry, before the console has read it. */
+  async #saveEntries(): Promise<void> {
+    const [{ driver }, log] = [this.#env, this.#log];
+    if (log === null) return;
+    const read = async (id: NodeId) => (await driver.logRows?.(id, asLogIndex(log.first), MAX_ENTRIES).catch(() => [])) ?? [];
+    const running = driver.status().nodes.filter(({ state }) => state === 'up');
+    const rows = [...log.entries, ...(await Promise.all(running.map(({ id }) => read(id)))).flat()];
+    this.#log = { ...log, entries: [...new Map(rows.map((row) => [`${row.index} ${row.term}`, row])).values()] };
   }
 
   #nodeOf(name: string): NodeId {

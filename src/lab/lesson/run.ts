@@ -208,7 +208,7 @@ export class LessonRun {
       const statement = list[index];
       if (statement === undefined) return;
       list[index] = { ...statement, ...change };
-      this.#book.write({ statements: [...list] });
+      this.#book.write({ statements: [...list], log: this.#runner.log });
     };
     for (const [i, statement] of statements.entries()) {
       mark(i, { state: 'doing' });
@@ -335,6 +335,7 @@ export class LessonRun {
       step: fields.kind === 'end' ? of : before + this.#step + 1,
       of,
       text: this.#say(words),
+      log: this.#runner.log,
       ...fields,
     });
   }

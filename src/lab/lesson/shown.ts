@@ -1,4 +1,5 @@
 /** One page of a lesson in the learner's language. The console, the plain output and the JSON output show the same page. */
+import type { LogRow } from '../../store/replica/status.ts';
 import type { LessonDrawing } from './figure.ts';
 import type { LessonConsoleView, LessonName } from './lesson.ts';
 import type { LessonLanguage } from './text.ts';
@@ -15,6 +16,18 @@ export interface PageStatement {
 export interface AnswerOption {
   readonly id: string;
   readonly text: string;
+}
+
+/** Prefix of all keys that lessons write. They are deleted when the lesson ends. */
+export const LESSON_KEY_PREFIX = 'lesson:';
+
+export interface LessonLog {
+  /** The first index after the set-up of the lesson's current part. */
+  readonly first: number;
+  /** When the set-up ended, in milliseconds since 1970. */
+  readonly since: number;
+  /** The entries of nodes that the lesson has stopped, which cannot be asked for them. */
+  readonly entries: readonly LogRow[];
 }
 
 export interface LessonPage {
@@ -46,10 +59,13 @@ export interface LessonPage {
   /** True if the learner has turned back to this earlier page; Enter then leads forward again. */
   readonly past: boolean;
   readonly repeats: boolean;
+  readonly log?: LessonLog | null;
+  /** What `raftkv-tui debug` opens for this lesson. Present if the console can close the lesson's cluster and open it. */
+  readonly exercise?: string;
 }
 
 export type LessonUserInput =
-  | { readonly type: 'next' | 'back' | 'repeat' }
+  | { readonly type: 'next' | 'back' | 'repeat' | 'exercise' }
   | { readonly type: 'choose'; readonly choice: number }
   | { readonly type: 'guess'; readonly value: number };
 

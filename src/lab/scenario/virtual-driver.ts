@@ -121,6 +121,12 @@ export class SimulatedClusterDriver implements ClusterDriver {
     return this.#appendedAt.get(term)?.get(index) ?? 0;
   }
 
+  /** The status that a running node sends to a console, with its links and sync times. */
+  reportedStatus(id: NodeId): MemberStatus | null {
+    const node = this.#cluster.nodes.get(id);
+    return node?.state === 'up' ? (node.parts?.status() ?? null) : null;
+  }
+
   /** What a node that does not run has on its disk: its term, its vote and its log. */
   storedStatus(id: NodeId): MemberStatus | null {
     const [node, replica] = [this.#cluster.nodes.get(id), this.#replicas.get(id)];

@@ -38,13 +38,11 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   const voterCopies = listVoters(cluster).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
   const committed = cluster.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term);
-  const copies = enough
-    ? `and ${needed} of ${listVoters(cluster).length} are enough`
-    : `${voterCopies} of the ${needed} that are needed`;
+  const copies = enough ? 'which is a majority' : `${voterCopies} of the ${needed} that are needed`;
   const name = `Entry ${index} of term ${own.term}`;
   const verdict = committed
-    ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, ${needed} of ${listVoters(cluster).length} are enough.`
-    : `${name} is not committed: ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
+    ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, and ${needed} of ${listVoters(cluster).length} are enough.`
+    : `${name} is not committed${enough ? ' yet, although' : ':'} ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
   const fate = own.state === 'doomed' ? WILL_BE_DELETED : explainPendingCommit(cluster, { index, term: own.term }, at, enough);
   const waits = committed ? [] : [fate];
   const unwritten =

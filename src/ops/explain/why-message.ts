@@ -1,4 +1,5 @@
 /** Puts traced messages into words. The verdict comes from the receiver's Raft core; this file decides nothing. */
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { MessageVerdict } from '../../store/raft/verdict.ts';
 import type { DropReason, MessageKind, ReceivedRecord, TracedMessage } from '../../store/replica/trace.ts';
 import type { MessageRow } from '../cluster/trace/message-log.ts';
@@ -142,6 +143,11 @@ function lookUp<T>(table: Readonly<Partial<Record<string, T>>>, word: string): T
 
 export const rpcNameOf = ({ kind }: TracedMessage): string => lookUp(NAMES, kind) ?? kind;
 
+const LOG_VERDICTS: readonly string[] = ['appended', 'replaced', 'older-entry', 'committed'] satisfies MessageVerdict[];
+
+/** Whether a message with this verdict changed a log, or decided whether its entries are committed. */
+export const changesLog = (verdict: string): boolean => LOG_VERDICTS.includes(verdict);
+
 export function outcomeOf({ end }: Pick<MessageRow, 'end'>): { readonly word: string; readonly tone: OutcomeTone } {
   if (end === null) return { word: 'sent', tone: 'plain' };
   if (end.type === 'dropped') return { word: 'dropped', tone: 'bad' };
@@ -157,9 +163,31 @@ export function explainOutcome({ end, message: { from, to, kind, fields } }: Pic
   return lookUp(VERDICTS, end.verdict)?.[2](context) ?? `${to} reports: ${end.verdict}.`;
 }
 
-/** The kind of a message and its main fields: `vote T3 last 7/T2`. */
-export function summarizeMessage({ kind, fields }: TracedMessage): string {
-  return `${kind} T${fields['term']} ${mainFields(kind, fields)}`.trimEnd();
+/** A message with its main fields, the longest form first. All but the last have the paper's names: `RequestVote T3 last 7/T2`. */
+export function summarizeMessage(message: TracedMessage): readonly string[] {
+  const { kind, fields } = message;
+  const [term, short] = [`T${fields['term']}`, mainFields(kind, fields)];
+  const name = lookUp(SHORT_NAMES, kind) ?? rpcNameOf(message);
+  return [
+    `${name} ${term}: ${describeFields(kind, fields) ?? short}`.replace(/: $/, ''),
+    `${name} ${term} ${short}`.trimEnd(),
+    `${kind} ${term} ${short}`.trimEnd(),
+  ];
+}
+
+const SHORT_NAMES: Readonly<Partial<Record<MessageKind, string>>> = {
+  'pre-vote': 'PreVote',
+  'pre-vote-reply': 'PreVote result',
+  heartbeat: 'heartbeat',
+};
+
+/** Null if the short form is clear enough. */
+function describeFields(kind: string, fields: TracedMessage['fields']): string | null {
+  const place = (index: string, term: string): string => `index ${fields[index]} (term ${fields[term]})`;
+  if (kind.endsWith('vote')) return `log ends at ${place('lastLogIndex', 'lastLogTerm')}`;
+  if (kind === 'append-reply') return fields['matchIndex'] === null ? 'no' : `has all up to index ${fields['matchIndex']}`;
+  if (kind !== 'append') return null;
+  return `${formatCountWithNoun(Number(fields['entries']), 'entry', 'entries')} after ${place('prevLogIndex', 'prevLogTerm')}`;
 }
 
 function mainFields(kind: string, fields: TracedMessage['fields']): string {

@@ -7,7 +7,7 @@ it.each([
   ['no word from n1 for 700 ms', 'no heartbeat from n1 for 700 ms'],
   ['n1 seems to be gone', 'connection to leader n1 lost'],
   ['n4 seems to be gone', 'it stepped down as leader'],
-  ['n5 is in term 2', 'n5 is already in term 2'],
+  ['n5 is in term 2', 'it learned of term 2 from n5'],
   ['a reason of a later release', 'a reason of a later release'],
 ])('shows "%s" of n4', (reported, shown) => {
   expect(formatElectionReason(reported, 'n4')).toBe(shown);

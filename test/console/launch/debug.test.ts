@@ -241,8 +241,8 @@ describe('the debugger', () => {
     await filter('won');
     await move(']');
     const text = await filter('election');
-    expect(text).toContain('vote-reply');
-    expect(text).not.toContain('append');
+    expect(text).toContain('RequestVote result');
+    expect(text).not.toMatch(/append/i);
   });
 
   it('asks before it drops an unsaved run', async () => {

@@ -10,7 +10,7 @@ const names = ({ store }: ConsoleSession): string[] => [...store.rows.keys()];
 async function running(): Promise<ConsoleSession> {
   const session = new ConsoleSession({ size: { columns: 120, rows: 40 } });
   session.store.put({ key: 'traffic/mine', value: 'kept' });
-  await session.press('t');
+  await session.press('t', 'y');
   await vi.advanceTimersByTimeAsync(1_000);
   return session;
 }
@@ -40,11 +40,11 @@ describe('traffic', () => {
       failPuts(session, new RpcError(kind));
       await vi.advanceTimersByTimeAsync(1_000);
     }
-    expect(session.text).toMatch(/x \d\d refused +\? 50 unknown/);
+    expect(session.text).toMatch(/━ \d\d refused +╌ 50 unknown/);
     // The samples have the time of the real clock.
     const { traffic, wall } = session.state;
     const samples = traffic.samples.map((sample, i) => ({ ...sample, wall: wall - 500 * (traffic.samples.length - i) }));
-    expect(await session.send({ type: 'traffic', report: { ...traffic, samples } })).toMatch(/writes .*\?\?xx/);
+    expect(await session.send({ type: 'traffic', report: { ...traffic, samples } })).toMatch(/writes .*╌╌━━/);
     await session.press('t');
   });
 

@@ -37,7 +37,7 @@ it('never puts the command of one entry on another with the same index', () => {
 it('draws a long log as one block for each term, and names a conflict with committed entries', () => {
   const rows = draw(partitionedUnderLoad(), MAJORITY_TERMS, { normalLag: 25 }).rows.map(show);
   expect(rows[0]).toBe('<term 1> <term 2> [2 more]');
-  expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ term 1 · 148 entries\] conflicts with committed entries/);
+  expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ (?:term |T)1 · 148.*\] conflicts with committed entries/);
 });
 
 it('keeps the blocks in place under load, although the statuses differ in age', () => {
@@ -52,6 +52,15 @@ it('keeps the blocks in place under load, although the statuses differ in age', 
     return draw(status, [], { normalLag: 50 }).rows.map(([block]) => block?.cells);
   });
   expect(new Set(widths.flat()).size).toBe(1);
+});
+
+it('takes little from the block of a node that lacks few of its entries', () => {
+  const terms = [...Array<number>(273).fill(1), ...Array<number>(500).fill(2)];
+  const status = withNode(fakeClusterStatus(3, terms, 773), 'n3', { state: 'down' }, fakeLog(terms.slice(0, 268), 268));
+  const logs = { status, loaded: new Map(), history: [273, 274].map((index) => ({ index, term: terms[index - 1] ?? 0 })) };
+  const [whole = 0, , short = 0] = draw(status, [], { logs, normalLag: 50 }).rows.map(([block]) => block?.cells);
+  expect(short / whole).toBeGreaterThan(0.85);
+  expect(short).toBeLessThan(whole);
 });
 
 it('shows the cursor at every index and width, and stays within the width', () => {

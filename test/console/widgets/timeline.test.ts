@@ -19,13 +19,13 @@ const phases = (
 ).reduce<readonly Phase[]>((all, [at, status]) => addPhase(all, status, at), []);
 const writes = new Map(Array.from({ length: 59 }, (_, second) => [second, 50]));
 const draw = (cursor: number | null, end = 44_500): readonly string[] =>
-  drawTimeline({ phases, writes, failures: [[31_100, '?']], end, cursor }, 69, 4, UTF8_GLYPHS).map((row) =>
+  drawTimeline({ phases, writes, failures: [[31_100, 'unknown']], end, cursor }, 69, 4, UTF8_GLYPHS).map((row) =>
     plainText(row).trimEnd(),
   );
 
 it('draws writes, leaders and faults on one axis, with the gap of an outage', () => {
   expect(draw(null)).toEqual([
-    ` writes ${'▆'.repeat(30)}━━?━━${'▆'.repeat(25)}`,
+    ` writes ${'▆'.repeat(30)}━━╌━━${'▆'.repeat(25)}`,
     ` leader  n1 · term 1${' '.repeat(18)}none n2 · term 2`,
     ` faults ${' '.repeat(30)}▲ kill n1 ${'╌'.repeat(20)}`,
     `        -29 s${' '.repeat(17)}no writes for 1.9 s${' '.repeat(16)}now`,

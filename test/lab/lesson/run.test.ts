@@ -2,10 +2,10 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { Lesson, LessonPart, LessonStep } from '../../../src/lab/lesson/lesson.ts';
-import { LESSON_KEY_PREFIX, restoreClusterAfterLesson } from '../../../src/lab/lesson/part-runner.ts';
+import { restoreClusterAfterLesson } from '../../../src/lab/lesson/part-runner.ts';
 import { INITIAL_LESSON_PROGRESS, type LessonProgressState, parseLessonProgress } from '../../../src/lab/lesson/progress.ts';
 import { LessonRun } from '../../../src/lab/lesson/run.ts';
-import type { LessonPage, LessonUserInput } from '../../../src/lab/lesson/shown.ts';
+import { LESSON_KEY_PREFIX, type LessonPage, type LessonUserInput } from '../../../src/lab/lesson/shown.ts';
 import { bilingual, detectUserLanguage } from '../../../src/lab/lesson/text.ts';
 import { LESSON_INTERFACE_TEXTS } from '../../../src/lab/lesson/wording.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';

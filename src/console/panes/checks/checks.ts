@@ -21,6 +21,8 @@ export const checksView: View = {
   id: 'checks',
   title: 'Checks',
   key: '9',
+  about: "Raft's invariants and linearizability",
+  history: 'all',
   keys: [...TRAFFIC_KEYS, OPEN, FILTER, QUIET_FAULT_MENU, WHY_PROBLEM, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   filters: [wordFilter('checks')],
   isLive: true,
@@ -102,9 +104,9 @@ function titleOf({ promises }: SafetyChecks): string {
 
 function renderCoverage({ from, to, behind, skipped }: ComparedLogRange): Row {
   if (to === 0) return [dim('no entries read yet')];
-  const remaining: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} left`, 'warn')];
+  const remaining: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} to read`, 'warn')];
   const hashOnly: Row = skipped === 0 ? [] : [dim(`, ${formatWithCommas(skipped)} by hash only`)];
-  return [span(`entries ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...remaining, ...hashOnly];
+  return [span(`read ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...remaining, ...hashOnly];
 }
 
 /** The MEANS column is hidden if it does not fit, unless it describes a violation. The report always includes it. */

@@ -65,6 +65,8 @@ export const clientsView: View = {
   id: 'clients',
   title: 'Clients',
   key: 'C',
+  about: 'the applications that call each node',
+  history: 'all',
   keys: [...TRAFFIC_KEYS, FILTER, COPY, FAULT_MENU, ...HEAL_KEYS, WHY_PROBLEM, ...MOVE_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   filters: [wordFilter('clients')],
   list: (state) => {

@@ -1,6 +1,5 @@
 /** The first view: the nodes, their logs, and the newest keys and events. */
 
-import { newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
 import {
   COPY,
   copiedAddress,
@@ -19,16 +18,14 @@ import { MOVE_KEYS, sideways } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { NODE_FILTER, nodeList, visibleNodes } from '../../state/filter.ts';
-import { type LogRange, loadLogs, rangesOf } from '../../state/logs.ts';
+import { loadLogs, newestRanges } from '../../state/logs.ts';
 import type { List, View } from '../../state/pane.ts';
 import { isUnderSteadyLoad } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
+import { findLogFold } from '../../widgets/log-fold.ts';
 import { groupNodes } from '../../widgets/node-groups.ts';
 import { renderClusterOverview } from './overview.ts';
 import { recentKeysDueInMs, requestRecentKeys } from './recent-keys.ts';
-
-/** More single entries never fit in the log panel. */
-const NEWEST_ENTRIES = 24;
 
 /** The cursor moves in the order of the cards. */
 function cardList(state: State): List {
@@ -39,17 +36,17 @@ function cardList(state: State): List {
   );
 }
 
-/** Under load the log panel shows no commands. */
-function newestRanges(state: State): readonly LogRange[] {
-  const newest = newestVisibleLogIndex(state.status);
-  const isBusy = isUnderSteadyLoad(state) && state.status.leader !== null;
-  return isBusy ? [] : rangesOf(state, Math.max(1, newest - NEWEST_ENTRIES + 1), newest);
+/** Under load only the folded log shows commands. */
+function loadPanels(state: State): State {
+  const showsCommands = !isUnderSteadyLoad(state) || state.status.leader === null || findLogFold(state) !== null;
+  return loadLogs(requestRecentKeys(state), showsCommands ? newestRanges(state) : [], true);
 }
 
 export const clusterView: View = {
   id: 'overview',
   title: 'Cluster',
   key: '1',
+  about: 'the leader, the logs and what is broken',
   isMain: true,
   keys: [
     ...TRAFFIC_KEYS,
@@ -74,6 +71,6 @@ export const clusterView: View = {
   copy: copiedAddress,
   render: renderClusterOverview,
   // The keys and entries follow the cluster, not each key press.
-  load: (state, hasNewData) => (hasNewData ? loadLogs(requestRecentKeys(state), newestRanges(state)) : state),
+  load: (state, hasNewData) => (hasNewData ? loadPanels(state) : state),
   dueInMs: (state) => (isUnderSteadyLoad(state) ? null : recentKeysDueInMs(state)),
 };

@@ -1,141 +1,124 @@
-/** Draws the first view: the nodes, their logs, the timeline, and keys beside events. */
-import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { ClusterEvent } from '../../../ops/cluster/driver.ts';
+/** Draws the first view: the nodes, their logs, the timeline, plots, and keys beside events. */
+import { clamp } from '../../../base/numbers.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
-import { dim, fitRow, fitRows, type Row, span, textRow } from '../../drawing/rows.ts';
+import { dim, fitRow, fitRows, type Row, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { keyFor } from '../../input/keymap.ts';
-import { foldEvents } from '../../state/event-runs.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
-import { memoize } from '../../state/memoize.ts';
 import { normalLagOf } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
 import { beside, framePanel, joinFrames } from '../../widgets/box.ts';
-import { NO_EVENTS, renderEvent } from '../../widgets/event-row.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../../widgets/findings.ts';
+import {
+  countRecentEvents,
+  drawEventsPanel,
+  drawTimePanel,
+  SHORT_TIMELINE_ROWS,
+  TIMELINE_ROWS,
+} from '../../widgets/history-panels.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
-import { drawLogs } from '../../widgets/log-panel.ts';
+import { findLogFold, type LogFold } from '../../widgets/log-fold.ts';
+import { drawFoldedLogs, drawLogs } from '../../widgets/log-panel.ts';
 import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
-import { renderPlotColumn } from '../../widgets/plots.ts';
-import { drawTimeline } from '../../widgets/timeline.ts';
+import { drawPlotPanels, MIN_PLOT_ROWS } from '../../widgets/plots.ts';
 import { renderDatabases } from './databases.ts';
-import { renderRecentKeys } from './recent-keys-panel.ts';
+import { recentKeys } from './recent-keys.ts';
+import { countKeyRows, renderRecentKeys } from './recent-keys-panel.ts';
 
 type Rows = readonly Row[];
 
 /** From this width on, the keys have room beside the events. */
 const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
-/** The timeline without its axis. */
-const SHORT_TIMELINE_ROWS = 3;
-/** A list of events with fewer rows has only the main ones, each on one row. */
-const FULL_EVENTS_ROWS = 6;
+const MIN_LIST_ROWS = 6;
+/** A frame around the ruler and one log. */
+const FOLDED_ROWS = 4;
 
-export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
-  if (sizeClass(state.size) !== 'L') return drawCluster(state, width, height, glyphs);
-  const main = fitRows(drawCluster(state, width - SIDE_CELLS, height, glyphs), height);
-  const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
-  const top = 13 + state.status.nodes.length;
-  const details = node === undefined ? [] : renderNodeDetails(state, node, SIDE_CELLS - 2, glyphs);
-  const plots = renderPlotColumn(state, { width: SIDE_CELLS - 2, height: height - top - 1 }, glyphs);
-  const side = [...framePanel(details, SIDE_CELLS, top, glyphs), ...framePanel(plots, SIDE_CELLS, height - top, glyphs)];
-  return beside([main.map((row) => fitRow(row, width - SIDE_CELLS, glyphs.ellipsis)), side]);
+/** The height of each panel, and the rows of the findings. `rest` is for the plots and the lists. */
+interface Heights {
+  readonly cards: number;
+  readonly findings: number;
+  readonly problems: Rows;
+  readonly logs: number;
+  readonly time: number;
+  readonly rest: number;
 }
 
-function drawCluster(state: State, width: number, height: number, glyphs: Glyphs): Rows {
-  const { status, now, nodeCursor: cursor, marked, roundTrips } = state;
-  const count = status.nodes.length;
-  const cards = measureNodes(status, width);
-  const problems = hasUnexplainedProblem(state)
-    ? renderFindingsPanel(state, width - 2, Math.min(Math.floor(height * 0.3), height - cards.least - count - 7), glyphs)
-    : [];
-  const spare = height - cards.most - problems.length - count - 3;
-  const isTall = spare >= 12;
-  const timelineRows = state.debug !== null ? 0 : isTall ? (spare < 30 ? 6 : 7) : 2;
-  const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
-  const hasLogs = doesClusterReportLogEntries(status);
-  const [top = 0, findings = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
-    { least: Math.min(cards.least, height), most: isTall ? cards.most : cards.least },
-    fixed(problems.length && problems.length + 1),
-    hasLogs ? { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) } : fixed(count + 3),
-    { least: problems.length > 0 || count > 5 ? 3 : 4, most: 4 },
-    { least: timelineRows, most: timelineRows === 2 ? SHORT_TIMELINE_ROWS : timelineRows },
-  ]);
-  const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
-  const selected = marked.length === 0 ? [] : [span(`${marked.length} selected`, 'key')];
-  const remark = [...filterRemark(filterOf(state, 'nodes')), ...selected];
-  const middle = hasLogs
-    ? [
-        panelTitle('LOG', width - 2, glyphs, remark.length > 0 ? remark : drawLogLegend()),
-        ...drawLogs(state, width - 2, logs - 2, glyphs),
-      ]
-    : renderDatabases(state, width - 2, glyphs);
-  const upper = [
-    ...fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) }, width, top), top),
-    ...framePanel(problems, width, findings, glyphs),
-  ];
-  const logPanel = framePanel(middle, width, logs, glyphs);
-  const listPanel = lists === 0 ? [] : drawLists(state, width, height - upper.length - logs - time, glyphs);
-  const second = Math.floor(state.wall / 1_000);
+export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  const side = sizeClass(state.size) === 'L' ? SIDE_CELLS : 0;
+  const area = { width: width - side, height };
+  const fold = doesClusterReportLogEntries(state.status) ? findLogFold(state) : null;
+  const { cards, findings, problems, logs, time, rest } = shareRows(state, area, fold, glyphs);
+  const upper = [...drawCards(state, { ...area, height: cards }, glyphs), ...framePanel(problems, area.width, findings, glyphs)];
+  const logPanel = drawLogPanel(state, fold, { ...area, height: logs }, glyphs);
+  const lower = drawLowerPanels(state, { width, height: rest }, height, glyphs);
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
-  if (time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && lists > 0)
-    return [...upper, ...joinFrames([logPanel, drawTimePanel(state, second, width, time + 2, glyphs), listPanel], glyphs)];
-  return [...upper, ...logPanel, ...drawTimePanel(state, second, width, time, glyphs), ...listPanel];
+  if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0)
+    return [...upper, ...joinFrames([logPanel, drawTimePanel(state, { width, height: time + 2 }, glyphs), lower], glyphs)];
+  const main = [...upper, ...logPanel, ...drawTimePanel(state, { ...area, height: time }, glyphs)];
+  if (side === 0) return [...main, ...lower];
+  const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
+  const details = node === undefined ? [] : renderNodeDetails(state, node, side - 2, glyphs);
+  const left = main.map((row) => fitRow(row, area.width, glyphs.ellipsis));
+  return [...beside([left, framePanel(details, side, main.length, glyphs)]), ...lower];
+}
+
+function shareRows(state: State, { width, height }: Area, fold: LogFold | null, glyphs: Glyphs): Heights {
+  const { status } = state;
+  const count = status.nodes.length;
+  const nodes = measureNodes(status, width);
+  const problems = hasUnexplainedProblem(state)
+    ? renderFindingsPanel(state, width - 2, Math.min(Math.floor(height * 0.3), height - nodes.least - count - 7), glyphs)
+    : [];
+  const isTall = height - nodes.most - problems.length - count - 3 >= 12;
+  const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
+  const open = { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) };
+  const entries = fold === null ? open : fixed(FOLDED_ROWS);
+  const timeline = isTall ? fixed(TIMELINE_ROWS) : { least: 2, most: SHORT_TIMELINE_ROWS };
+  const [cards = 0, findings = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
+    { least: Math.min(nodes.least, height), most: isTall ? nodes.most : nodes.least },
+    fixed(problems.length && problems.length + 1),
+    doesClusterReportLogEntries(status) ? entries : fixed(count + 3),
+    { least: problems.length > 0 || count > 5 ? 3 : 4, most: 4 },
+    state.debug === null ? timeline : fixed(0),
+  ]);
+  return { cards, findings, problems, logs, time, rest: lists === 0 ? 0 : height - cards - findings - logs - time };
+}
+
+function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  const { status, now, nodeCursor: cursor, marked, roundTrips } = state;
+  const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
+  return fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) }, width, height), height);
+}
+
+function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Area, glyphs: Glyphs): Rows {
+  if (!doesClusterReportLogEntries(state.status))
+    return framePanel(renderDatabases(state, width - 2, glyphs), width, height, glyphs);
+  const inner = { width: width - 2, height: height - 2 };
+  const selected = state.marked.length === 0 ? [] : [span(`${state.marked.length} selected`, 'key')];
+  const remark = [...filterRemark(filterOf(state, 'nodes')), ...selected];
+  const usual = fold === null ? drawLogLegend() : [dim(fold.isEqual ? 'all logs are equal' : 'all logs are in step')];
+  const rows = fold === null ? drawLogs(state, inner, glyphs) : drawFoldedLogs(state, fold.node, inner, glyphs);
+  return framePanel([panelTitle('LOG', inner.width, glyphs, remark.length > 0 ? remark : usual), ...rows], width, height, glyphs);
+}
+
+/** The lists get the rows that they can fill, and the plots the rest. So the lists stay in place when the logs fold. */
+function drawLowerPanels(state: State, { width, height }: Area, viewHeight: number, glyphs: Glyphs): Rows {
+  if (height === 0) return [];
+  const needed = Math.max(countRecentEvents(state), countKeyRows(recentKeys.get(state).rows)) + 2;
+  const lists = clamp(needed, MIN_LIST_ROWS, Math.max(MIN_LIST_ROWS, Math.floor(viewHeight / 4) - 1));
+  const plots = height - lists >= MIN_PLOT_ROWS && state.debug === null && state.lesson === null ? height - lists : 0;
+  return [...drawPlotPanels(state, { width, height: plots }, glyphs), ...drawLists(state, width, height - plots, glyphs)];
 }
 
 function drawLists(state: State, width: number, height: number, glyphs: Glyphs): Rows {
-  const keys = width < SPLIT_FROM || state.lesson !== null ? 0 : Math.floor(width * 0.4);
-  const events = framePanel(renderRecentEvents(state, width - keys - 2, height - 1, glyphs), width - keys, height, glyphs);
+  const share = width >= 110 ? 1 / 3 : 0.4;
+  const keys = width < SPLIT_FROM || state.lesson !== null ? 0 : Math.floor(width * share);
+  const events = drawEventsPanel(state, { width: width - keys, height }, glyphs);
   return keys === 0
     ? events
     : beside([framePanel(renderRecentKeys(state, keys - 2, height - 1, glyphs), keys, height, glyphs), events]);
 }
-
-/** A timeline of up to three rows has no frame. */
-const drawTimePanel = memoize(
-  ['metrics', 'traffic', 'moment', 'keymap'],
-  (state, second: number, width: number, height: number, glyphs: Glyphs): Rows => {
-    const { metrics, traffic, moment, keymap } = state;
-    const samples = moment === null ? metrics.samples.slice(-width >> 1) : metrics.samples;
-    const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
-    const timeline = {
-      phases: metrics.phases,
-      writes: new Map(samples.map((sample) => [sample.second, sample.writesPerSecond])),
-      failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'x' : '?'] as const),
-      end: Math.max(second, moment === null ? 0 : (metrics.open?.second ?? 0)) * 1_000 + 999,
-      cursor: moment?.wall ?? null,
-    };
-    if (height <= SHORT_TIMELINE_ROWS) return drawTimeline(timeline, width, height, glyphs);
-    const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
-    const { acknowledged, refused, unknown } = traffic.totals;
-    const remark =
-      traffic.isRunning && moment === null
-        ? [
-            dim(`traffic: ${formatWithCommas(acknowledged)} acknowledged`),
-            ...(refused === 0 ? [] : textRow(`  x ${formatWithCommas(refused)} refused`, 'bad')),
-            ...(unknown === 0 ? [] : textRow(`  ? ${formatWithCommas(unknown)} unknown`, 'warn')),
-          ]
-        : [span(keys.join(' '), 'key'), dim(' step back and forth')];
-    const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
-    return framePanel([title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)], width, height, glyphs);
-  },
-);
-
-const renderRecentEvents = memoize(['events'], ({ events }, width: number, height: number, glyphs: Glyphs): Rows => {
-  const wraps = height > FULL_EVENTS_ROWS;
-  const shown = foldEvents(events.items)
-    .filter((event) => wraps || !isMinor(event))
-    .slice(1 - height);
-  const blocks = shown.map((event) => renderEvent(event, { shown, width, wraps }, glyphs));
-  while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
-  return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];
-});
-
-/** The cards show which nodes ask for pre-votes, and a prediction that held needs no mention. */
-const isMinor = ({ raft, kind, severity, fault }: ClusterEvent): boolean =>
-  ((raft?.type === 'election' || raft?.type === 'vote-received') && raft.preVote) ||
-  (kind === 'note' && fault !== null && severity === 'info');

@@ -10,10 +10,11 @@ import { type Columns, column, rightColumn, table } from '../../drawing/table.ts
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { readOnlyReason, type State } from '../../state/state.ts';
+import { isTrafficKey } from '../../state/traffic-generator.ts';
 import { findKeySource, recentKeys } from './recent-keys.ts';
 
 /** The keys of the console's own traffic share one row, and only get it if the user's keys leave room. */
-const TRAFFIC_KEY = /^traffic\/[0-9a-f]+\/k\d$/;
+export const countKeyRows = (rows: readonly KeyValue[]): number => rows.filter(({ key }) => !isTrafficKey(key)).length + 1;
 
 export function renderRecentKeys(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   if (height < 2) return [];
@@ -40,7 +41,7 @@ export function renderRecentKeys(state: State, width: number, height: number, gl
       ...(suggestions.length === 0 ? [textRow(' The store is empty.', 'dim')] : suggestions),
     ].slice(0, height);
   }
-  const traffic = rows.filter(({ key }) => TRAFFIC_KEY.test(key));
+  const traffic = rows.filter(({ key }) => isTrafficKey(key));
   const hasRoom = rows.length - traffic.length < height - 1;
   const shown = rows.filter((row) => !traffic.includes(row, hasRoom ? 1 : 0)).slice(0, height - 1);
   const [, ...lines] = table(shown, columnsOf(width, traffic), width - 1, glyphs);

@@ -49,6 +49,8 @@ export const eventsView: View = {
   id: 'events',
   title: 'Events',
   key: '5',
+  about: 'elections, faults and commands',
+  history: 'plots',
   isMain: true,
   keys: [
     ...TRAFFIC_KEYS,

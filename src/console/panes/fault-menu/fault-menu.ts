@@ -61,7 +61,12 @@ export const faultMenu: Overlay<Menu> = {
   ],
 };
 
-function list(state: State, own: Menu, items = buildFaultMenu(state, own.nodes, own.client)): List {
+const listRows = (
+  state: State,
+  { nodes, client }: { nodes: Menu['nodes']; client?: string | undefined },
+): readonly FaultMenuItem[] => buildFaultMenu(state, nodes, client).filter(({ isHidden }) => !isHidden);
+
+function list(state: State, own: Menu, items = listRows(state, own)): List {
   const select = (to: number): State => withOverlay(state, { ...own, selected: items[to]?.key ?? own.selected });
   return { cursor: faultMenuCursor(items, own.selected), count: items.length, select };
 }
@@ -77,7 +82,7 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
   const chosen = items.find((item) => item.key === (name === 'enter' ? own.selected : name));
   if (chosen !== undefined)
     return chosen.action === null ? openCommandLine(state, chosen.line) : act(closed(state), chosen.line, chosen.action);
-  const rows = list(state, own, items);
+  const rows = list(state, own);
   if (name === 'left' || name === 'right') {
     const firsts = items.filter(({ group }, i) => group !== items[i - 1]?.group);
     const next = firsts[firsts.findIndex(({ group }) => group === items[rows.cursor]?.group) + (name === 'left' ? -1 : 1)];
@@ -105,7 +110,7 @@ function renderFaultMenu(
   { width, height }: Area,
   glyphs: Glyphs,
 ): readonly Row[] {
-  const items = buildFaultMenu(state, nodes, client);
+  const items = listRows(state, { nodes, client });
   const subject = client === undefined ? '' : `${sanitizeUntrustedText(client, 24)} AT `;
   const title = (remark: string): Row => panelTitle(`FAULT ON ${subject}${nodes.join(' ')}`, width, glyphs, [dim(remark)]);
   if (items.length === 0) return [title(''), textRow(' The members have changed. Esc closes this menu.', 'warn')];

@@ -20,10 +20,12 @@ export interface FaultMenuItem {
   readonly action: ClusterAction | null;
   readonly preview: string;
   readonly level: 0 | 1 | 2;
+  /** The item has no row, but its key works. The row of its group names it. */
+  readonly isHidden?: true;
 }
 
 type MenuState = Pick<State, 'status' | 'capabilities'>;
-type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action'>;
+type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action' | 'isHidden'> & { readonly preview?: string };
 
 const STALL_MS = 2_000;
 
@@ -64,7 +66,7 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], clien
     state.status.faults.every(({ label }) => label !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
-      if (choice.action === null) return { ...choice, group, preview: `opens the command line: ${choice.line}`, level: 0 };
+      if (choice.action === null) return { preview: `opens the command line: ${choice.line}`, ...choice, group, level: 0 };
       const { level, text } = predictActionConsequence(state.status, choice.action);
       return { ...choice, group, preview: text, level };
     }),
@@ -208,12 +210,17 @@ function memberChoices({ capabilities, status }: MenuState, node: NodeId): reado
   const isLearner = leader?.status?.configuration.learners.includes(node) === true;
   // A node on this machine moves to a free port. For any other node the user types the address.
   const addressPrompt = capabilities.has('process-faults') ? '' : '=';
-  return [
-    promptChoice('=', 'members', 'member ls'),
+  const changes = [
     promptChoice('+', 'add node', 'member add'),
     promptChoice('-', 'remove', `member remove ${node}`),
     ...(isLearner ? [promptChoice('^', 'promote', `member promote ${node}`)] : []),
     promptChoice('>', 'new address', `member update ${node}${addressPrompt}`),
+  ];
+  // They are not faults, so they share one row.
+  const preview = `lists them; ${changes.map(({ key, label }) => `${key} ${label}`).join(', ')}`;
+  return [
+    { ...promptChoice('=', 'members', 'member ls'), preview },
+    ...changes.map((each) => ({ ...each, isHidden: true }) as const),
   ];
 }
 

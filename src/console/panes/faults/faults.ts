@@ -37,6 +37,8 @@ export const faultsView: View = {
   id: 'faults',
   title: 'Faults',
   key: '7',
+  about: 'active faults, their predictions and results',
+  history: 'all',
   keys: [
     ...TRAFFIC_KEYS,
     {

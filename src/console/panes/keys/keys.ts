@@ -177,6 +177,7 @@ export const keysView: View = {
   id: 'keys',
   title: 'Keys',
   key: '4',
+  about: 'browse and edit the data',
   isMain: true,
   keys: [
     ...RATE_KEYS,

@@ -41,6 +41,12 @@ const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
     on: ['outcome', 'trouble'],
   },
   { key: 'Backspace', hint: bilingual('back', '上一页'), summary: 'Previous page.', on: null },
+  {
+    key: 'X',
+    hint: bilingual('try it yourself', '自己试试'),
+    summary: 'Leave the lesson, and open its exercise in the debugger.',
+    on: null,
+  },
   { key: 'z', hint: bilingual('hide', '折叠'), summary: 'Hide the lesson, or show it again.', on: null },
   {
     key: 'Q',
@@ -54,7 +60,7 @@ const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
 export const lessonKey = (state: State, letter: string): string =>
   ownActionOf(state, letter) === undefined ? letter : `alt-${letter.toLowerCase()}`;
 
-export const LESSON_LETTERS: readonly string[] = [...'abcdrzQ'];
+export const LESSON_LETTERS: readonly string[] = [...'abcdrzQX'];
 
 /** `labelOf` returns the label of the key that is bound to a letter. */
 export function lessonKeys(
@@ -62,12 +68,15 @@ export function lessonKeys(
   past: boolean,
   choices = 4,
   labelOf = (letter: string): string => letter,
+  hasExercise = false,
 ): readonly LessonKeyBinding[] {
   const shown: LessonPageKind = past ? 'explain' : kind;
   const answers = LESSON_LETTERS.slice(0, choices).map(labelOf);
   const range = answers.every(({ length }) => length === 1) ? `a-${answers.at(-1) ?? 'd'}` : answers.join(' ');
-  return LESSON_KEY_BINDINGS.filter(({ on }) => on === null || on.includes(shown)).map(({ key, ...binding }) => ({
-    ...binding,
-    key: key === 'a-d' ? range : key.length === 1 ? labelOf(key) : key,
-  }));
+  return LESSON_KEY_BINDINGS.filter(({ key, on }) => (key !== 'X' || hasExercise) && (on === null || on.includes(shown))).map(
+    ({ key, ...binding }) => ({
+      ...binding,
+      key: key === 'a-d' ? range : key.length === 1 ? labelOf(key) : key,
+    }),
+  );
 }

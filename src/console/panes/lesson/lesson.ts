@@ -8,7 +8,7 @@ import { bodyRows } from '../../drawing/layout.ts';
 import { keyLabel } from '../../input/keymap.ts';
 import { emit } from '../../state/messages.ts';
 import type { Dock, HelpEntry } from '../../state/pane.ts';
-import { type LessonState, notify, type State } from '../../state/state.ts';
+import { goTo, type LessonState, notify, type State } from '../../state/state.ts';
 import { LESSON_LETTERS, lessonKey, lessonKeys } from './keys.ts';
 import { renderLessonPane } from './view.ts';
 
@@ -27,11 +27,10 @@ export const lessonDock: Dock = {
   onKey,
   hints: (state) => {
     if (state.lesson === null) return [];
-    const { kind, past, language, choices } = state.lesson.shown;
-    return lessonKeys(kind, past || isQuestionHidden(state.lesson), choices.length, labelsOf(state)).map(({ key, hint }) => [
-      key,
-      hint[language],
-    ]);
+    const { kind, past, language, choices, exercise } = state.lesson.shown;
+    return lessonKeys(kind, past || isQuestionHidden(state.lesson), choices.length, labelsOf(state), exercise !== undefined).map(
+      ({ key, hint }) => [key, hint[language]],
+    );
   },
   help: (state) => [...keyEntries(state), ...questionEntries(state)],
   update: (state, message) => (message.type === 'lesson' ? showPage(state, message.shown) : state),
@@ -44,8 +43,9 @@ function showPage(state: State, shown: LessonPage | null): State {
   if (before?.shown.page === shown.page) return { ...state, lesson: { ...before, shown } };
   const lesson: LessonState = { shown, typed: '', folded: false };
   const opens = shown.scene !== null && !shown.past && state.overlay === null && state.moment === null;
-  if (!opens || shown.scene === null || shown.scene === state.view) return { ...state, lesson };
-  return { ...state, lesson, view: shown.scene, previous: state.view };
+  // The narration may still say that the previous lesson has ended.
+  const next = { ...state, lesson, narration: null };
+  return opens && shown.scene !== null ? goTo(next, shown.scene === 'log' ? 'messages' : shown.scene) : next;
 }
 
 /** After a lesson's last page, shows a notice that says how to continue. */
@@ -67,6 +67,8 @@ function onKey(state: State, pressed: string): State | null {
   const withTyped = (text: string): State => ({ ...state, lesson: { ...lesson, typed: text } });
   if (name === 'z') return { ...state, lesson: { ...lesson, folded: !lesson.folded } };
   if (name === 'Q') return send(null);
+  if (name === 'X')
+    return shown.exercise === undefined ? null : emit(send({ type: 'exercise' }), { type: 'quit', detach: false });
   if (name === 'backspace') return typed === '' ? send({ type: 'back' }) : withTyped(typed.slice(0, -1));
   if (name === 'enter') return send(typed === '' ? { type: 'next' } : { type: 'guess', value: Number(typed) });
   if (name === 'r' && shown.repeats) return send({ type: 'repeat' });
@@ -81,13 +83,15 @@ function onKey(state: State, pressed: string): State | null {
 function keyEntries(current: State): readonly HelpEntry[] {
   const { lesson } = current;
   if (lesson === null) return [];
-  return lessonKeys(lesson.shown.kind, lesson.shown.past, 4, labelsOf(current)).map(({ key, summary }) => ({
-    group: 'in this lesson',
-    left: key,
-    right: summary,
-    place: 'first',
-    run: (state) => onKey(state, key.length === 1 ? key : key.toLowerCase()) ?? state,
-  }));
+  return lessonKeys(lesson.shown.kind, lesson.shown.past, 4, labelsOf(current), lesson.shown.exercise !== undefined).map(
+    ({ key, summary }) => ({
+      group: 'in this lesson',
+      left: key,
+      right: summary,
+      place: 'first',
+      run: (state) => onKey(state, key.length === 1 ? key : key.toLowerCase()) ?? state,
+    }),
+  );
 }
 
 function questionEntries({ replay, torture }: State): readonly HelpEntry[] {

@@ -11,11 +11,13 @@ import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { LessonState } from '../../state/state.ts';
+import { drawBox } from '../../widgets/box.ts';
 
 /** Maximum width of a lesson's text lines in cells: longer lines are hard to read. */
 const MAX_CELLS = 100;
 /** Minimum number of rows that a lesson leaves to the view above it, if the lesson's text permits. */
 const MIN_VIEW = 6;
+const FRAME_FROM = 60;
 
 const MARKS: Readonly<Record<DrawingStyle, Style>> = {
   plain: 'plain',
@@ -36,14 +38,22 @@ export function renderLessonPane(
   glyphs: Glyphs,
   labelOf: LabelOf = (letter) => letter,
 ): readonly Row[] {
-  const title = panelTitle(headline(shown), width, glyphs, [dim(`${shown.step}/${shown.of}`)]);
+  const page = dim(`${shown.step}/${shown.of}`);
+  const title = panelTitle(headline(shown), width, glyphs, [page]);
   if (folded) return [title];
-  const rows = pageRows(shown, typed, Math.min(width - 2, MAX_CELLS), glyphs, labelOf);
-  const usual = body < 26 ? 7 : body < 46 ? 12 : 15;
-  const room = Math.max(Math.min(usual, body - 1), Math.min(rows.length, shown.figure === null ? body - MIN_VIEW : body - 1));
+  // A figure needs the whole width.
+  const border = Number(shown.figure === null && width >= FRAME_FROM && body > MIN_VIEW + 2);
+  const rows = pageRows(shown, typed, Math.min(width - 2 - 2 * border, MAX_CELLS), glyphs, labelOf);
+  const usual = body < 26 ? 5 : 7;
+  const room = Math.max(
+    Math.min(usual, body - 1),
+    Math.min(rows.length, shown.figure === null ? body - MIN_VIEW - border : body - 1),
+  );
   const height = Math.max(1, room);
   const cut = rows.length > height ? [...rows.slice(0, height - 1), [dim(` ${glyphs.ellipsis}`)]] : rows;
-  return [title, ...fitRows(cut, height)];
+  if (border === 0) return [title, ...fitRows(cut, height)];
+  const box = { width, height: height + 2, title: [span(headline(shown), 'title')], remark: [page], style: 'key' } as const;
+  return drawBox(box, cut, glyphs);
 }
 
 function headline({ title, part, past, language }: LessonPage): string {

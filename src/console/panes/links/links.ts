@@ -55,6 +55,8 @@ export const linksView: View = {
   id: 'links',
   title: 'Links',
   key: '3',
+  about: 'the network between the nodes',
+  history: 'all',
   isMain: true,
   keys: [
     ...TRAFFIC_KEYS,

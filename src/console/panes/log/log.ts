@@ -41,6 +41,7 @@ export const logView: View = {
   id: 'log',
   title: 'Log',
   key: '2',
+  about: 'each entry, and the nodes that have it',
   isMain: true,
   keys: [
     ...TRAFFIC_KEYS,

@@ -37,7 +37,10 @@ export function renderLogView(state: State, { width, height }: Area, glyphs: Gly
   const newest = newestVisibleLogIndex(state.status);
   if (newest === 0) return [panelTitle('LOG', width, glyphs), textRow(' The logs are empty.', 'dim')];
   const index = cursorIndex(state);
-  const logs = drawLogs(state, width, Math.max(2, height - 3), glyphs, index, logCursor.get(state).index === null);
+  const logs = drawLogs(state, { width, height: Math.max(2, height - 3) }, glyphs, {
+    cursor: index,
+    isFollowing: logCursor.get(state).index === null,
+  });
   const title = panelTitle(`LOG ${index} of ${newest}`, width, glyphs, [
     ...filterRemark(filterOf(state, 'nodes')),
     ...drawLogLegend(),

@@ -7,15 +7,20 @@ import type { Area } from '../../drawing/layout.ts';
 import { clickable, dim, fitRow, highlight, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { State } from '../../state/state.ts';
-import { drawBox } from '../../widgets/box.ts';
+import { drawBox, firstFitting } from '../../widgets/box.ts';
 import { termStyle } from '../../widgets/node-state.ts';
 import type { TraceLine } from './lines.ts';
 import { describeFold, formatTraceTime } from './text.ts';
 
 const TIME_CELLS = 14;
-/** A message with its main fields, and the same with its longest outcome. */
-const MESSAGE_CELLS = 27;
-const TEXT_CELLS = 52;
+/** A message with its main fields, in the short form and in words. */
+const MESSAGE_CELLS = 31;
+const FULL_MESSAGE_CELLS = 56;
+const OUTCOME_CELLS = 26;
+/** The lanes widen only when the messages have this much room. */
+const TEXT_CELLS = FULL_MESSAGE_CELLS + OUTCOME_CELLS;
+/** With less room for the messages, the times are hidden. */
+const MIN_TEXT_CELLS = MESSAGE_CELLS + OUTCOME_CELLS;
 
 /** With `cursor` past the last line, it shows the newest lines and marks none. */
 export function drawDiagram(
@@ -27,7 +32,7 @@ export function drawDiagram(
 ): readonly Row[] {
   const ids: readonly string[] = state.status.nodes.map(({ id }) => id);
   const [width, room] = [box.width - 2, Math.max(0, box.height - 2)];
-  const left = width - TIME_CELLS - 3 * ids.length < TEXT_CELLS - 6 ? 2 : TIME_CELLS;
+  const left = width - TIME_CELLS - 3 * ids.length < MIN_TEXT_CELLS ? 2 : TIME_CELLS;
   const pitch = clamp(Math.floor((width - left - TEXT_CELLS) / Math.max(1, ids.length)), 3, 10);
   const textCells = width - left - pitch * ids.length;
 
@@ -54,9 +59,12 @@ export function drawDiagram(
       lanes[to - way] = end?.type === 'dropped' ? span(glyphs.down, 'bad') : span(way > 0 ? '>' : '<', style);
     }
     const { word, tone } = outcomeOf(row);
-    const text = textRow(`${hasLanes ? '' : `${message.from}>${message.to} `}${summarizeMessage(message)}`);
-    const cells = Math.min(Math.max(MESSAGE_CELLS, Math.min(40, textCells - 25)), textCells - Math.max(12, word.length) - 1);
-    return [...fitRow(text, Math.max(8, cells), glyphs.ellipsis), span(` ${word}`, tone === 'plain' ? 'dim' : tone)];
+    const ends = hasLanes ? '' : `${message.from}>${message.to} `;
+    const usual = clamp(textCells - OUTCOME_CELLS, MESSAGE_CELLS, FULL_MESSAGE_CELLS);
+    const cells = Math.max(8, Math.min(usual, textCells - Math.max(12, word.length) - 1));
+    const texts = summarizeMessage(message);
+    const text = textRow(ends + (firstFitting(texts, cells - ends.length) || texts.at(-1)));
+    return [...fitRow(text, cells, glyphs.ellipsis), span(` ${word}`, tone === 'plain' ? 'dim' : tone)];
   };
 
   const top = clamp(cursor - Math.floor(room / 3), 0, lines.length - room);

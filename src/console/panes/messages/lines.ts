@@ -8,7 +8,7 @@ import {
   rowsAt,
   type TraceRow,
 } from '../../../ops/cluster/trace/message-log.ts';
-import { outcomeOf } from '../../../ops/explain/why-message.ts';
+import { changesLog, outcomeOf, rpcNameOf } from '../../../ops/explain/why-message.ts';
 import { filterOf, matchesWords } from '../../state/filter.ts';
 import { memoize } from '../../state/memoize.ts';
 import { slot } from '../../state/slot.ts';
@@ -78,11 +78,27 @@ function isFolded({ message, isRoutine, end }: MessageRow, isVirtual: boolean): 
   return isAuxiliary(message) || (isRoutine && !(isVirtual && end?.type === 'dropped' && /vote|^append$/.test(message.kind)));
 }
 
+/** The faults of a lesson cause a stream of retries. It would bury the messages that changed a log or decided an election. */
+const listDecisiveRows = memoize([], (_, rows: readonly TraceRow[], since: number): readonly TraceRow[] =>
+  rows.filter((row) => {
+    if (row.time < since) return false;
+    if (row.type !== 'message') return row.type === 'role' && (row.role === 'leader' || row.role === 'down');
+    return row.end?.type === 'received' && (row.message.kind === 'vote' || changesLog(row.end.verdict));
+  }),
+);
+
 const NO_ROWS: readonly TraceRow[] = [];
 
 export function listTraceLines(state: State): readonly TraceLine[] {
   const { trace, showsHeartbeats } = traceView.get(state);
-  return buildLines(state, trace?.rows ?? NO_ROWS, filterOf(state, 'messages'), showsHeartbeats);
+  const all = trace?.rows ?? NO_ROWS;
+  const since = showsHeartbeats ? undefined : state.lesson?.shown.log?.since;
+  return buildLines(
+    state,
+    since === undefined ? all : listDecisiveRows(state, all, since),
+    filterOf(state, 'messages'),
+    showsHeartbeats,
+  );
 }
 
 function searchText(row: TraceRow): string {
@@ -91,7 +107,7 @@ function searchText(row: TraceRow): string {
   const { from, to, kind } = row.message;
   const election = /vote|timeout-now/.test(kind) ? ' election' : '';
   const stage = row.end?.type === 'received' ? ' delivered' : '';
-  return `${from}>${to} ${kind}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election}`;
+  return `${from}>${to} ${kind} ${rpcNameOf(row.message)}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election}`;
 }
 
 /** The position of the selected line. It defaults to the oldest message in flight, or to the last line. */

@@ -9,7 +9,9 @@ import { sendToDebugger, TRAVEL_KEYS } from '../../actions/travel.ts';
 import { bodyRows } from '../../drawing/layout.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { nodeList, wordFilter } from '../../state/filter.ts';
+import { loadLogs, newestRanges } from '../../state/logs.ts';
 import { type Binding, type HelpEntry, type Hint, type List, show, type View } from '../../state/pane.ts';
+import { isUnderSteadyLoad } from '../../state/rate.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
 import { startTraceFeed } from './feed.ts';
 import { cursorOf, hasMessageFocus, listTraceLines, selectedLine, traceView } from './lines.ts';
@@ -95,6 +97,7 @@ export const messagesView: View = {
   id: 'messages',
   title: 'Messages',
   key: 'm',
+  about: 'the messages between the nodes',
   isMain: true,
   hasFrames: true,
   note: 'raftkv-tui debug steps through them',
@@ -153,6 +156,10 @@ export const messagesView: View = {
     return STEPS.test(action) ? traceView.set(run(state), { cursor: null }) : run(state);
   },
   render: renderTraceView,
+  shows: () => 'logs',
+  // The debugger supplies all entries, and under load the logs show no commands.
+  load: (state, hasNewData) =>
+    hasNewData && state.debug === null ? loadLogs(state, isUnderSteadyLoad(state) ? [] : newestRanges(state), true) : state,
   feed: startTraceFeed,
   update: (state, message) => (message.type === 'trace' ? traceView.set(state, { trace: message.trace }) : state),
   help: ({ debug, view }) => {

@@ -3,27 +3,26 @@
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { ObservedNode } from '../../../ops/cluster/driver.ts';
 import type { DebuggerStatus } from '../../../ops/cluster/trace/debugger.ts';
-import { summarizeMessage } from '../../../ops/explain/why-message.ts';
+import { rpcNameOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, paragraph } from '../../drawing/panel.ts';
-import { clickable, dim, fitRow, fitRows, highlight, type Row, rowWidth, span, textRow } from '../../drawing/rows.ts';
+import { clickable, dim, fitRows, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf } from '../../state/filter.ts';
-import { normalLagOf } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
-import { beside, drawBox } from '../../widgets/box.ts';
-import { drawLogBlocks, drawLogLegend } from '../../widgets/log-blocks.ts';
+import { beside, drawBox, firstFitting } from '../../widgets/box.ts';
+import { drawLogLegend } from '../../widgets/log-blocks.ts';
+import { layOutLogs } from '../../widgets/log-panel.ts';
 import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { groupNodes } from '../../widgets/node-groups.ts';
-import { countVotes, nodeState } from '../../widgets/node-state.ts';
 import { drawDiagram } from './diagram.ts';
 import { cursorOf, hasMessageFocus, listTraceLines, type TraceLine, traceView } from './lines.ts';
 import { explainLine } from './text.ts';
 
 /** The height from which the cards fit above the logs. */
 const CARDS_HEIGHT = 28;
-/** The rows that the messages keep. In virtual time the logs and the explanation come first. */
+/** The rows that the messages keep. In virtual time and in a lesson the logs come first. */
 const LEAST_HEIGHT = 6;
 
 export function renderTraceView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
@@ -34,21 +33,21 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   const scene = { status, glyphs, now: state.now, cursor: state.nodeCursor };
   const { most } = measureNodes(status, width);
   const cards = height >= CARDS_HEIGHT && most + status.nodes.length < height / 2 ? drawNodes(scene, width, most) : [];
-  const top = [
-    ...cards,
-    ...drawLogs(state, { width, height: height - cards.length - (debug === null ? LEAST_HEIGHT : 2) }, cards.length > 0, glyphs),
-  ];
+  const least = debug === null && state.lesson === null ? LEAST_HEIGHT : 2;
+  const top = [...cards, ...drawLogBox(state, { width, height: height - cards.length - least }, cards.length > 0, glyphs)];
   const problem = describeProblems(state);
   const warning = problem === null ? [] : paragraph(problem, width, 'warn', glyphs).slice(0, 2);
   const explanation = paragraph(explain(state, hasMessageFocus(state) ? lines[cursor] : past.at(-1)), width, 'plain', glyphs);
   const room = height - top.length - warning.length;
-  const why = fitRows(explanation, room < 5 ? room : Math.min(room - 3, debug === null ? 2 : Math.max(2, explanation.length)));
+  const usual = room < 5 ? room : Math.min(room - 3, debug === null ? 2 : Math.max(2, explanation.length));
+  // On a small screen the lesson's text is the explanation.
+  const why = fitRows(explanation, state.lesson !== null && room < 10 ? 0 : usual);
   const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
   const area = { width: width - next, height: room - why.length };
   const omitted = traceView.get(state).trace?.omitted ?? 0;
   const groups = groupNodes(status).map(({ nodes }) => nodes.map(({ id }) => id).join(' '));
   const note = [
-    ...(groups.length < 2 ? [] : [span(`partition ${groups.join(' / ')} `, 'bad')]),
+    ...(groups.length < 2 || state.lesson !== null ? [] : [span(`partition ${groups.join(' / ')} `, 'bad')]),
     ...filterRemark(filterOf(state, 'messages')),
     ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
   ];
@@ -79,33 +78,18 @@ function describeProblems(state: State): string | null {
 }
 
 /** A row for each node: its role and term unless the cards show them, its vote, and its log. */
-function drawLogs(state: State, { width, height }: Area, hasCards: boolean, glyphs: Glyphs): readonly Row[] {
+function drawLogBox(state: State, { width, height }: Area, hasCards: boolean, glyphs: Glyphs): readonly Row[] {
   const { debug, nodeCursor, status } = state;
-  const count = Math.min(status.nodes.length, height - 2);
-  if (count < 1) return [];
-  const first = Math.max(0, status.nodes.findIndex(({ id }) => id === nodeCursor) + 1 - count);
-  const nodes = status.nodes.slice(first, first + count);
-  const cells = nodes.map((node) => {
-    const { word, style } = nodeState(node, status);
-    const { term, votedFor } = node.status ?? {};
-    const role = `${word === 'leader' ? 'LEADER' : word} ${countVotes(node)?.join('/') ?? ''}`.padEnd(13);
-    return [
-      node.id === nodeCursor ? span(glyphs.cursor + node.id, 'key') : span(` ${node.id}`, 'bold'),
-      ...(hasCards ? [] : [span(role, style), span(`${width < 100 ? 'T' : 'term '}${term ?? '-'}`)]),
-      dim(votedFor === undefined ? '' : votedFor === null ? 'no vote ' : `voted ${votedFor}`),
-    ];
-  });
-  const widthOf = (x: number): number => Math.min(16, Math.max(...cells.map((row) => row[x]?.cells ?? 0)));
-  const heads = cells.map((row) => row.flatMap((cell, x) => [...fitRow([cell], widthOf(x), glyphs.ellipsis), span(' ')]));
-  const left = rowWidth(heads[0] ?? []);
-  const logs = { status, loaded: debug?.logs ?? new Map() };
-  const { ruler, rows } = drawLogBlocks({ logs, glyphs, width: width - 2 - left, normalLag: normalLagOf(state) }, nodes);
-  const name = (hasCards ? 'LOGS' : 'NODES').padEnd(left - 8);
-  const selected = nodes.find(({ id }) => id === nodeCursor);
-  const note = debug === null || selected === undefined ? drawLogLegend() : drawActions(state, debug, selected);
-  const box = { width, height: count + 2, title: [span(name, 'title'), dim('index '), ...ruler], note };
-  const body = nodes.map(({ id }, i) => clickable([...(heads[i] ?? []), ...(rows[i] ?? [])], { type: 'node', node: id }));
-  return drawBox({ ...box, remark: debug?.goal !== null ? [] : drawLogLegend() }, body, glyphs);
+  if (height < 3 || status.nodes.length === 0) return [];
+  const inner = { width: width - 2, height: height - 2 };
+  const { ruler, indent, rows } = layOutLogs(state, inner, glyphs, { details: hasCards ? 'vote' : 'role' });
+  const name = (hasCards ? 'LOGS' : 'NODES').padEnd(indent - 8);
+  const selected = status.nodes.find(({ id }) => id === nodeCursor);
+  // During a lesson the status line has the legend.
+  const legend = state.lesson === null ? drawLogLegend() : [];
+  const note = debug === null || selected === undefined ? legend : drawActions(state, debug, selected);
+  const box = { width, height: rows.length + 2, title: [span(name, 'title'), dim('index '), ...ruler], note };
+  return drawBox({ ...box, remark: debug?.goal !== null ? [] : drawLogLegend() }, rows, glyphs);
 }
 
 /** The keys that can act on the chosen node now. */
@@ -130,7 +114,9 @@ function drawNext(state: State, lines: readonly TraceLine[], { width, height }: 
   const flights = lines.flatMap((line, index) => {
     if (line.type !== 'flight') return [];
     const { message, isHeld } = line.flight;
-    const text = `${message.from}>${message.to} ${isHeld ? 'held: ' : ''}${width < 34 ? message.kind : summarizeMessage(message)}`;
+    const head = `${message.from}>${message.to} ${isHeld ? 'held: ' : ''}`;
+    const names = [...summarizeMessage(message), rpcNameOf(message)];
+    const text = head + (firstFitting(names, width - 3 - head.length) || message.kind);
     const row = [span(index === cursor ? glyphs.cursor : ' ', 'key'), span(text, isHeld ? 'warn' : 'plain')];
     return [clickable(index === cursor && hasMessageFocus(state) ? highlight(row, width - 2, '') : row, { type: 'row', index })];
   });

@@ -15,6 +15,7 @@ export const metricsView: View = {
   id: 'metrics',
   title: 'Metrics',
   key: '6',
+  about: 'plots of rates and delays',
   keys: [...TRAFFIC_KEYS, QUIET_FAULT_MENU, WHY_PROBLEM, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   isLive: true,
   render: renderMetricsView,

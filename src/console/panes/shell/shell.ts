@@ -55,6 +55,7 @@ export const shellView: View = {
   id: 'shell',
   title: 'Shell',
   key: '8',
+  about: 'type commands; Esc leaves it',
   keys: [LAST_VIEW],
   isLong: true,
   list,

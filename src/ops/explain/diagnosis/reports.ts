@@ -44,13 +44,24 @@ export function isConnected(cluster: ClusterStatus, id: NodeId, peer: NodeId): b
 
 /** The state of the link from one running node to another. The sender knows its connection, the receiver what arrives. */
 export function observeLink(cluster: ClusterStatus, from: ObservedNode, to: ObservedNode): ObservedLinkState {
-  // The nodes notice an injected cut only after some seconds of silence.
-  if (isBlocked(cluster, from.id, to.id)) return 'cut';
-  if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) return 'ok';
+  if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) return isBlocked(cluster, from.id, to.id) ? 'cut' : 'ok';
   const [sent, received] = [reportOn(from, to.id), reportOn(to, from.id)];
   if (sent?.connected === false) return 'lost';
-  if (received?.silentMs !== undefined) return isPeerSilent(received) ? 'cut' : 'ok';
+  if (received?.silentMs !== undefined)
+    return isPeerSilent(received) || isNewlyCut(cluster, from.id, to, received.silentMs) ? 'cut' : 'ok';
+  // Simulated nodes, older releases and their recordings do not report what arrives.
+  if (isBlocked(cluster, from.id, to.id)) return 'cut';
   return sent === undefined ? 'unknown' : 'ok';
+}
+
+/** A fault may take this long to reach the nodes. */
+const FAULT_STARTS_MS = 1_000;
+
+/** Silence counts only after some seconds. Until then an injected cut is believed, unless the receiver has heard something since. */
+function isNewlyCut(cluster: ClusterStatus, from: NodeId, to: ObservedNode, silentMs: number): boolean {
+  const wallTime = to.status?.wallTime;
+  if (wallTime === undefined || cluster.faults.length === 0) return false;
+  return faultsBlockingLink(cluster, from, to.id).some(({ since }) => wallTime - silentMs <= since + FAULT_STARTS_MS);
 }
 
 export function reportOn(node: ObservedNode, peer: NodeId): MemberStatus['links'][number] | undefined {

@@ -78,7 +78,8 @@ describe('the fault menu', () => {
     const kinds = Object.keys(PROCESS_AND_LINK_FAULTS).map((kind) => (kind === 'client-link' ? 'clients' : kind));
     expect(words).toEqual(expect.arrayContaining([...kinds, ...flags]));
     const screen = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
-    for (const { key, label } of items) expect(screen).toContain(`${key}  ${label}`);
+    for (const { key, label } of items.filter(({ isHidden }) => !isHidden)) expect(screen).toContain(`${key}  ${label}`);
+    expect(screen).not.toContain('add node');
   });
 
   it('puts the chosen node into the minority', () => {

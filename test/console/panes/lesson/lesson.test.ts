@@ -1,14 +1,12 @@
 /** A lesson beside the views: its pane at three sizes in both languages, its keys, and what they leave alone. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { wrapMultilingualText } from '../../../../src/base/text/cell-width.ts';
 import { plainText, rowWidth } from '../../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../../src/console/frame/frame.ts';
 import { listHelp } from '../../../../src/console/panes/help/entries.ts';
 import { lessonKeys } from '../../../../src/console/panes/lesson/keys.ts';
-import { logEntries } from '../../../../src/console/state/logs.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
 import { LESSONS } from '../../../../src/lab/lesson/lessons.ts';
@@ -18,6 +16,7 @@ import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environ
 import { consoleState, press, send } from '../../../support/console-state.ts';
 import { expectScreen } from '../../../support/golden.ts';
 import { choosing, learn } from '../../../support/learner.ts';
+import { loadScene, playScene } from '../../../support/recorded-scenes.ts';
 
 const zone = process.env['TZ'];
 beforeAll(() => {
@@ -80,13 +79,13 @@ describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
     [80, 24],
     [120, 40],
     [200, 60],
-  ])('is drawn under the view at %ix%i, with rows of full width', (columns, rows) => {
-    // What this read answers is the same under any leader.
-    const wanted = [pages.find(({ kind }) => kind === 'ask'), pages.filter(({ kind }) => kind === 'outcome')[1]];
-    for (const shown of wanted) {
-      if (shown === undefined) throw new Error('the page is missing');
-      const state = send(consoleState({ columns, rows }), { type: 'lesson', shown }).state;
-      expectScreen(text(state), `lesson-${shown.kind}-${language}-${columns}x${rows}`);
+  ])('is drawn under the view at %ix%i, with rows of full width', async (columns, rows) => {
+    for (const kind of ['ask', 'outcome']) {
+      const { text: screen } = await playScene(`lesson-${kind}-${language}`, { columns, rows });
+      // The page speaks of these entries, and two of the nodes that have them are down.
+      for (const entry of [/n1 .*T\d x=1/, /n5 .*T\d x=2/]) expect(screen).toMatch(entry);
+      expect(screen).not.toMatch(/nobody|session|lesson:/);
+      expectScreen(screen, `lesson-${kind}-${language}-${columns}x${rows}`);
     }
     for (const shown of pages) {
       for (const glyphs of [UTF8_GLYPHS, ASCII_GLYPHS]) {
@@ -113,7 +112,10 @@ it('draws the skip list in the middle of its search', async () => {
   });
   const middle = frames.find(({ caption }) => caption.startsWith('Comparison 2'));
   if (middle === undefined) throw new Error('the search is not drawn step by step');
-  expectScreen(text(send(consoleState(), { type: 'lesson', shown: middle }).state), 'lesson-search-80x24');
+  expectScreen(
+    text(send(consoleState(undefined, loadScene('idle').status), { type: 'lesson', shown: middle }).state),
+    'lesson-search-80x24',
+  );
 });
 
 describe('the keys of a lesson', () => {
@@ -162,27 +164,23 @@ describe('the keys of a lesson', () => {
     expect(listHelp(consoleState(), '').some(({ group }) => group === 'in this lesson')).toBe(false);
   });
 
-  it('leave room for the logs of all nodes beside any description of an entry', () => {
-    const statements = Array.from(
-      { length: 16 },
-      () => ({ text: 'wait until n5 has 2 entries', state: 'to-do', lines: [] }) as const,
+  it('leave room for the logs of all nodes', () => {
+    const state = shownIn(consoleState(), { scene: 'log' });
+    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5']) expect(text(state)).toMatch(new RegExp(`^│.${node} `, 'm'));
+  });
+
+  it('open the exercise, and remove the last words of the previous lesson', () => {
+    const state = shownIn(
+      { ...consoleState(), narration: 'The lesson has ended.' },
+      { kind: 'explain', exercise: 'try-figure-8' },
     );
-    const shown = press(shownIn(consoleState(), { kind: 'ready', scene: 'log', statements }), ['h']).state;
-    const row = {
-      index: asLogIndex(1_285),
-      term: asTerm(8),
-      kind: 'command',
-      text: 'put k v',
-      time: asWallClockTime(0),
-      request: null,
-    } as const;
-    const state = logEntries.set(shown, {
-      loaded: new Map([[asNodeId('n1'), [row]]]),
-      lastTerms: new Map([[asNodeId('n1'), 8]]),
-    });
-    expect(state.view).toBe('log');
-    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5']) expect(text(state)).toMatch(new RegExp(`^│..\\S ${node} `, 'm'));
-    expect(text(state)).toContain('ENTRY 1285');
+    expect(text(state)).toContain('X try it yourself');
+    expect(text(state)).not.toContain('has ended');
+    expect(press(state, ['X']).effects).toEqual([
+      { type: 'lesson', input: { type: 'exercise' } },
+      { type: 'quit', detach: false },
+    ]);
+    expect(inputs(shownIn(consoleState()), 'X')).toEqual([]);
   });
 
   it('collapse and expand the lesson', () => {

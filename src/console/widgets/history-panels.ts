@@ -1,0 +1,94 @@
+/** The panels that show what the cluster has done lately: the timeline, plots and events. They take the room that a view leaves. */
+
+import { clamp } from '../../base/numbers.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { Area } from '../drawing/layout.ts';
+import { panelTitle } from '../drawing/panel.ts';
+import { dim, type Row, span, textRow } from '../drawing/rows.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+import { keyFor } from '../input/keymap.ts';
+import { foldEvents } from '../state/event-runs.ts';
+import { memoize } from '../state/memoize.ts';
+import type { State } from '../state/state.ts';
+import { framePanel, shapesOf } from './box.ts';
+import { NO_EVENTS, renderEvent } from './event-row.ts';
+import { drawPlotPanels, MIN_PLOT_ROWS } from './plots.ts';
+import { drawTimeline } from './timeline.ts';
+
+type Rows = readonly Row[];
+
+/** The timeline without its axis and its frame. */
+export const SHORT_TIMELINE_ROWS = 3;
+export const TIMELINE_ROWS = 7;
+/** A list of events with fewer rows has each on one row. */
+const FULL_EVENTS_ROWS = 6;
+const MIN_EVENTS_ROWS = 5;
+
+/** Fills an area of at least `TIMELINE_ROWS` rows with as many of the panels as fit. */
+export function drawHistoryPanels(state: State, { width, height }: Area, glyphs: Glyphs, hasEvents: boolean): Rows {
+  const rest = height - TIMELINE_ROWS;
+  const wanted = hasEvents && rest >= MIN_EVENTS_ROWS ? clamp(countRecentEvents(state) + 2, MIN_EVENTS_ROWS, rest >> 1) : 0;
+  const plots = rest - wanted >= MIN_PLOT_ROWS ? rest - wanted : 0;
+  const events = wanted === 0 ? 0 : rest - plots;
+  return [
+    ...drawTimePanel(state, { width, height: height - plots - events }, glyphs),
+    ...drawPlotPanels(state, { width, height: plots }, glyphs),
+    ...drawEventsPanel(state, { width, height: events }, glyphs),
+  ];
+}
+
+/** A timeline of up to three rows has no frame. */
+export const drawTimePanel = (state: State, { width, height }: Area, glyphs: Glyphs): Rows =>
+  drawTimeAt(state, Math.floor(state.wall / 1_000), width, height, glyphs);
+
+const drawTimeAt = memoize(
+  ['metrics', 'traffic', 'moment', 'keymap'],
+  (state, second: number, width: number, height: number, glyphs: Glyphs): Rows => {
+    const { metrics, traffic, moment, keymap } = state;
+    const samples = moment === null ? metrics.samples.slice(-width >> 1) : metrics.samples;
+    const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
+    const timeline = {
+      phases: metrics.phases,
+      writes: new Map(samples.map((sample) => [sample.second, sample.writesPerSecond])),
+      failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'refused' : 'unknown'] as const),
+      end: Math.max(second, moment === null ? 0 : (metrics.open?.second ?? 0)) * 1_000 + 999,
+      cursor: moment?.wall ?? null,
+    };
+    if (height <= SHORT_TIMELINE_ROWS) return drawTimeline(timeline, width, height, glyphs);
+    const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
+    const { acknowledged, refused, unknown } = traffic.totals;
+    const { gap, lasting } = shapesOf(glyphs);
+    const hasFailures = failed.some(({ wall }) => wall > timeline.end - width * 500);
+    const remark =
+      (traffic.isRunning || hasFailures) && moment === null
+        ? [
+            dim(`traffic: ${formatWithCommas(acknowledged)} acknowledged`),
+            ...(refused === 0 ? [] : textRow(`  ${gap} ${formatWithCommas(refused)} refused`, 'bad')),
+            ...(unknown === 0 ? [] : textRow(`  ${lasting} ${formatWithCommas(unknown)} unknown`, 'warn')),
+          ]
+        : [span(keys.join(' '), 'key'), dim(' step back and forth')];
+    const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
+    return framePanel([title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)], width, height, glyphs);
+  },
+);
+
+export const drawEventsPanel = (state: State, { width, height }: Area, glyphs: Glyphs): Rows =>
+  height === 0 ? [] : framePanel(renderRecentEvents(state, width - 2, height - 1, glyphs), width, height, glyphs);
+
+const listMainEvents = memoize(['events'], ({ events }) => foldEvents(events.items).filter((event) => !isMinor(event)));
+
+export const countRecentEvents = (state: State): number => listMainEvents(state).length;
+
+const renderRecentEvents = memoize(['events'], (state, width: number, height: number, glyphs: Glyphs): Rows => {
+  const wraps = height > FULL_EVENTS_ROWS;
+  const shown = listMainEvents(state).slice(1 - height);
+  const blocks = shown.map((event) => renderEvent(event, { shown, width, wraps }, glyphs));
+  while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
+  return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];
+});
+
+/** The cards show which nodes ask for pre-votes, and a prediction that held needs no mention. The Events view has both. */
+const isMinor = ({ raft, kind, severity, fault }: ClusterEvent): boolean =>
+  ((raft?.type === 'election' || raft?.type === 'vote-received') && raft.preVote) ||
+  (kind === 'note' && fault !== null && severity === 'info');

@@ -1,0 +1,32 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { ConsoleSession } from '../../support/console-session.ts';
+
+function openWith(key: string): ConsoleSession {
+  const session = new ConsoleSession();
+  session.store.put({ key, value: '1' });
+  onTestFinished(async () => void (await session.press(':traffic off', 'enter')));
+  return session;
+}
+
+it('asks before the key t writes into a store that holds other data', async () => {
+  const session = openWith('user:42');
+  expect(await session.press('t')).toMatch(/writes 50 times a second .* y\/N/);
+  await session.press('n');
+  expect(session.state.traffic.isRunning).toBe(false);
+  await session.press('t', 'y');
+  expect(session.state.traffic.isRunning).toBe(true);
+});
+
+it('starts at once if the store holds only keys of earlier traffic', async () => {
+  const session = openWith('traffic/1fce/k1');
+  await session.press('t');
+  expect(session.state.traffic.isRunning).toBe(true);
+});
+
+it('asks if the store cannot be read', async () => {
+  const session = openWith('traffic/1fce/k1');
+  session.onCall = () => {
+    throw new Error('no answer');
+  };
+  expect(await session.press('t')).toContain('y/N');
+});

@@ -1,0 +1,100 @@
+/**
+ * The scenes of the golden screens and of the manual. They are recordings of simulated runs, so the screens show only states that
+ * nodes have really reached, and do not change with the simulator. `test/console/record-scenes.ts` records them.
+ */
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { brotliDecompressSync } from 'node:zlib';
+import { lazyValue } from '../../src/base/once.ts';
+import type { Size } from '../../src/console/drawing/layout.ts';
+import type { LessonPage } from '../../src/lab/lesson/shown.ts';
+import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../src/ops/cluster/driver.ts';
+import { EMPTY_MESSAGE_TRACE, type TraceRow } from '../../src/ops/cluster/trace/message-log.ts';
+import type { KeyValue } from '../../src/store/kv/commands.ts';
+import type { KeyVersion } from '../../src/store/kv/history.ts';
+import type { LogRow } from '../../src/store/replica/status.ts';
+import { ConsoleSession } from './console-session.ts';
+import { FakeDriver } from './fake-driver.ts';
+import { FAKE_NOW } from './fake-picture.ts';
+
+export const SCENES_FILE = join(import.meta.dirname, '../console/scenes/scenes.json.br');
+
+export interface SceneFrame {
+  readonly time: number;
+  readonly status: ClusterStatus;
+  readonly events: readonly ClusterEvent[];
+}
+
+/** One moment of a run. Times are those of the simulator. */
+export interface Scene {
+  readonly run: number;
+  /** The number of the run's frames that lead up to it. */
+  readonly frames: number;
+  readonly logs: Readonly<Record<string, readonly LogRow[]>>;
+  readonly keys: readonly KeyValue[];
+  readonly checks: SafetyChecks;
+  /** The versions of one key, and what each running node has of it. */
+  readonly key?: {
+    readonly versions: readonly KeyVersion[];
+    readonly copies: Readonly<Record<string, { readonly kv: KeyValue | null; readonly revision: number }>>;
+  };
+  readonly lesson?: { readonly page: LessonPage; readonly messages: readonly TraceRow[] };
+}
+
+export interface SceneFile {
+  readonly runs: readonly (readonly SceneFrame[])[];
+  readonly scenes: Readonly<Record<string, Scene>>;
+}
+
+const file = lazyValue((): SceneFile => JSON.parse(brotliDecompressSync(readFileSync(SCENES_FILE)).toString()));
+const WALL_TIMES = new Set(['time', 'since', 'until', 'lastAt', 'wallTime']);
+
+export type LoadedScene = Omit<Scene, 'frames'> & { readonly frames: readonly SceneFrame[]; readonly status: ClusterStatus };
+
+/** The scene happens at `FAKE_NOW`, which is 0 on the monotonic clock. */
+export function loadScene(name: string): LoadedScene {
+  const scene = file().scenes[name];
+  const frames = file().runs[scene?.run ?? -1]?.slice(0, scene?.frames) ?? [];
+  const last = frames.at(-1);
+  if (last === undefined) throw new Error(`no scene "${name}" is recorded`);
+  const shift = (field: string, value: unknown): unknown => {
+    if (typeof value !== 'number') return value;
+    if (field === 'seenAt') return value - last.time;
+    return WALL_TIMES.has(field) ? Math.floor(value - last.time) + FAKE_NOW : value;
+  };
+  return JSON.parse(JSON.stringify({ ...scene, frames, status: last.status }, shift));
+}
+
+/** A cluster that stands still in the scene, and repeats its events to a new listener. */
+export function driverOfScene({ frames, keys, logs, status }: LoadedScene): FakeDriver {
+  const driver = new FakeDriver(status);
+  driver.rowsOf = (node) => logs[node] ?? [];
+  for (const kv of keys) driver.kv.restore(kv);
+  const { onEvent } = driver;
+  driver.onEvent = (listener) => {
+    for (const { events } of frames) for (const event of events) listener(event);
+    return onEvent(listener);
+  };
+  return driver;
+}
+
+/** A console that has watched the run up to the scene. */
+export async function playScene(name: string, size: Size): Promise<ConsoleSession> {
+  const { checks, frames, keys, lesson, logs } = loadScene(name);
+  const start = frames[0]?.time ?? FAKE_NOW;
+  const session = new ConsoleSession({ size, now: start - FAKE_NOW, wall: start });
+  session.cluster.rowsOf = (node) => logs[node] ?? [];
+  for (const kv of keys) session.store.restore(kv);
+  if (lesson !== undefined) {
+    session.take({ type: 'lesson', shown: lesson.page });
+    session.take({ type: 'trace', trace: { ...EMPTY_MESSAGE_TRACE, rows: lesson.messages } });
+  }
+  for (const { time, status, events } of frames) {
+    session.cluster.setClusterStatus(status);
+    session.take({ type: 'data', status, ownsNodes: true, checks, events, dropped: 0, now: time - FAKE_NOW, wall: time });
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  await session.send({ type: 'clock', now: 0, wall: FAKE_NOW });
+  return session;
+}
