@@ -34,6 +34,8 @@ export interface ClientCall {
   readonly isUnrepeatable?: boolean;
   /** Called when an attempt is refused for lack of room. The call continues until its deadline. */
   readonly onFull?: (() => void) | undefined;
+  /** Called with the error of each failed attempt. */
+  readonly onFailure?: (error: RpcError) => void;
   /** Keeps a write after the earlier writes to its keys. */
   readonly gate?: AttemptGate;
   /** True if the error INTERNAL ends the call. */
@@ -265,6 +267,7 @@ class Attempts {
 
   /** Handles a failed attempt of a call: throws if a retry is pointless, otherwise resolves when the next attempt may start. */
   async failed(endpoint: NodeEndpoint, outcome: Failure): Promise<void> {
+    const wasTried = this.#tried.has(endpoint);
     this.#tried.add(endpoint);
     const mayHaveArrived = outcome.type === 'silent' || outcome.error.outcome === 'unknown';
     if (this.#call.isUnrepeatable && mayHaveArrived) throw new RpcError('UNKNOWN_OUTCOME');
@@ -273,6 +276,7 @@ class Attempts {
       return;
     }
     this.#last = outcome.error;
+    this.#call.onFailure?.(outcome.error);
     if (outcome.type === 'unreachable') {
       this.#finder.dialFailed(endpoint);
       if (authErrorKindOf(outcome.error) !== null || isClientLimit(outcome.error)) this.#refusedBy.add(endpoint);
@@ -280,7 +284,7 @@ class Attempts {
       // wrong. If all are at their limit of connections, more attempts would only add to their load.
       const isRefusedByAll = this.#refusedBy.size >= this.#finder.endpoints.length;
       if (isRefusedByAll || this.#call.once) throw this.#finalError(outcome.error);
-      return this.#prepareRetry(endpoint);
+      return this.#prepareRetry(endpoint, wasTried);
     }
     const { error } = outcome;
     if (isUnknownToNode(this.#call, error.kind)) {
@@ -291,7 +295,7 @@ class Attempts {
       case 'give-up':
         throw this.#finalError(error);
       case 'follow-hint':
-        return this.#followHint(endpoint, error);
+        return this.#followHint(endpoint, error, wasTried);
       case 'ask-around':
         this.#finder.lost(endpoint);
         // A call that any node can answer continues with the next node without a pause.
@@ -304,7 +308,7 @@ class Attempts {
         if (this.#call.once && this.#call.changes) throw error;
         if (this.#call.endsOnInternal && error.kind === 'INTERNAL') throw error;
         this.#maybeApplied = true;
-        return this.#prepareRetry(endpoint);
+        return this.#prepareRetry(endpoint, wasTried);
     }
   }
 
@@ -375,11 +379,13 @@ class Attempts {
     return kind === 'NO_QUORUM' && isAboutItself ? 'give-up' : REACTION[kind];
   }
 
-  async #followHint(endpoint: NodeEndpoint, error: RpcError): Promise<void> {
+  async #followHint(endpoint: NodeEndpoint, error: RpcError, wasTried: boolean): Promise<void> {
     const { leader = null, url = null } = error.data;
     const wasRelay = this.#finder.isRelay(endpoint);
     this.#finder.lost(endpoint);
     const hinted = this.#finder.follow({ leader, url }, endpoint);
+    // Followers keep naming a former leader until their election timeout, so the next search may lead to the same node.
+    if (hinted === null && wasTried) return this.#pause();
     if (hinted === null || !this.#tried.has(hinted) || (hinted === endpoint && !wasRelay)) return;
     this.#finder.lost(hinted);
     await this.#pause();
@@ -392,11 +398,11 @@ class Attempts {
   }
 
   /** The first retry has no pause: a closed connection usually means that a new leader is being elected. */
-  async #prepareRetry(endpoint: NodeEndpoint): Promise<void> {
+  async #prepareRetry(endpoint: NodeEndpoint, wasTried: boolean): Promise<void> {
     this.#finder.lost(endpoint);
     // A call that any node can answer continues with the next node, and pauses only after all were tried.
     if (this.#call.to === 'anyone' || this.#call.to === 'each-in-turn') return;
-    if (this.#tried.size > 1 || this.#call.to !== 'leader') await this.#pause();
+    if (wasTried || this.#tried.size > 1 || this.#call.to !== 'leader') await this.#pause();
   }
 
   /** No retry starts just before the deadline: if it stayed unanswered, a definite refusal would become an unknown outcome. */

@@ -15,6 +15,8 @@ const LONGEST_PAUSE_MS = 80;
 /** An election takes less than this. In a longer outage, surveys are spaced by a quarter of its length, up to the next value. */
 const LONG_OUTAGE_MS = 1_200;
 const LONGEST_SURVEY_GAP_MS = 600;
+/** A single call pauses at least this long anyway. Many waiting calls would each start a survey after their own pause. */
+const ELECTION_SURVEY_GAP_MS = LONGEST_PAUSE_MS / 2;
 /** Maximum number of node addresses that a client keeps. Further addresses from leader hints or member lists are ignored. */
 const MAX_ENDPOINTS = 4 * LIMITS.maxNodes;
 
@@ -317,8 +319,9 @@ export class LeaderFinder {
   /** How long the next survey must wait. Clients would otherwise load the nodes most while these recover. */
   get #surveyGapMs(): number {
     const outageMs = this.#surveyedAt - (this.#searchingSince ?? this.#surveyedAt);
-    if (outageMs < LONG_OUTAGE_MS || this.#survey !== null) return 0;
-    return this.#surveyedAt + Math.min(outageMs / 4, LONGEST_SURVEY_GAP_MS) - this.#clock.now();
+    if (outageMs <= 0 || this.#survey !== null) return 0;
+    const longestMs = outageMs < LONG_OUTAGE_MS ? ELECTION_SURVEY_GAP_MS : LONGEST_SURVEY_GAP_MS;
+    return this.#surveyedAt + Math.min(outageMs / 4, longestMs) - this.#clock.now();
   }
 
   /** Asks all nodes for the leader. A client runs only one such survey at a time; all waiting calls share it. */

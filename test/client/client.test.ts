@@ -3,9 +3,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RPC_ERRORS, RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
+import { pause } from '../../src/base/wait.ts';
 import { ClusterClient } from '../../src/client/client.ts';
 import type { NodeDialer } from '../../src/client/connection.ts';
 import { type Deed, type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
+import { itInFakeTime } from '../support/fake-time.ts';
 
 const clients: ClusterClient[] = [];
 afterEach(() => {
@@ -80,7 +82,7 @@ describe('finding the leader', () => {
     expect(store.applied).toEqual(['a', 'b']);
   });
 
-  it('does not spin in a circle of hints', async () => {
+  itInFakeTime('does not spin in a circle of hints', async () => {
     const { nodes, store, dial } = fakeCluster(2);
     const [n1, n2] = [at(nodes, 0), at(nodes, 1)];
     n1.role = 'follower';
@@ -91,7 +93,32 @@ describe('finding the leader', () => {
     expect(store.calls.filter(({ method }) => method === 'kv.get').length).toBeLessThan(60);
   });
 
-  it('adopts a leader that no endpoint named, but carries its token nowhere worse than it was told to', async () => {
+  itInFakeTime('does not spin while a follower names a former leader that knows no successor', async () => {
+    const { nodes, store, dial } = fakeCluster(2);
+    const former = at(nodes, 0);
+    former.role = 'follower';
+    former.script = () => ({ type: 'wait', until: pause(1), next: NOT_LEADER });
+    former.hint = { leader: null, url: null };
+    await failure(clientOf(nodes, dial).get('a', { deadlineMs: 1_000 }));
+    expect(store.calls.filter(({ method }) => method === 'kv.get').length).toBeLessThan(60);
+  });
+
+  itInFakeTime('names the refusal of its session in the error of a write that was never sent', async () => {
+    const { nodes, dial } = fakeCluster(1);
+    at(nodes, 0).script = () => ({ type: 'error', kind: 'NO_QUORUM', data: { detail: 'n1 has lost its data.' } });
+    const { message } = await failure(clientOf(nodes, dial).put('a', '1', { deadlineMs: 1_000 }));
+    expect(message).toBe('Time ran out before the write was sent. Last error: n1 has lost its data.');
+  });
+
+  itInFakeTime('asks the nodes no more often when many calls wait for a leader', async () => {
+    const { nodes, store, dial } = fakeCluster(1);
+    Object.assign(at(nodes, 0), { role: 'follower', hint: { leader: null, url: null } });
+    const client = clientOf(nodes, dial);
+    await Promise.all(Array.from({ length: 50 }, () => failure(client.get('a', { deadlineMs: 1_000 }))));
+    expect(store.calls.filter(({ method }) => method === 'node.status').length).toBeLessThan(60);
+  });
+
+  itInFakeTime('adopts a leader that no endpoint named, but carries its token nowhere worse than it was told to', async () => {
     const { nodes, store, dial } = fakeCluster(3);
     const dialled: string[] = [];
     const spy: NodeDialer = (request) => {
@@ -144,7 +171,7 @@ describe('when nodes are gone', () => {
     expect(new Set(names.map(String)).size).toBe(1);
   });
 
-  it('leaves a leader that stands still as soon as another one leads', async () => {
+  itInFakeTime('leaves a leader that stands still as soon as another one leads', async () => {
     const { nodes, store, dial } = fakeCluster(3);
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
@@ -159,30 +186,33 @@ describe('when nodes are gone', () => {
     expect(store.applied).toEqual(['a', 'b']);
   });
 
-  it('spreads reads over all nodes when asked to, leaves out one that does not answer, and comes back to it', async () => {
-    const { nodes, dial } = fakeCluster(3);
-    const asked: string[] = [];
-    for (const node of nodes) {
-      node.script = ({ method, params }) => {
-        if (method === 'kv.get') asked.push(`${node.id} ${params['forward']}`);
-        return { type: 'serve' };
-      };
-    }
-    const client = clientOf(nodes, dial);
-    for (let i = 0; i < 6; i += 1) await client.get('a', { readFrom: 'any' });
-    expect(asked.toSorted()).toEqual(['n1 true', 'n1 true', 'n2 true', 'n2 true', 'n3 true', 'n3 true']);
-    asked.length = 0;
-    await client.get('a', { node: asNodeId('n2') });
-    await client.get('a');
-    expect(asked).toEqual(['n2 true', 'n1 false']);
-    at(nodes, 2).script = ({ method }) => (method === 'kv.get' ? { type: 'hang', applied: false } : { type: 'serve' });
-    asked.length = 0;
-    for (let i = 0; i < 6; i += 1) await client.get('a', { readFrom: 'any' });
-    expect(asked).toHaveLength(6);
-    expect(asked.every((line) => !line.startsWith('n3'))).toBe(true);
-  });
+  itInFakeTime(
+    'spreads reads over all nodes when asked to, leaves out one that does not answer, and comes back to it',
+    async () => {
+      const { nodes, dial } = fakeCluster(3);
+      const asked: string[] = [];
+      for (const node of nodes) {
+        node.script = ({ method, params }) => {
+          if (method === 'kv.get') asked.push(`${node.id} ${params['forward']}`);
+          return { type: 'serve' };
+        };
+      }
+      const client = clientOf(nodes, dial);
+      for (let i = 0; i < 6; i += 1) await client.get('a', { readFrom: 'any' });
+      expect(asked.toSorted()).toEqual(['n1 true', 'n1 true', 'n2 true', 'n2 true', 'n3 true', 'n3 true']);
+      asked.length = 0;
+      await client.get('a', { node: asNodeId('n2') });
+      await client.get('a');
+      expect(asked).toEqual(['n2 true', 'n1 false']);
+      at(nodes, 2).script = ({ method }) => (method === 'kv.get' ? { type: 'hang', applied: false } : { type: 'serve' });
+      asked.length = 0;
+      for (let i = 0; i < 6; i += 1) await client.get('a', { readFrom: 'any' });
+      expect(asked).toHaveLength(6);
+      expect(asked.every((line) => !line.startsWith('n3'))).toBe(true);
+    },
+  );
 
-  it('waits for a slow leader instead of sending the same again', async () => {
+  itInFakeTime('waits for a slow leader instead of sending the same again', async () => {
     const { nodes, store, dial } = fakeCluster(3);
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
@@ -225,7 +255,7 @@ describe('when nodes are gone', () => {
 });
 
 describe('the outcome of a write', () => {
-  it('is unknown when any attempt may have been applied, whatever the later ones said', async () => {
+  itInFakeTime('is unknown when any attempt may have been applied, whatever the later ones said', async () => {
     const { nodes, dial } = fakeCluster(3);
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
@@ -240,7 +270,7 @@ describe('the outcome of a write', () => {
     await expect(failure(client.put('b', '2', { deadlineMs: 200 }))).resolves.toMatchObject({ outcome: 'unknown' });
   });
 
-  it('is told once when no attempt was answered', async () => {
+  itInFakeTime('is told once when no attempt was answered', async () => {
     const { nodes, dial } = fakeCluster(1);
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
@@ -337,7 +367,7 @@ describe('the outcome of a write', () => {
 });
 
 describe('a write of unknown outcome', () => {
-  it('is asked again under its own number, and applied once whether it was before or not', async () => {
+  itInFakeTime('is asked again under its own number, and applied once whether it was before or not', async () => {
     for (const applied of [true, false]) {
       const { nodes, store, dial } = fakeCluster(1);
       const client = clientOf(nodes, dial);
@@ -420,7 +450,7 @@ describe('sessions', () => {
     expect(store.calls.filter(({ method }) => method === 'session.open')).toHaveLength(2);
   });
 
-  it('keeps fewer sequences open than the store remembers, and tells it what it may forget', async () => {
+  itInFakeTime('keeps fewer sequences open than the store remembers, and tells it what it may forget', async () => {
     const { nodes, store, dial } = fakeCluster(1);
     const client = clientOf(nodes, dial);
     const count = 3 * LIMITS.sessionReplies;
@@ -451,7 +481,7 @@ describe('one node', () => {
     });
   });
 
-  it('that does not serve leaves stale reads to the others, unless it is asked for itself', async () => {
+  itInFakeTime('that does not serve leaves stale reads to the others, unless it is asked for itself', async () => {
     const { nodes, store, dial } = fakeCluster(3);
     const detail = 'n1 does not serve';
     for (const node of nodes) node.script = () => ({ type: 'serve' });

@@ -5,13 +5,14 @@ import type { NodeConnection } from '../../src/client/connection.ts';
 import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
 import { ClientCallDeadline } from '../../src/client/deadline.ts';
 import { LeaderFinder } from '../../src/client/leader-finder.ts';
+import { itInFakeTime } from '../support/fake-time.ts';
 
 const urlOf = (id: string): string => `ws://127.0.0.1:700${id.slice(1)}/`;
 const members = ['n1', 'n2', 'n3', 'n4'].map((id) => ({ id, url: urlOf(id) }));
 
 describe('LeaderFinder', () => {
   // The bug: a survey waited for the answer of a node that it had not asked, since it was learned of meanwhile.
-  it('finds a leader that is elected after the first survey has taught it another member', async () => {
+  itInFakeTime('finds a leader that is elected after the first survey has taught it another member', async () => {
     let isElected = false;
     const connectionTo = (self: string): NodeConnection => ({
       open: true,

@@ -7,6 +7,7 @@ import type { NodeDialer } from '../../src/client/connection.ts';
 import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
 import { LeaderFinder } from '../../src/client/leader-finder.ts';
 import { type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
+import { itInFakeTime } from '../support/fake-time.ts';
 
 const clients: ClusterClient[] = [];
 afterEach(() => {
@@ -77,7 +78,7 @@ describe('a client with the url of one node', () => {
     expect(at(nodes, 2).dials).toBe(1);
   });
 
-  it('passes calls through a follower when the leader is out of reach', async () => {
+  itInFakeTime('passes calls through a follower when the leader is out of reach', async () => {
     const { nodes, store, dial } = talkative(3);
     at(nodes, 0).unreachable = true;
     at(nodes, 2).unreachable = true;

@@ -34,6 +34,8 @@ export class ExactlyOnceWriter {
   readonly #deadlineOf: WriterOptions['deadlineOf'];
   /** The writes whose callers got an unknown outcome and have learned nothing since. A caller of `retryUnknown` means one. */
   readonly #unreported = new Set<SessionWrite>();
+  /** Why the latest attempt to open a session has failed; null once one has succeeded. */
+  #sessionProblem: string | null = null;
   #pendingCount = 0;
   #idle: PromiseWithResolvers<void> | null = null;
 
@@ -48,7 +50,9 @@ export class ExactlyOnceWriter {
       () => caller.isClosed,
     );
     const [order, window] = [new WriteOrder(), new WriteWindow()];
-    this.#context = { runtime, caller, order, session, window, inDoubt, failures, advancedAt: 0, pipelinesFrom: 0 };
+    const problems = (): readonly string[] =>
+      this.#sessionProblem === null ? failures() : [...failures(), `Last error: ${this.#sessionProblem}`];
+    this.#context = { runtime, caller, order, session, window, inDoubt, failures: problems, advancedAt: 0, pipelinesFrom: 0 };
     this.#deadlineOf = deadlineOf;
   }
 
@@ -156,8 +160,13 @@ export class ExactlyOnceWriter {
   async #openSession(): Promise<number> {
     const { caller, runtime } = this.#context;
     const deadline = new ClientCallDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
-    const call = { method: 'session.open', params: {}, deadline, changes: false, to: 'leader' } as const;
+    const onFailure = ({ kind, message }: RpcError): void => {
+      // The search for the leader explains these two better.
+      this.#sessionProblem = kind === 'NOT_LEADER' || kind === 'UNKNOWN_OUTCOME' ? null : message;
+    };
+    const call = { method: 'session.open', params: {}, deadline, changes: false, to: 'leader', onFailure } as const;
     const { session } = parseRpcResult('session.open', await caller.run(call));
+    this.#sessionProblem = null;
     return session;
   }
 }

@@ -11,6 +11,7 @@ import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { WatchRegistry } from '../../../src/store/net/api/watch-registry.ts';
 import { parseRpcParams } from '../../../src/store/wire/check.ts';
+import { itInFakeTime } from '../../support/fake-time.ts';
 
 /** A node that has applied a part of the common log, and the watches on it. */
 class Node {
@@ -217,7 +218,7 @@ describe('watching with a client', () => {
     await expect(iterator.next()).rejects.toMatchObject({ kind: 'FORBIDDEN', message: expect.stringContaining('restored') });
   });
 
-  it('tells all changes of one revision once, though nodes are lost in the middle of it', async () => {
+  itInFakeTime('tells all changes of one revision once, though nodes are lost in the middle of it', async () => {
     const world = fresh();
     const keys = Array.from({ length: 4 * LIMITS.watchEvents }, (_, i) => `k${String(i).padStart(4, '0')}`);
     const success = keys.map((key) => ({ type: 'put' as const, key, value: '', lease: null }));
@@ -328,7 +329,7 @@ describe('a watch that lives long', () => {
       ),
     );
 
-  it('after a compaction and the loss of an old node, continues only if it can have missed nothing', async () => {
+  itInFakeTime('after a compaction and the loss of an old node, continues only if it can have missed nothing', async () => {
     const world = fresh();
     world.node('n3').isOld = true;
     for (const key of ['same', 'changed']) world.put(key);
@@ -342,7 +343,7 @@ describe('a watch that lives long', () => {
     expect((await same?.next())?.value.kv.value).toBe('new');
   });
 
-  it('continues from the progress that it shared with other idle watches', async () => {
+  itInFakeTime('continues from the progress that it shared with other idle watches', async () => {
     const world = fresh();
     const watches = await startOnN3(world, [{ prefix: 'a' }, { prefix: 'ab' }, { prefix: 'abc' }]);
     world.node('n3').noticesUntilCrash = 1;
@@ -354,7 +355,7 @@ describe('a watch that lives long', () => {
     expect(await outcomes(watches)).toEqual(['new', 'new', 'new']);
   });
 
-  it('does not depend on the limit of a connection, and closes the connections that it added', async () => {
+  itInFakeTime('does not depend on the limit of a connection, and closes the connections that it added', async () => {
     const world = fresh();
     for (const node of world.nodes) node.isOld = true;
     const watches = await startOnN3(world, Array(200).fill({ key: 'k' }));
@@ -365,14 +366,14 @@ describe('a watch that lives long', () => {
     expect([world.watches, ...world.nodes.map(({ connections }) => connections)]).toEqual([0, 1, 1, 0]);
   });
 
-  it('leaves a node that stays connected and applies nothing', async () => {
+  itInFakeTime('leaves a node that stays connected and applies nothing', async () => {
     const world = fresh();
     const watches = await startOnN3(world, [{ key: 'k' }]);
     world.put('k', 'new', world.nodes.slice(0, 2));
     expect(await outcomes(watches)).toEqual(['new']);
   });
 
-  it('continues although one address refuses its token, and ends when all that answer do', async () => {
+  itInFakeTime('continues although one address refuses its token, and ends when all that answer do', async () => {
     const world = fresh();
     const watches = await startOnN3(world, [{ key: 'k' }]);
     world.node('n1').refusal = new RpcError('UNAUTHENTICATED');

@@ -8,7 +8,7 @@ import { SimProgram, type SimProgramOptions } from './sim-program.ts';
 export type LastClientFault = (typeof LAST_FAULTS)[number];
 
 const LAST_FAULTS = ['none', 'cut from the leader', 'slow links and a new leader', 'outage'] as const;
-const SHARE_OF_SEEDS = 0.2;
+const SHARE_OF_SEEDS = 0.1;
 const PROGRAMS = 2;
 const FAULT_GAP: MillisecondRange = [100, 2_500];
 const FAULT_LENGTH: MillisecondRange = [50, 4_000];
