@@ -1,7 +1,7 @@
 /** Faults of clients on real processes: what is stored, what the commands still do, and what a restart keeps. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { startCluster } from '../../src/cli/testing/testing-library.ts';
 
 it('cuts an application off across a restart, while commands with the same token work', { timeout: 120_000 }, async () => {
@@ -55,4 +55,8 @@ it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => 
   expect((await cluster.run('why')).text).not.toContain('may commit without a reply');
   await cluster.heal();
   await put;
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await cluster.close();
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('client wbe'), { code: 'RAFTKV_UNKNOWN_CLIENT' }]]);
 });

@@ -7,6 +7,7 @@ import { invalidInput, refuseUnknown } from '../../client/strict-input.ts';
 import type { ExploreFaultKind, ExploreOptions, ExploreResult, SpawnOptions, WorldOf } from '../../lab/explore/api.ts';
 import { findNodeBehind, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
+import { readActiveFaults } from '../../ops/cluster/faults/ledger.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../ops/cluster/files/file-schemas.ts';
 import { cliCommandForCluster } from '../../ops/cluster/files/home.ts';
@@ -15,6 +16,7 @@ import type { LocalClusterEngine } from '../../ops/cluster/launch/launch.ts';
 import { startCluster as launch, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
 import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
+import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { type LocalClientOptions, RaftKvClient } from '../client-library.ts';
 import { isNextTickFake } from '../real-time.ts';
 import { createTestHome } from './test-home.ts';
@@ -189,6 +191,8 @@ class RunningCluster implements TestCluster {
   readonly #file: ClusterConfig;
   readonly #engine: LocalClusterEngine | null;
   readonly #closed = new AbortController();
+  /** The names at which faults were aimed, and which no node has listed since. */
+  readonly #unseenClients = new Set<string>();
   #closing: Promise<void> | null = null;
 
   constructor(driver: ClusterDriver, closers: Closers, { home, dir, token, file, engine }: ClusterParts) {
@@ -224,7 +228,27 @@ class RunningCluster implements TestCluster {
   async fault(line: string): Promise<CommandOutput> {
     // The fault before this one may have caused an election.
     if (/\b(leader|followers)\b/.test(line)) await this.leader();
-    return this.run(`fault ${line}`);
+    // A restart empties the nodes' lists of clients.
+    await this.#forgetSeenClients();
+    const output = await this.run(`fault ${line}`);
+    const { fault: id, notes } = Object(output.json);
+    if (notes === undefined) return output;
+    const action = (await readActiveFaults(this.dir)).find((fault) => fault.id === id)?.action;
+    if (action !== undefined && isClientFaultAction(action) && action.client !== null) this.#unseenClients.add(action.client);
+    return output;
+  }
+
+  async #forgetSeenClients(): Promise<void> {
+    if (this.#unseenClients.size === 0) return;
+    const list = await this.#driver.clients?.().catch(() => null);
+    for (const { name } of list?.clients ?? []) if (name !== null) this.#unseenClients.delete(name);
+  }
+
+  /** A test does not read the output of `fault`, so a mistyped name would let it pass without any fault. */
+  async #warnOfUnseenClients(): Promise<void> {
+    await this.#forgetSeenClients();
+    for (const name of this.#unseenClients)
+      process.emitWarning(`A fault was aimed at the client ${name}, which never connected.`, { code: 'RAFTKV_UNKNOWN_CLIENT' });
   }
 
   async run(line: string): Promise<CommandOutput> {
@@ -258,6 +282,7 @@ class RunningCluster implements TestCluster {
 
   async stop(): Promise<void> {
     this.#closed.signal.throwIfAborted();
+    await this.#forgetSeenClients();
     await stopAllNodes(this.dir);
   }
 
@@ -270,7 +295,7 @@ class RunningCluster implements TestCluster {
 
   close(): Promise<void> {
     this.#closed.abort(new ClusterError('The cluster is closed.'));
-    this.#closing ??= closeAll(this.#closers);
+    this.#closing ??= this.#warnOfUnseenClients().then(() => closeAll(this.#closers));
     return this.#closing;
   }
 

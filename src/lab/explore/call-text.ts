@@ -2,6 +2,7 @@
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { TransactionRequest, TransactionStep } from '../../client/transaction.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 
@@ -9,7 +10,7 @@ const MAX_VALUE_LENGTH = 32;
 const MAX_LISTED = 3;
 
 function word(value: unknown): string {
-  if (ArrayBuffer.isView(value)) return `(${value.byteLength} bytes)`;
+  if (ArrayBuffer.isView(value)) return `(${formatCountWithNoun(value.byteLength, 'byte')})`;
   if (typeof value !== 'string') return String(value);
   const text = value.length > MAX_VALUE_LENGTH ? `${value.slice(0, MAX_VALUE_LENGTH)}…` : value;
   // JSON is easier to read without a second layer of quotes.

@@ -3,6 +3,7 @@ import { RpcError } from '../../base/errors.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterClient } from '../../client/client.ts';
 import { LeaseLostError } from '../../client/kept-leases.ts';
 import { ClaimTimeoutError } from '../../client/lock/locks.ts';
@@ -200,7 +201,14 @@ export class ExploreRun {
         const number = (this.#callCounts.get(name) ?? 0) + 1;
         this.#callCounts.set(name, number);
         this.#calls += 1;
-        if (this.#calls > MAX_CALLS) this.#stuck(`The test has made more than ${MAX_CALLS} calls in one run.`);
+        if (this.#calls > MAX_CALLS) {
+          this.#end({
+            type: 'stuck',
+            reason: `The test has made more than ${formatWithCommas(MAX_CALLS)} calls in one run.`,
+            waits: [],
+          });
+          program.exit();
+        }
         return number;
       },
     });
@@ -242,7 +250,7 @@ export class ExploreRun {
   }
 
   #giveUp(timeoutMs: number): void {
-    const since = this.#journal.hits.length > 0 ? ' after the last fault' : '';
+    const since = this.#journal.hits.length > 0 ? ' after the last fault' : ' (the option timeoutMs)';
     this.#stuck(`The test has not finished within ${formatDuration(timeoutMs)} of virtual time${since}.`);
   }
 
@@ -252,13 +260,15 @@ export class ExploreRun {
     const isWorthNaming = ({ name, waits }: Program): boolean => name !== TEST || waits.size > 0 || running.length === 1;
     const waits = running.filter(isWorthNaming).flatMap(describeWait);
     this.#end(this.#findRealIo(true) ?? { type: 'stuck', reason, waits });
-    for (const program of this.#programs.values()) program.exit();
   }
 
-  /** A program that has started real I/O, and has neither a call nor a timer to wait for, must be waiting for that I/O. */
-  #findRealIo(includesTest = false): RunFailure | null {
+  /**
+   * A program that has started real I/O, and has neither a call nor a timer to wait for, must be waiting for that I/O.
+   * In a run that is stuck, so must one that still has timers.
+   */
+  #findRealIo(isStuck = false): RunFailure | null {
     const waits = [...this.#programs.values()].flatMap(({ name, realIo, isAlive, isMainRunning, waits: calls, timers }) => {
-      const isIdle = isAlive && isMainRunning && (includesTest || (name !== TEST && calls.size === 0 && !timers.hasPending));
+      const isIdle = isAlive && isMainRunning && calls.size === 0 && (isStuck || (name !== TEST && !timers.hasPending));
       return realIo !== null && isIdle
         ? [`${name} has started ${realIo.what} at ${sourceLineOf(realIo.site) || 'an unknown line'}.`]
         : [];

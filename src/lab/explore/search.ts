@@ -180,14 +180,12 @@ class Search {
     const kept = Object.entries({ seed, outageMs, timeoutMs }).flatMap(([name, value]) =>
       value === undefined ? [] : `, ${name}: ${value}`,
     );
-    const advice = failure.type === 'stuck' && faults.length === 0 ? ' If it needs more time, raise the option timeoutMs.' : '';
     const saved = this.#save(result, verdict.join(' '));
     const lines = [
       ...verdict,
-      origin + advice,
+      origin,
       '',
-      ...formatRows(result.rows),
-      '',
+      ...(result.rows.length === 0 ? [] : [...formatRows(result.rows), '']),
       `Repeat only this run:  explore(..., { replay: '${replay}'${kept.join('')} })`,
       ...saved.lines,
     ];

@@ -164,6 +164,7 @@ describe('its limits', () => {
   });
 
   it.each<[Test, object, string]>([
+    [(world) => world.sleep(2_000), { timeoutMs: 1_000 }, 'within 1s of virtual time'],
     [putOnce, { budget: 1 }, 'did you mean budgetMs'],
     [putOnce, { replay: 'crash' }, 'The option replay must be'],
     [putOnce, { replay: 'crash at other#1' }, 'met no call'],
