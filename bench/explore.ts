@@ -8,8 +8,6 @@ import type * as Testing from '../src/cli/testing/testing-library.ts';
 import { argumentsOf } from './arguments.ts';
 
 const { only } = argumentsOf(import.meta.filename, { only: { type: 'string' } }).values;
-const WARM_UP_RUNS = 100;
-const VIRTUAL_RUNS = 200;
 const REAL_RUNS = 5;
 const QUIET = { log: () => {}, file: false } as const;
 
@@ -30,21 +28,21 @@ async function measureRates(): Promise<void> {
   // The built library, whose nodes start as fast as they do for its users.
   const { explore, startCluster }: typeof Testing = await import(new URL('../dist/testing.js', import.meta.url).href);
   const test = (world: Testing.World): unknown => world.spawn('app', twentyCalls);
-  const runOnce = (): Promise<unknown> => explore(test, { ...QUIET, replay: 'delay 1ms at app#1' });
-  await perSecond(WARM_UP_RUNS, runOnce);
-  const plain = await perSecond(VIRTUAL_RUNS, runOnce);
-  const startedAt = performance.now();
-  const { runs } = await explore(test, QUIET);
-  const searching = (1_000 * runs) / (performance.now() - startedAt);
+  const search = async (options: Testing.ExploreOptions): Promise<number> => {
+    const startedAt = performance.now();
+    const { runs } = await explore(test, { ...QUIET, ...options });
+    return (1_000 * runs) / (performance.now() - startedAt);
+  };
+  // The first search includes loading and compiling the simulator.
+  const whole = await search({});
+  const delaysOnly = await search({ faults: ['delay'] });
   const real = await perSecond(REAL_RUNS, async () => {
     await using cluster = await startCluster();
     await twentyCalls(await cluster.client());
   });
   console.log(`startCluster: ${real.toFixed(2)} runs/s`);
-  console.log(`explore, without an outage: ${plain.toFixed(1)} runs/s, ${Math.round(plain / real)} times as many`);
-  console.log(
-    `explore, over a search of ${runs} runs: ${searching.toFixed(1)} runs/s, ${Math.round(searching / real)} times as many`,
-  );
+  for (const [name, rate] of Object.entries({ 'a whole first search': whole, 'then one with delays only': delaysOnly }))
+    console.log(`explore, ${name}: ${rate.toFixed(1)} runs/s, ${Math.round(rate / real)} times as many`);
 }
 
 async function measureSearches(isCareful: boolean): Promise<void> {
