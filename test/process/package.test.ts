@@ -118,7 +118,7 @@ describe('the examples, copied out of the installed package', () => {
 
   it('are shorter than 40 lines', async () => {
     const examples = packed.filter((path) => /^examples\/.*\.mjs$/.test(path));
-    expect(examples).toHaveLength(8);
+    expect(examples).toHaveLength(11);
     for (const path of examples) expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
   });
 
