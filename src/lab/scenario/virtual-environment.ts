@@ -18,6 +18,7 @@ import type { Replica } from '../../store/replica/replica.ts';
 import { frequentSnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import type { TraceRecord } from '../../store/replica/trace.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
+import { CallMonitor } from '../sim/clients/call-monitor.ts';
 import { ClientMachine, type RequestTap } from '../sim/clients/client-machine.ts';
 import { SIM_IMMEDIATE_FIRST_START } from '../sim/faults/first-start.ts';
 import type { SimInvariantMonitor } from '../sim/invariant-monitor.ts';
@@ -80,13 +81,14 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       onEvent: (id, event) => this.driver.emit(id, event, this.now),
       onTurn: (node, status) => this.driver.observe(node, status),
     });
-    this.#cluster.callProbeOf = () => ({
+    const monitor = new CallMonitor(this.#cluster);
+    this.#cluster.callProbeOf = (node) => ({
       propose: async (command, propose) => {
         const answer = await propose(command);
         this.invariants.acknowledgedEntry(answer.at);
         return answer;
       },
-      keepAlive: (_, renew) => renew(),
+      keepAlive: monitor.probeOf(node).keepAlive,
     });
     this.#machine = new ClientMachine(this.#cluster, 'client', createSeededRandom(seed).fork('client'));
     this.#cluster.network.instantMachine = this.#machine.name;
