@@ -29,6 +29,25 @@ const realSleep = {
 
 const GLOBALS = ['Date', 'performance', 'queueMicrotask', 'setImmediate', 'setInterval', 'setTimeout', 'clearInterval', 'clearTimeout'];
 
+/** The modules that importing an entry loads at once, by entry. */
+const eagerModules = new Map();
+
+function isEagerIn(entry, id, context) {
+  if (!eagerModules.has(entry)) {
+    const found = new Set([entry]);
+    for (const each of found) for (const imported of context.getModuleInfo(each)?.importedIds ?? []) found.add(imported);
+    eagerModules.set(entry, found);
+  }
+  return eagerModules.get(entry).has(id);
+}
+
+/** Each entry's code stays in one file. Otherwise every part that is loaded later, such as `explore`, would split it further. */
+const eagerChunks = Object.entries(ENTRIES).map(([name, entry], at) => ({
+  debugName: name,
+  name: (id, context) => (isEagerIn(entry, id, context) ? `${name}-code` : null),
+  priority: Object.keys(ENTRIES).length - at,
+}));
+
 await build({
   input: ENTRIES,
   platform: 'node',
@@ -42,7 +61,7 @@ await build({
   },
   checks: { ineffectiveDynamicImport: false },
   plugins: [realSleep, builtinsWithoutRequire, notingPackages],
-  output: { dir: `${DIST}lib`, format: 'cjs', strict: true, entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs', comments: false },
+  output: { dir: `${DIST}lib`, format: 'cjs', strict: true, entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs', comments: false, codeSplitting: { groups: eagerChunks } },
 });
 
 /**
