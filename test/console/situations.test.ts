@@ -11,10 +11,9 @@ import { SimulatedConsole } from '../support/simulated-console.ts';
 /** n2 leads. The fault follows five seconds of traffic, and has lasted for `ms`. */
 async function play(fault: string, ms = 7_000): Promise<SimulatedConsole> {
   const cluster = await SimulatedConsole.open({ columns: 80, rows: 24 });
-  let count = 0;
   const write = (): void => {
-    for (const value of [++count, ++count])
-      cluster.driver.kv.put(`traffic/1fce/k${(value % 6) + 1}`, `${value}`, { deadlineMs: 200 }).catch(() => {});
+    cluster.write();
+    cluster.write();
   };
   for (const key of ['a', 'b']) await cluster.type(`put own/${key} 1`);
   expect(await cluster.pass(5_000, write)).toContain('n2 leads term 1');
@@ -73,7 +72,7 @@ it('keeps the sides of a partition together, and counts all committed entries th
   expect([...text.matchAll(/^│ (n\d) +term 1/gm)].map(([, id]) => id)).toEqual(['n1', 'n3', 'n4', 'n2', 'n5']);
   const commits = cluster.driver.status().nodes.map(({ status }) => status?.commitIndex ?? 0);
   expect(text).toContain(`; ${Math.max(...commits) - Math.min(...commits)} behind`);
-  expect(text).toMatch(/as predicted: n\d leads term 2 after \d+ ms, longest gap/);
+  expect(await cluster.press('7')).toMatch(/as predicted.*observed +n\d leads term 2 after \d+ ms, longest gap/s);
 });
 
 it('gives the refused pre-votes of a node one row, and a cut link no round-trip time', async () => {

@@ -25,6 +25,7 @@ export class SimulatedConsole {
   readonly #statuses: ClusterStatusStore;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #events: ClusterEvent[] = [];
+  readonly #busyKeys = new Set<string>();
   #sent = 0;
   #writes = 0;
 
@@ -68,7 +69,7 @@ export class SimulatedConsole {
       // Like real nodes, these report one after the other, so the statuses of a frame have different ages.
       const { nodes } = this.#statuses.status;
       for (const { id } of nodes) {
-        this.#write();
+        if (this.hasTraffic) this.write();
         await this.env.pass(Math.min(left, FRAME_MS) / nodes.length);
         this.#report(id);
       }
@@ -83,11 +84,14 @@ export class SimulatedConsole {
     this.#draw();
   }
 
-  #write(): void {
-    if (!this.hasTraffic) return;
+  /** Writes the next value of the traffic. During an outage, a key has only one write in flight, which keeps a test cheap. */
+  write(): void {
     this.#writes += 1;
     const key = `traffic/1fce/k${((this.#writes * 5) % 6) + 1}`;
-    this.env.driver.kv.put(key, `#${this.#writes}`, { deadlineMs: 200 }).catch(() => {});
+    if (this.#busyKeys.has(key)) return;
+    this.#busyKeys.add(key);
+    const release = (): void => void this.#busyKeys.delete(key);
+    this.env.driver.kv.put(key, `#${this.#writes}`, { deadlineMs: 500 }).then(release, release);
   }
 
   /** A node that does not run keeps its last status. */

@@ -84,7 +84,7 @@ const LIGHT = themeOf(
     bad: `1;${ink(124)}`,
     leader: `1;${ink(22)}`,
     plot: ink(24),
-    ...termsOf(ink(238), ink(25), ink(125), ink(58), ink(55)),
+    ...termsOf(ink(238), ink(25), ink(90), ink(58), ink(57)),
   },
   '48;5;254',
 );

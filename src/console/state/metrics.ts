@@ -7,6 +7,7 @@ import { addCounterChange, type CounterChange, rateOfCounter } from './polled-co
 /** Maximum number of metrics samples: ten minutes with one sample a second. */
 const MAX_SAMPLES = 600;
 const SECOND_MS = 1_000;
+const MAX_SKIPPED_SECONDS = 3;
 
 export interface MetricsSample {
   /** The second that the metrics sample describes, counted since 1970. */
@@ -35,7 +36,7 @@ export interface MetricsSample {
 type CallCounts = ReadonlyMap<string, number>;
 
 export interface MetricsHistory {
-  /** Metrics samples, oldest first, at most one a second. Seconds without data have no sample. */
+  /** Metrics samples, oldest first, at most one a second. A longer time without data has no samples. */
   readonly samples: readonly MetricsSample[];
   readonly phases: readonly Phase[];
   /** For a polled cluster, the recent changes of its counters. */
@@ -85,7 +86,12 @@ export function addMetricsSample(before: MetricsHistory, cluster: ClusterStatus,
     }),
     ...(etcdCalls.size > 0 && { etcdCallsPerSecond: calls / seconds }),
   };
-  return { ...metrics, samples: [...metrics.samples, sample].slice(-MAX_SAMPLES), phases, open: next };
+  // An idle or busy console skips seconds. The sample is their average, and a hole would read as a time without writes.
+  const covered = Array.from({ length: seconds > MAX_SKIPPED_SECONDS ? 1 : seconds }, (_, i) => ({
+    ...sample,
+    second: open.second + i,
+  }));
+  return { ...metrics, samples: [...metrics.samples, ...covered].slice(-MAX_SAMPLES), phases, open: next };
 }
 
 function countEtcdCalls({ nodes }: ClusterStatus): CallCounts {

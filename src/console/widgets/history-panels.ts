@@ -58,14 +58,14 @@ const drawTimeAt = memoize(
     if (height <= SHORT_TIMELINE_ROWS) return drawTimeline(timeline, width, height, glyphs);
     const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
     const { acknowledged, refused, unknown } = traffic.totals;
-    const { gap, lasting } = shapesOf(glyphs);
+    const { gap, unsure } = shapesOf(glyphs);
     const hasFailures = failed.some(({ wall }) => wall > timeline.end - width * 500);
     const remark =
       (traffic.isRunning || hasFailures) && moment === null
         ? [
             dim(`traffic: ${formatWithCommas(acknowledged)} acknowledged`),
             ...(refused === 0 ? [] : textRow(`  ${gap} ${formatWithCommas(refused)} refused`, 'bad')),
-            ...(unknown === 0 ? [] : textRow(`  ${lasting} ${formatWithCommas(unknown)} unknown`, 'warn')),
+            ...(unknown === 0 ? [] : textRow(`  ${unsure} ${formatWithCommas(unknown)} unknown`, 'warn')),
           ]
         : [span(keys.join(' '), 'key'), dim(' step back and forth')];
     const title = panelTitle('TIMELINE', width - 2, glyphs, remark);

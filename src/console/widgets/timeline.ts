@@ -95,7 +95,7 @@ function drawWrites(
   const cell = (column: Column, x: number, y: number): readonly [string, Style] => {
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
     const failure = outcomes.get(column.from);
-    if (failure === 'unknown') return [y > 0 ? ' ' : shapesOf(glyphs).lasting, 'warn'];
+    if (failure === 'unknown') return [y > 0 ? ' ' : shapesOf(glyphs).unsure, 'warn'];
     if (failure === 'refused' || isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
     const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || column.phases.length === 0 ? ' ' : glyphs.dot, 'dim'];

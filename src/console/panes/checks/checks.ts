@@ -104,9 +104,9 @@ function titleOf({ promises }: SafetyChecks): string {
 
 function renderCoverage({ from, to, behind, skipped }: ComparedLogRange): Row {
   if (to === 0) return [dim('no entries read yet')];
-  const remaining: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} to read`, 'warn')];
+  const remaining: Row = behind === 0 ? [] : [span(`, ${formatWithCommas(behind)} waiting`, 'warn')];
   const hashOnly: Row = skipped === 0 ? [] : [dim(`, ${formatWithCommas(skipped)} by hash only`)];
-  return [span(`read ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...remaining, ...hashOnly];
+  return [span(`checked entries ${formatWithCommas(from)} to ${formatWithCommas(to)}`), ...remaining, ...hashOnly];
 }
 
 /** The MEANS column is hidden if it does not fit, unless it describes a violation. The report always includes it. */

@@ -34,6 +34,8 @@ type Rows = readonly Row[];
 const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
 const MIN_LIST_ROWS = 6;
+/** More events would leave the keys beside them mostly empty. */
+const MAX_EVENTS = 6;
 /** A frame around the ruler and one log. */
 const FOLDED_ROWS = 4;
 
@@ -108,7 +110,7 @@ function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Are
 /** The lists get the rows that they can fill, and the plots the rest. So the lists stay in place when the logs fold. */
 function drawLowerPanels(state: State, { width, height }: Area, viewHeight: number, glyphs: Glyphs): Rows {
   if (height === 0) return [];
-  const needed = Math.max(countRecentEvents(state), countKeyRows(recentKeys.get(state).rows)) + 2;
+  const needed = Math.max(Math.min(MAX_EVENTS, countRecentEvents(state)), countKeyRows(recentKeys.get(state).rows)) + 2;
   const lists = clamp(needed, MIN_LIST_ROWS, Math.max(MIN_LIST_ROWS, Math.floor(viewHeight / 4) - 1));
   const plots = height - lists >= MIN_PLOT_ROWS && state.debug === null && state.lesson === null ? height - lists : 0;
   return [...drawPlotPanels(state, { width, height: plots }, glyphs), ...drawLists(state, width, height - plots, glyphs)];

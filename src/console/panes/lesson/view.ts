@@ -17,7 +17,8 @@ import { drawBox } from '../../widgets/box.ts';
 const MAX_CELLS = 100;
 /** Minimum number of rows that a lesson leaves to the view above it, if the lesson's text permits. */
 const MIN_VIEW = 6;
-const FRAME_FROM = 60;
+/** A narrower screen gives the cells of the frame to the text and to the view. */
+const FRAME_FROM = 100;
 
 const MARKS: Readonly<Record<DrawingStyle, Style>> = {
   plain: 'plain',

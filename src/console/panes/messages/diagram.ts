@@ -78,7 +78,11 @@ export function drawDiagram(
   });
   const heads = ids.map((id) => span(id.slice(1 - pitch).padEnd(pitch), id === state.nodeCursor ? 'key' : 'bold'));
   const title = [dim((left === TIME_CELLS ? 'time' : '').padEnd(left - 2)), ...heads, span('WHAT HAPPENED', 'title')];
-  return drawBox({ ...box, title }, rows, glyphs);
+  return drawBox(
+    { ...box, title },
+    rows.length === 0 && state.lesson !== null ? [textRow(' Nothing yet.', 'dim')] : rows,
+    glyphs,
+  );
 }
 
 /** Drops a trailing duration or clause from a text that does not fit. */

@@ -12,6 +12,7 @@ import { keyFor } from '../../input/keymap.ts';
 import { filterOf } from '../../state/filter.ts';
 import type { State } from '../../state/state.ts';
 import { beside, drawBox, firstFitting } from '../../widgets/box.ts';
+import { drawHistoryPanels, TIMELINE_ROWS } from '../../widgets/history-panels.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { layOutLogs } from '../../widgets/log-panel.ts';
 import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
@@ -24,6 +25,7 @@ import { explainLine } from './text.ts';
 const CARDS_HEIGHT = 28;
 /** The rows that the messages keep. In virtual time and in a lesson the logs come first. */
 const LEAST_HEIGHT = 6;
+const LESSON_HEIGHT = 16;
 
 export function renderTraceView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const { debug, status } = state;
@@ -43,17 +45,22 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   // On a small screen the lesson's text is the explanation.
   const why = fitRows(explanation, state.lesson !== null && room < 10 ? 0 : usual);
   const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
-  const area = { width: width - next, height: room - why.length };
+  // A lesson has few messages, so the timeline and the events get the rows that they leave.
+  const spare = state.lesson === null ? 0 : room - why.length - Math.max(LESSON_HEIGHT, past.length + 2);
+  const history = spare < TIMELINE_ROWS ? [] : drawHistoryPanels(state, { width, height: spare }, glyphs, true);
+  const area = { width: width - next, height: room - why.length - history.length };
   const omitted = traceView.get(state).trace?.omitted ?? 0;
   const groups = groupNodes(status).map(({ nodes }) => nodes.map(({ id }) => id).join(' '));
+  // Nodes that a lesson has stopped belong to no side.
+  const showsGroups = groups.length > 1 && (state.lesson === null || status.nodes.every((node) => node.state === 'up'));
   const note = [
-    ...(groups.length < 2 || state.lesson !== null ? [] : [span(`partition ${groups.join(' / ')} `, 'bad')]),
+    ...(!showsGroups ? [] : [span(`partition ${groups.join(' / ')} `, 'bad')]),
     ...filterRemark(filterOf(state, 'messages')),
     ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
   ];
   const diagram = drawDiagram(state, past, hasMessageFocus(state) ? cursor : past.length, { ...area, note }, glyphs);
   const boxes = debug === null ? diagram : beside([diagram, drawNext(state, lines, { ...area, width: next }, glyphs)]);
-  return [...top, ...warning, ...boxes, ...why];
+  return [...top, ...warning, ...boxes, ...why, ...history];
 }
 
 function explain(state: State, line: TraceLine | undefined): string {

@@ -146,7 +146,7 @@ const WRONG_SIDE: LessonPart = {
         return {
           choice: answer === 'OK' ? 'ok' : answer === FAILURE_LINES.definite ? 'refused' : 'unknown',
           text: bilingual(
-            `The answer was "${answer}". x=2 is in the logs of n1 and n2, but it is not committed. It may still be committed, or it may be overwritten, so both "OK" and "failed" would be guesses. The client can safely retry with the same request number: the store applies it at most once.`,
+            `The answer was "${answer}". x=2 is in the logs of n1 and n2, but it is not committed. The client cannot know whether it will be, so both "OK" and "failed" would be guesses. The client can safely retry with the same request number: the store applies it at most once.`,
             `答复是：${resultInChinese(answer)}。条目在 n1、n2 的日志里，但未提交，以后可能被提交，也可能被覆盖。此时答复「成功」或「失败」都只是猜测；客户端得到「未知」后，可以用同一个请求编号重试，最多只会被应用一次。`,
           ),
         };
