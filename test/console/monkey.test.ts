@@ -127,7 +127,7 @@ function answer(effect: Effect, navigator: RecordingNavigator, random: RandomSou
       const problem = pick(random, HOSTILE);
       const results = new Map<string, unknown>([
         ['key', { history: null, problem, answers: new Map() }],
-        ['keys', { ok: false, failure: { problem, isDenied: false } }],
+        ['keys', { problem, isDenied: false }],
         ['logs', new Map()],
         ['tree', problem],
       ]);

@@ -69,7 +69,9 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
       expectScreen(steady(text), `${name}-${columns}x${rows}`);
       expectScreen(steady(bench.output.styled), `${look}/${name}-${columns}x${rows}`);
     };
-    shows(await bench.output.until(has('4/5 up', '> isolate n5', 'z=3', 'city:ulm')), 'overview');
+    // The keys, the newest commands and the earlier terms are loaded after the first frame.
+    const isComplete = has('4/5 up', '> isolate n5', 'z=3', 'city:ulm');
+    shows(await bench.output.until((text) => isComplete(text) && !text.includes('earlier')), 'overview');
     shows(await bench.type('jf', has('FAULT ON n2')), 'fault-menu');
     shows(await bench.type('k', has('y/N')), 'confirm');
     await bench.type('n', has('Cancelled'), 250);
