@@ -15,7 +15,9 @@ const MAX_ENTRIES = 20;
 export const keyJournal = slot<{ readonly entries: readonly JournalEntry[] }>({ entries: [] });
 
 const toWrites = (written: readonly WrittenKeys[]): readonly UndoableWrite[] =>
-  written.flatMap(({ revision, keys }) => keys.map(({ key, exists }) => ({ key, revision, expected: exists ? revision : 0 })));
+  written.flatMap(({ revision, keys }) =>
+    keys.map(({ exists, ...names }) => ({ ...names, revision, expected: exists ? revision : 0 })),
+  );
 
 export function addToJournal(state: State, label: string, written: readonly WrittenKeys[]): State {
   if (written.length === 0) return state;
@@ -39,12 +41,15 @@ export function markAsUndone(
   const undone = new Map(toWrites(written).map(({ key, expected }) => [key, expected]));
   const follow = (write: UndoableWrite): UndoableWrite =>
     write.expected === restored.get(write.key) ? { ...write, expected: undone.get(write.key) ?? write.expected } : write;
-  const entries = keyJournal
-    .get(state)
-    .entries.map((each) =>
-      each === entry
-        ? { ...each, writes: writes.filter(({ key }) => !undone.has(key)), deletedRanges: [] }
-        : { ...each, writes: each.writes.map(follow) },
-    );
+  const entries = keyJournal.get(state).entries.map((each) =>
+    each === entry
+      ? {
+          ...each,
+          writes: writes.filter(({ key }) => !undone.has(key)),
+          deletedRanges: [],
+          isPartlyUndone: entry.isPartlyUndone === true || written.length > 0,
+        }
+      : { ...each, writes: each.writes.map(follow) },
+  );
   return keyJournal.set(state, { entries: entries.filter((each) => each.writes.length + each.deletedRanges.length > 0) });
 }

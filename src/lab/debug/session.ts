@@ -2,13 +2,14 @@
 
 import { writeFile } from 'node:fs/promises';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
-import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { clamp } from '../../base/numbers.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDebugger, DebuggerRequest, DebuggerStatus, SentCommandResult } from '../../ops/cluster/trace/debugger.ts';
 import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
+import { describeWriteError, expandHome } from '../../ops/commands/typed-path.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import { parseScenarioCondition } from '../scenario/condition.ts';
 import { SCENARIO_TIMEOUT_MS } from '../scenario/interpreter.ts';
@@ -335,10 +336,14 @@ export class DebugSession implements ClusterDebugger {
 
   async #save(file: string | null): Promise<string> {
     const hash = this.timeline.run.env.hash();
-    const path = file ?? `raftkv-debug-${hash.slice(-6)}.txt`;
+    const path = expandHome(file ?? `raftkv-debug-${hash.slice(-6)}.txt`);
     await writeFile(path, this.timeline.toScenario(), { flag: 'wx' }).catch((error: unknown) => {
       const exists = systemErrorCodeOf(error) === 'EEXIST';
-      throw new UsageError(exists ? `Not saved: ${path} exists. Choose another name.` : `Not saved: ${errorMessageOf(error)}`);
+      throw new UsageError(
+        exists
+          ? `Not saved: ${path} exists. Choose another name.`
+          : `Not saved: cannot write ${path}: ${describeWriteError(error)}`,
+      );
     });
     this.#isUnsaved = false;
     return `Saved ${path}. To open it: raftkv-tui debug FILE`;

@@ -151,7 +151,7 @@ export interface CommandResult {
 /** The keys that one revision changed. */
 export interface WrittenKeys {
   readonly revision: number;
-  readonly keys: readonly { readonly key: string; readonly exists: boolean }[];
+  readonly keys: readonly { readonly key: string; readonly exists: boolean; readonly movedTo?: string }[];
   /** Ranges in which the revision deleted every key. */
   readonly deletedRanges?: readonly KeyRange[];
 }

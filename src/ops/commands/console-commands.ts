@@ -1,5 +1,6 @@
 /** Commands that control the full-screen console itself, such as its recording, its theme and its write access. */
 
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import {
   type CommandArgs,
@@ -13,6 +14,7 @@ import {
 } from './command.ts';
 import { getRequiredArgument } from './common-args.ts';
 import { parseIntegerInRange } from './flag.ts';
+import { describeWriteError, expandHome } from './typed-path.ts';
 
 const record = defineCommand({
   name: 'record',
@@ -26,7 +28,14 @@ const record = defineCommand({
   surfaces: ['console'],
   effect: 'reads',
   run: async (context, args) => {
-    const path = await controlsOf(context).saveRecording(args.values.get('file') ?? null);
+    const file = args.values.get('file');
+    const path = await controlsOf(context)
+      .saveRecording(file === undefined ? null : expandHome(file))
+      .catch((error: unknown) => {
+        throw systemErrorCodeOf(error) === null
+          ? error
+          : new Error(`cannot write ${file ?? 'the recording'}: ${describeWriteError(error)}`);
+      });
     return { lines: [`saved ${path}; raftkv-tui replay ${path} opens it`], json: { saved: path }, exit: 0 };
   },
 });
@@ -116,10 +125,10 @@ const scenario = defineCommand({
   examples: ['scenario', 'scenario leader-killed', 'scenario stop'],
   surfaces: ['console'],
   effect: effectOfPlaying,
-  preview: (context, args) => controlsOf(context).previewPlay('scenario', getRequiredArgument(args, 'name')),
+  preview: (context, args) => controlsOf(context).previewPlay('scenario', expandHome(getRequiredArgument(args, 'name'))),
   run: async (context, args) => {
     const name = args.values.get('name') ?? 'ls';
-    const output = await controlsOf(context).playScenario(name === 'stop' ? null : name);
+    const output = await controlsOf(context).playScenario(name === 'stop' ? null : expandHome(name));
     return { lines: output.split('\n').filter((line) => line !== ''), json: { scenario: name }, exit: 0 };
   },
 });

@@ -83,17 +83,23 @@ export function applyLineEditorInput(
 const PAGE_LINES = 10;
 const LINE_MOVES: Readonly<Record<string, number>> = { up: -1, down: 1, 'page-up': -PAGE_LINES, 'page-down': PAGE_LINES };
 
-/** Applies one input to a value. A paste is taken literally, Tab is a tab, and a new line ends as the value's first line does. */
-export function applyValueEditorInput(state: LineEditorState, key: LineEditorInputEvent): LineEditorState {
+/** Applies one input to a value that was `stored` before the edit. A paste is taken literally, and Tab is a tab. */
+export function applyValueEditorInput(state: LineEditorState, key: LineEditorInputEvent, stored = ''): LineEditorState {
   if (key.type === 'text') return insert(state, stripControls(key.text));
-  if (key.type === 'paste') return insert(state, restoreLineEnds(key.text, lineEndOf(state.text)));
-  if (key.name === 'enter' || key.name === 'ctrl-n') return insert(state, lineEndOf(state.text));
+  if (key.type === 'paste') return insert(state, restoreLineEnds(key.text, lineEndOf(state.text, stored)));
+  if (key.name === 'enter' || key.name === 'ctrl-n') return insert(state, lineEndOf(state.text, stored));
   if (key.name === 'tab') return insert(state, '\t');
   const lines = LINE_MOVES[key.name];
   return lines === undefined ? (EDITS[key.name]?.(state) ?? state) : moveByLines(state, lines);
 }
 
-export const lineEndOf = (text: string): string => (text[text.indexOf('\n') - 1] === '\r' ? '\r\n' : '\n');
+export const hasMixedLineEnds = (text: string): boolean => text.includes('\r\n') && /(?<!\r)\n/.test(text);
+
+/** A new line ends as all lines of `text` do. If they differ, as after a paste, the first line of the stored value decides. */
+export function lineEndOf(text: string, stored: string): string {
+  const model = hasMixedLineEnds(text) ? stored : text;
+  return model[model.indexOf('\n') - 1] === '\r' ? '\r\n' : '\n';
+}
 
 /** The bounds of the line that contains `at`, without its line end. */
 export function lineAround(text: string, at: number): { readonly start: number; readonly end: number } {

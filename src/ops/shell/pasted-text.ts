@@ -80,7 +80,7 @@ export function listCommands(text: string, maxRows: number): readonly string[] {
   if (commands.length < 2) return [];
   const shown = commands.length < maxRows ? commands : commands.slice(0, Math.max(0, maxRows - 2));
   return [
-    `Enter runs these ${commands.length} commands one by one, until one fails. Ctrl-C discards them.`,
+    `Enter runs these ${commands.length} commands until one fails. Ctrl-C discards them.`,
     ...shown.map((command, i) => `${String(i + 1).padStart(3)}  ${command}`),
     ...(shown === commands ? [] : [`     and ${commands.length - shown.length} more`]),
   ];

@@ -3,9 +3,10 @@ import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync }
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
+import { describeWriteError } from '../commands/typed-path.ts';
 import { type TextSink, writeWithBackpressure } from '../terminal/io.ts';
 
 export interface ExportTarget {
@@ -35,7 +36,7 @@ export async function openExportTarget(path: string, out: TextSink, signal: Abor
     return { write: (data) => device.appendFile(data), restart: null, finish: close, discard: close };
   } catch (error) {
     if (signal.aborted) throw error;
-    throw new UsageError(`cannot write ${path}`, { next: errorMessageOf(error) });
+    throw new UsageError(`cannot write ${path}`, { next: describeWriteError(error) });
   }
 }
 

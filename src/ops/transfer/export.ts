@@ -3,6 +3,7 @@
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { asRevision } from '../../base/brand.ts';
+import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
@@ -13,6 +14,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { EXPORT_FORMATS } from '../commands/program-commands.ts';
+import { describeWriteError, expandHome } from '../commands/typed-path.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -67,7 +69,18 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
 
 /** Writes keys that are already read, in the format of the name's extension. Resolves with the absolute path. */
 export async function exportToNewFile(name: string, kvs: readonly KeyValue[], signal: AbortSignal): Promise<string> {
-  const [path, format] = [resolve(name), formatFor(name, null)];
+  const path = resolve(expandHome(name));
+  try {
+    await writeNewFile(path, kvs, signal);
+    return path;
+  } catch (error) {
+    if (systemErrorCodeOf(error) === null || signal.aborted) throw error;
+    throw new UsageError(`${describeWriteError(error)}, so ${path} was not written`);
+  }
+}
+
+async function writeNewFile(path: string, kvs: readonly KeyValue[], signal: AbortSignal): Promise<void> {
+  const format = formatFor(path, null);
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
     throw new UsageError(`${path} exists`, { next: 'choose another name' });
   async function* pages(): ReturnType<Pages> {
@@ -84,7 +97,6 @@ export async function exportToNewFile(name: string, kvs: readonly KeyValue[], si
     await writePages({ format, target }, pages, true, null);
     signal.throwIfAborted();
     await target.finish();
-    return path;
   } catch (error) {
     await target.discard();
     throw error;

@@ -48,7 +48,7 @@ export const valueEditor: Overlay<KeyEdit> = {
       return edit.stage !== 'typing' && state.now - edit.since < QUESTION_DEAD_MS ? state : submit(state, edit);
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
     if (!isEditableValue(edit.line.text)) return state;
-    const line = applyValueEditorInput(edit.line, key);
+    const line = applyValueEditorInput(edit.line, key, edit.base?.value);
     // A question covers the lines of a value, and a confirmation holds only for the text that it showed.
     const resumes = !isInlineValue(line.text) || (edit.stage === 'confirm' && line.text !== edit.line.text);
     return withOverlay<KeyEdit>(state, { ...edit, line, stage: resumes ? 'typing' : edit.stage });

@@ -3,7 +3,7 @@
 import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { lineEndOf } from '../../../ops/shell/line-editor.ts';
+import { hasMixedLineEnds, lineEndOf } from '../../../ops/shell/line-editor.ts';
 import { valueRows } from '../../drawing/json-rows.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
@@ -49,11 +49,14 @@ export function renderEditLine(edit: KeyEdit, width: number, glyphs: Glyphs): { 
   const { line, base } = edit;
   if (isOnOneLine(edit)) return renderPromptLine(' value: ', line, width, glyphs);
   if (!isEditableValue(line.text)) return { row: textRow(' This value cannot be edited here.', 'dim'), x: null };
-  const facts = [
-    line.text === base?.value ? 'unchanged' : 'changed',
-    ...(lineEndOf(line.text) === '\n' ? [] : ['lines end with CRLF']),
-  ];
+  const facts = [line.text === base?.value ? 'unchanged' : 'changed', ...describeLineEnds(line.text, base?.value ?? '')];
   return { row: textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim'), x: null };
+}
+
+function describeLineEnds(text: string, stored: string): readonly string[] {
+  const name = lineEndOf(text, stored) === '\n' ? 'LF' : 'CRLF';
+  if (hasMixedLineEnds(text)) return [`LF and CRLF are mixed; new lines end with ${name}`];
+  return name === 'LF' ? [] : ['lines end with CRLF'];
 }
 
 export function listEditHints(edit: KeyEdit): readonly (readonly [string, string])[] {

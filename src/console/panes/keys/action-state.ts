@@ -48,3 +48,9 @@ export const countDone = ({ batches, written }: KeyAction): number =>
   batches.slice(0, written.length).reduce((sum, { length }) => sum + length, 0);
 
 export const countOverwrites = ({ plan }: KeyAction): number => plan.filter(({ overwrites }) => overwrites).length;
+
+export const unseenChangesOf = ({ plan }: KeyAction): ChangePlan =>
+  plan.filter(({ unseenRevision }) => unseenRevision !== undefined);
+
+/** Enter is pressed from habit, so it does not accept a plan that touches what the user has not seen. */
+export const needsOverride = (action: KeyAction): boolean => countOverwrites(action) > 0 || unseenChangesOf(action).length > 0;

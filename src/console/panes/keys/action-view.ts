@@ -4,6 +4,7 @@ import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { PlannedChange } from '../../../ops/commands/keys/change-plan.ts';
+import { describeKeys } from '../../../ops/commands/keys/key-preview.ts';
 import { type Area, innerArea } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
@@ -11,7 +12,7 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import type { Hint, StatusLine } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
-import { countDone, countOverwrites, type KeyAction, soleSourceOf } from './action-state.ts';
+import { countDone, countOverwrites, type KeyAction, needsOverride, soleSourceOf, unseenChangesOf } from './action-state.ts';
 
 const PARTIAL_WARNING = 'The search has not listed all of its matches. Only the listed ones are included.';
 
@@ -44,22 +45,43 @@ export function renderActionPanel(state: State, action: KeyAction, { width }: Ar
   }
   if (stage !== 'review') return [title, ...paragraph(problem, 'bad')];
   const overwrites = countOverwrites(action);
+  const unseen = unseenChangesOf(action);
+  const changed = `${formatCountWithNoun(unseen.length, 'key')} changed after being listed or marked. O continues anyway.`;
+  const listed = unseen.length === 0 ? plan : [...unseen, ...plan.filter(({ unseenRevision }) => unseenRevision === undefined)];
+  const skipped = undo?.skipped ?? [];
+  const skips = `Because of newer changes, this skips ${describeKeys(skipped.length, skipped)}.`;
   const split = `This does not fit into one transaction: it takes ${formatWithCommas(batches.length)}. Other clients may see it half done.`;
   return [
     title,
     ...partial,
+    ...paragraph(unseen.length === 0 ? '' : changed, 'bad'),
+    ...paragraph(skipped.length === 0 ? '' : skips, 'warn'),
     ...paragraph(overwrites === 0 ? '' : `This would overwrite ${formatCountWithNoun(overwrites, 'existing key')}.`, 'bad'),
     ...paragraph(batches.length > 1 ? split : '', 'warn'),
-    ...plan.slice(top, top + room).map((change) => truncateRow(changeRow(action, change, width, glyphs), width, glyphs.ellipsis)),
+    ...listed
+      .slice(top, top + room)
+      .map((change) => truncateRow(changeRow(action, change, width, glyphs), width, glyphs.ellipsis)),
   ];
 }
 
-function changeRow({ undo }: KeyAction, { key, target, overwrites }: PlannedChange, width: number, glyphs: Glyphs): Row {
+function changeRow(
+  { undo }: KeyAction,
+  { key, target, overwrites, unseenRevision }: PlannedChange,
+  width: number,
+  glyphs: Glyphs,
+): Row {
   const name = span(` ${sanitizeUntrustedText(key, width)}`);
   const restored = undo?.restored.get(key);
   if (restored !== undefined) return [name, dim(restored === 0 ? '  is deleted' : `  gets its value of rev ${restored}`)];
-  if (target === undefined) return [name];
-  return [name, dim(` ${glyphs.arrow} `), span(sanitizeUntrustedText(target, width)), span(overwrites ? '  exists' : '', 'bad')];
+  const unseen = span(unseenRevision === undefined ? '' : `  changed at rev ${unseenRevision}`, 'bad');
+  if (target === undefined) return [name, unseen];
+  return [
+    name,
+    dim(` ${glyphs.arrow} `),
+    span(sanitizeUntrustedText(target, width)),
+    span(overwrites ? '  exists' : '', 'bad'),
+    unseen,
+  ];
 }
 
 export function renderActionLine(action: KeyAction, width: number, glyphs: Glyphs): StatusLine {
@@ -83,7 +105,8 @@ export function renderActionLine(action: KeyAction, width: number, glyphs: Glyph
 
 export function listActionHints(action: KeyAction): readonly Hint[] {
   const cancel: Hint = ['Esc', 'cancel'];
-  const accept: Hint = countOverwrites(action) > 0 ? ['O', `${action.verb} and overwrite`] : ['Enter', action.verb];
+  const override = countOverwrites(action) > 0 ? 'and overwrite' : 'anyway';
+  const accept: Hint = needsOverride(action) ? ['O', `${action.verb} ${override}`] : ['Enter', action.verb];
   const hints: Readonly<Record<KeyAction['stage'], readonly Hint[]>> = {
     naming: [['Enter', action.verb === 'export' ? 'export' : 'preview'], ['Ctrl-U', 'clear'], cancel],
     reading: [cancel],

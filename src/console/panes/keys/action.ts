@@ -8,6 +8,7 @@ import type { KvClient } from '../../../client/kv-client.ts';
 import { atRevision } from '../../../ops/cluster/recording/past-keys.ts';
 import {
   applyBatch,
+  checkBatches,
   describeProgress,
   planCopy,
   planDelete,
@@ -25,7 +26,7 @@ import { describeReadError } from '../../state/load.ts';
 import { startTask } from '../../state/messages.ts';
 import { type List, type Overlay, ownState } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
-import { countDone, countOverwrites, type KeyAction, PAST_VERBS, soleSourceOf } from './action-state.ts';
+import { countDone, type KeyAction, needsOverride, PAST_VERBS, soleSourceOf } from './action-state.ts';
 import { listActionHints, planRowCount, renderActionLine, renderActionPanel } from './action-view.ts';
 import { keyList } from './pages.ts';
 import { dropResults } from './results.ts';
@@ -51,10 +52,10 @@ export const keyAction: Overlay<KeyAction> = {
     if (action.stage === 'failed') return name === 'enter' ? closed(state) : state;
     if (action.stage !== 'review') return state;
     if (name === 'n') return cancel(state, action);
-    const accepts = countOverwrites(action) > 0 ? name === 'O' : name === 'enter' || name === 'y';
+    const accepts = needsOverride(action) ? name === 'O' : name === 'enter' || name === 'y';
     if (!accepts) return moveByKey(state, planList(state, action), name) ?? state;
     if (state.now - action.since < QUESTION_DEAD_MS) return state;
-    return refuseChange(closed(state)) ?? applyNextBatch(state, action);
+    return refuseChange(closed(state)) ?? applyPlan(state, action);
   },
 };
 
@@ -94,7 +95,7 @@ export function beginAction(before: State, verb: KeyAction['verb']): State {
     since: state.now,
     selections,
     line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, verb === 'export' ? 'keys.ndjson' : name),
-    undo: verb === 'undo' && entry !== undefined ? { entry, restored: new Map(), writes: [] } : null,
+    undo: verb === 'undo' && entry !== undefined ? { entry, restored: new Map(), writes: [], skipped: [] } : null,
     isPartial: verb !== 'undo' && selections.some(({ isPartial }) => isPartial),
     plan: [],
     batches: [],
@@ -121,7 +122,7 @@ async function createPlan(kv: KvClient, action: KeyAction, signal: AbortSignal):
   const plan = await (verb === 'copy' || verb === 'rename'
     ? planCopy(kv, verb, selections, (selection) => newNameOf(action.line.text, isSole, selection), { signal })
     : planDelete(kv, selections, { signal }));
-  return { plan, restored: new Map(), writes: [] };
+  return { plan, restored: new Map(), writes: [], skipped: [] };
 }
 
 const explain = (error: unknown): string =>
@@ -137,7 +138,7 @@ function readPlan(state: State, action: KeyAction): State {
       if (!isOpen(later, action)) return later;
       if ('error' in read) return refusePlan(later, action, read.error);
       if (read.plan.length === 0) return notify(closed(marks.reset(later)), 'These keys do not exist.', 'warn');
-      const undo = action.undo && { ...action.undo, restored: read.restored, writes: read.writes };
+      const undo = action.undo && { ...action.undo, restored: read.restored, writes: read.writes, skipped: read.skipped };
       return atStage(later, { ...action, undo, plan: read.plan, batches: splitIntoBatches(read.plan) }, 'review');
     },
   });
@@ -151,7 +152,21 @@ function refusePlan(state: State, action: KeyAction, error: unknown): State {
   const next = dropFromJournal(state, action.undo.entry);
   const hint =
     keyJournal.get(next).entries.length === 0 ? '' : ` ${keyFor(state.keymap, 'undo-key-change')} offers the change before it.`;
-  return atStage(next, action, 'failed', `This cannot be undone: ${problem}. Nothing was changed.${hint}`);
+  const subject = action.undo.entry.isPartlyUndone ? 'The rest' : 'This';
+  return atStage(next, action, 'failed', `${subject} cannot be undone: ${problem}. Nothing was changed.${hint}`);
+}
+
+/** An undo of several transactions compares all keys first, so that a change during the preview does not stop it halfway. */
+function applyPlan(state: State, action: KeyAction): State {
+  if (action.undo === null || action.batches.length === 1) return applyNextBatch(state, action);
+  return startTask(atStage(state, action, 'reading'), {
+    name: 'key-action',
+    run: ({ driver }) => checkBatches(driver.kv, action.batches),
+    done: (later, problem) => {
+      if (!isOpen(later, action)) return later;
+      return problem === null ? applyNextBatch(later, action) : finish(later, action, problem);
+    },
+  });
 }
 
 function applyNextBatch(state: State, action: KeyAction): State {
@@ -177,10 +192,39 @@ function finish(before: State, action: KeyAction, problem: string | null, unknow
   const noted = undo === null ? addToJournal(before, label, written) : markAsUndone(before, undo.entry, undo, written);
   const deleted = new Set(written.flatMap(({ keys }) => keys.flatMap(({ key, exists }) => (exists ? [] : key))));
   const state = keyList.set(done === 0 ? noted : dropResults(recordChange(noted, label), deleted), { isOutdated: true });
+  if (undo !== null) return reportUndo(state, action, undo, problem, unknown);
   const progress = describeProgress(PAST_VERBS[verb], plan, done, unknown);
-  const hint = undo === null && done > 0 ? ` ${keyFor(state.keymap, 'undo-key-change')} undoes it.` : '';
-  if (problem !== null) return atStage(state, action, 'failed', `${progress} Reason: ${problem}.${hint}`);
-  return notify(closed(marks.reset(state)), undo === null ? progress + hint : `Undone: ${undo.entry.label}.`);
+  const hint = done > 0 ? ` ${keyFor(state.keymap, 'undo-key-change')} undoes it.` : '';
+  const rest = done + unknown === 0 ? '' : ` To finish, ${verb} the remaining keys in the same way.`;
+  if (problem !== null) return atStage(state, action, 'failed', `${progress} Reason: ${problem}.${hint}${rest}`);
+  return notify(closed(marks.reset(state)), progress + hint);
+}
+
+function reportUndo(
+  state: State,
+  action: KeyAction,
+  { entry, restored, skipped }: NonNullable<KeyAction['undo']>,
+  problem: string | null,
+  unknown: number,
+): State {
+  const except = skipped.length === 0 ? '' : `, except for ${formatCountWithNoun(skipped.length, 'key')}`;
+  if (problem === null) return notify(closed(marks.reset(state)), `Undone: ${entry.label}${except}.`);
+  const done = countDone(action);
+  if (done === 0)
+    return atStage(state, action, 'failed', `${describeProgress(PAST_VERBS.undo, action.plan, 0, unknown)} Reason: ${problem}.`);
+  const rest = action.plan.slice(done);
+  const deletions = rest.filter(({ key }) => restored.get(key) === 0).length;
+  const left = Object.entries({ restore: rest.length - deletions, delete: deletions })
+    .flatMap(([verb, count]) => (count === 0 ? [] : `${formatCountWithNoun(count, 'key')} to ${verb}`))
+    .join(' and ');
+  const doubt = unknown === 0 ? '' : ` The outcome is unknown for ${unknown} of them.`;
+  const next = `${keyFor(state.keymap, 'undo-key-change')} continues, and skips the keys that were changed.`;
+  return atStage(
+    state,
+    action,
+    'failed',
+    `Undone in part: ${entry.label}. That leaves ${left}.${doubt} Reason: ${problem}. ${next}`,
+  );
 }
 
 function runExport(state: State, action: KeyAction): State {

@@ -13,7 +13,7 @@ import { dim, fitRows, type Row, type Span, span, textRow, truncateRow } from '.
 import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { type Keymap, keyFor } from '../../input/keymap.ts';
-import type { ReadFailure } from '../../state/load.ts';
+import { isStoreNewer, type ReadFailure } from '../../state/load.ts';
 import type { State } from '../../state/state.ts';
 import { renderTimeLeft } from '../../widgets/key-parts.ts';
 import { isKey, type TreeRow } from './folders.ts';
@@ -32,7 +32,7 @@ export function listRows(state: State, width: number, height: number, glyphs: Gl
   const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(state));
   if (keys.failure !== null)
     return [title, textRow(` ${keys.failure.problem}`, 'bad'), textRow(` ${adviceOn(keys.failure, state)}`, 'dim')];
-  const head = isScanned(keys) ? [title, truncateRow(progressRow(keys, glyphs), width, glyphs.ellipsis)] : [title];
+  const head = isScanned(keys) ? [title, truncateRow(progressRow(state, keys, glyphs), width, glyphs.ellipsis)] : [title];
   if (keys.rows.length === 0) return [...head, ...emptyRows(keys, state.keymap)];
   const foot = height < MIN_HEIGHT_FOR_HINTS ? [] : [truncateRow(actionHints(state), width, glyphs.ellipsis)];
   const area = { width, height: height - head.length - foot.length };
@@ -115,7 +115,7 @@ function nameSpans({ key, parent }: TreeRow, range: TextRange | null, isSelected
   return [plain(key.slice(from, range[0])), matchSpan(key.slice(...range)), plain(key.slice(range[1]))];
 }
 
-function progressRow(keys: KeyList, glyphs: Glyphs): Row {
+function progressRow(state: State, keys: KeyList, glyphs: Glyphs): Row {
   const { scan, search, order, found, isStopped } = keys;
   const { matched = 0, scanned = 0, total = 0 } = scan ?? {};
   const read = `${formatWithCommas(scanned)} of ${formatCountWithNoun(total, 'key')}`;
@@ -128,7 +128,10 @@ function progressRow(keys: KeyList, glyphs: Glyphs): Row {
     parts.push(`${search === '' ? '' : `${matches} in `}${formatCountWithNoun(total, 'key')}`);
     if (found.length < matched) parts.push(`${formatWithCommas(found.length)} shown`);
   }
-  const text = [...parts, orderText].filter((part) => part !== '').join(` ${glyphs.dot} `);
+  const isBehind = scan !== null && !isScanning(keys) && keys.at === null && isStoreNewer(state, keys.revision);
+  const text = [...parts, orderText, isBehind ? `as of rev ${keys.revision}; the store is newer` : '']
+    .filter((part) => part !== '')
+    .join(` ${glyphs.dot} `);
   return textRow(` ${text}`, scan?.next === null ? 'dim' : 'warn');
 }
 

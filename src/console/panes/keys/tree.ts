@@ -88,13 +88,13 @@ export const marks = slot<{ readonly selections: readonly ListSelection[] }>({ s
 
 /** In the results of a search, a folder stands only for the keys that were found in it. */
 function selectionsOf(state: State, row: TreeRow): readonly ListSelection[] {
-  const { search, found, scan, hasAllResults } = keyList.get(state);
+  const { search, found, scan, hasAllResults, revision } = keyList.get(state);
   const isPrefix = keyOf(row) === undefined;
-  if (!isPrefix || search === '') return [{ name: row.key, isPrefix }];
+  if (!isPrefix || search === '') return [{ name: row.key, isPrefix, seenRevision: keyOf(row)?.modRevision ?? revision }];
   const isPartial = !hasAllResults || (scan !== null && scan.found.length < scan.matched);
   return found
     .filter(({ key }) => key.startsWith(row.key))
-    .map(({ key }) => ({ name: key, isPrefix: false, folder: row.key, isPartial }));
+    .map(({ key, modRevision }) => ({ name: key, isPrefix: false, seenRevision: modRevision, folder: row.key, isPartial }));
 }
 
 export const isMarked = (state: State, row: TreeRow): boolean =>

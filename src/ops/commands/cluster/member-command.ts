@@ -14,6 +14,7 @@ import { type CommandArgs, type CommandContext, type CommandResult, defineComman
 import { nodeScope } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { parseSingleNodeId } from '../node-set.ts';
+import { expandHome } from '../typed-path.ts';
 
 const REFRESH_MS = 1_000;
 const CHANGES = ['ls', 'add', 'remove', 'promote', 'update'] as const;
@@ -57,7 +58,7 @@ function memberActionOf(context: CommandContext, args: Args): MembershipChangeAc
   if (change === 'ls') return null;
   const [name, address] = parseNode(args.values.get('node') ?? null, change, context.driver.dialect);
   const force = args.flags.force;
-  const out = args.flags.out;
+  const out = args.flags.out && expandHome(args.flags.out);
   if (change === 'add') {
     const node = name === null ? null : asNodeId(name);
     return { type: 'add-member', node, address, out, staysLearner: args.flags.learner, force };

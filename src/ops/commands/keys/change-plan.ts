@@ -22,6 +22,8 @@ import { commandResultFromError } from '../failure.ts';
 export interface KeySelection {
   readonly name: string;
   readonly isPrefix: boolean;
+  /** The user has seen no change to these keys after this revision. */
+  readonly seenRevision?: number;
 }
 
 /** What happens to one key. Its steps are never split between transactions. */
@@ -31,6 +33,8 @@ export interface PlannedChange {
   readonly target?: string;
   /** Whether `target` exists and would be replaced. */
   readonly overwrites?: boolean;
+  /** The revision of `key`, if it is newer than what the user has seen. */
+  readonly unseenRevision?: number;
   /** The revisions that the keys must still have; 0 for a key that must not exist. */
   readonly expected: readonly { readonly key: string; readonly modRevision: number }[];
   readonly steps: readonly ({ readonly delete: string } | Extract<TransactionStep, { put: string }>)[];
@@ -98,9 +102,14 @@ export const putChange = (key: string, modRevision: number, { value, lease }: Ke
   bytes: 2 * Buffer.byteLength(key) + storedByteLength(value),
 });
 
+const unseenChangeOf = (
+  { modRevision }: KeyValue,
+  { seenRevision = modRevision }: KeySelection,
+): Pick<PlannedChange, 'unseenRevision'> => (modRevision > seenRevision ? { unseenRevision: modRevision } : {});
+
 export async function planDelete(kv: KvClient, selections: readonly KeySelection[], options: CallOptions): Promise<ChangePlan> {
   const { keys } = await readSelection(kv, selections, options, true);
-  return keys.map(({ kv: { key, modRevision } }) => deleteChange(key, modRevision));
+  return keys.map(({ kv: each, from }) => ({ ...deleteChange(each.key, each.modRevision), ...unseenChangeOf(each, from) }));
 }
 
 /** `newName` gives the name that replaces the name of a selection. Throws a UsageError if the new names cannot work. */
@@ -112,7 +121,11 @@ export async function planCopy<Selection extends KeySelection>(
   options: CallOptions,
 ): Promise<ChangePlan> {
   const { keys, revision } = await readSelection(kv, selections, options);
-  const moves = keys.map(({ kv: source, from }) => ({ source, target: newName(from) + source.key.slice(from.name.length) }));
+  const moves = keys.map(({ kv: source, from }) => ({
+    source,
+    from,
+    target: newName(from) + source.key.slice(from.name.length),
+  }));
   const sources = new Set(keys.map((each) => each.kv.key));
   const revisions = new Map<string, number>();
   for (const { target } of moves) {
@@ -129,12 +142,13 @@ export async function planCopy<Selection extends KeySelection>(
   for await (const page of readRangePages(kv, { start, end: smallestKeyAfter(last), keysOnly: true }, { ...options, revision })) {
     for (const { key, modRevision } of page.kvs) if (revisions.has(key)) revisions.set(key, modRevision);
   }
-  return moves.map(({ source, target }) => {
+  return moves.map(({ source, from, target }) => {
     const [put, remove] = [putChange(target, revisions.get(target) ?? 0, source), deleteChange(source.key, source.modRevision)];
     return {
       key: source.key,
       target,
       overwrites: revisions.get(target) !== 0,
+      ...unseenChangeOf(source, from),
       expected: [...remove.expected, ...put.expected],
       steps: verb === 'rename' ? [...put.steps, ...remove.steps] : put.steps,
       bytes: put.bytes + remove.bytes,
@@ -168,7 +182,13 @@ export async function applyBatch(kv: KvClient, batch: ChangePlan, options: CallO
   try {
     const failure = compare.map(({ key }) => ({ range: { ...singleKeyRange(key), keysOnly: true } }));
     const { succeeded, revision, results } = await kv.transaction({ compare, success, failure }, options);
-    const keys = success.map((step) => ('put' in step ? { key: step.put, exists: true } : { key: step.delete, exists: false }));
+    const keys = batch.flatMap(({ steps, target }) =>
+      steps.map((step) =>
+        'put' in step
+          ? { key: step.put, exists: true }
+          : { key: step.delete, exists: false, ...(target !== undefined && { movedTo: target }) },
+      ),
+    );
     if (succeeded) return { type: 'applied', written: { revision, keys } };
     const changed = compare.find(({ modRevision }, i) => (results[i]?.kvs?.[0]?.modRevision ?? 0) !== modRevision);
     return {
@@ -179,6 +199,18 @@ export async function applyBatch(kv: KvClient, batch: ChangePlan, options: CallO
     const type = error instanceof RpcError && error.outcome === 'unknown' ? 'unknown' : 'failed';
     return { type, problem: (commandResultFromError(error, true).lines[0] ?? 'the write failed').replace(/\.$/, '') };
   }
+}
+
+/** Compares the keys of all batches, and writes nothing. Resolves with the first problem, or null. */
+export async function checkBatches(kv: KvClient, batches: readonly ChangePlan[]): Promise<string | null> {
+  for (const batch of batches) {
+    const outcome = await applyBatch(
+      kv,
+      batch.map((change) => ({ ...change, steps: [] })),
+    );
+    if (outcome.type !== 'applied') return outcome.problem;
+  }
+  return null;
 }
 
 /** Says how far a plan got. `done` changes were applied, and the outcome of the next `unknown` ones is not known. */

@@ -54,7 +54,8 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
         plan.length,
         plan.map(({ key }) => key),
       );
-      return `${WORDS[verb].present} ${keys} to ${quoteConsoleShellWord(getRequiredArgument(args, 'new'))}${replaced}`;
+      const warning = findSlashWarning(plan, args);
+      return `${WORDS[verb].present} ${keys} to ${quoteConsoleShellWord(getRequiredArgument(args, 'new'))}${replaced}${warning === null ? '' : `; ${warning}`}`;
     },
     run: (context, args) => runCopy(verb, context, args),
   });
@@ -77,33 +78,77 @@ function describeExisting(plan: ChangePlan): string {
   return describeKeys(names.length, names);
 }
 
+/** NEW replaces OLD as plain text, so a forgotten slash joins two parts of a name or doubles a slash. */
+function findSlashWarning(plan: ChangePlan, args: Args): string | null {
+  const [name, newName] = [getRequiredArgument(args, 'old'), getRequiredArgument(args, 'new')];
+  if (!args.flags.prefix || newName === '' || name.endsWith('/') === newName.endsWith('/')) return null;
+  const example = name.endsWith('/') ? plan[0] : plan.find(({ key }) => key.startsWith(`${name}/`));
+  if (example === undefined) return null;
+  return `only ${name.endsWith('/') ? 'OLD' : 'NEW'} ends with a slash, which gives names such as ${quoteConsoleShellWord(example.target ?? '')}`;
+}
+
+/** Null if the flags allow the plan. */
+function findRefusal(
+  plan: ChangePlan,
+  transactions: number,
+  { flags }: Args,
+): { readonly exit: 2 | 3; readonly problem: string } | null {
+  if (!flags.overwrite && plan.some(({ overwrites }) => overwrites))
+    return { exit: 3, problem: `it would replace ${describeExisting(plan)}; --overwrite allows that` };
+  if (transactions > 1 && !flags.inBatches)
+    return { exit: 2, problem: `it takes ${transactions} transactions; --in-batches allows that` };
+  return null;
+}
+
+const HOW_TO_FINISH: Readonly<Record<Verb, string>> = {
+  copy: 'To finish, run the same command again with --overwrite.',
+  rename: 'To finish, run the same command again.',
+};
+
 async function runCopy(verb: Verb, context: CommandContext, args: Args): Promise<CommandResult> {
   const plan = await readPlan(verb, context, args);
   const batches = splitIntoBatches(plan);
   const written: WrittenKeys[] = [];
   let done = 0;
+  const warning = findSlashWarning(plan, args);
   const finish = (exit: CommandResult['exit'], lines: readonly string[], more: object = {}): CommandResult => ({
-    lines,
-    json: { keys: plan.length, done, transactions: batches.length, revision: written.at(-1)?.revision ?? null, ...more },
+    lines: warning === null ? lines : [...lines, `Warning: ${warning}.`],
+    json: {
+      keys: plan.length,
+      done,
+      transactions: batches.length,
+      revision: written.at(-1)?.revision ?? null,
+      ...(warning !== null && { warning }),
+      ...more,
+    },
     exit,
     written,
   });
   const stop = (exit: CommandResult['exit'], problem: string, unknown = 0): CommandResult =>
-    finish(exit, [`${describeProgress(WORDS[verb].past, plan, done, unknown)} Reason: ${problem}.`], { problem, unknown });
+    finish(
+      exit,
+      [
+        `${describeProgress(WORDS[verb].past, plan, done, unknown)} Reason: ${problem}.`,
+        ...(done + unknown === 0 ? [] : [HOW_TO_FINISH[verb]]),
+      ],
+      { problem, unknown },
+    );
 
   if (plan.length === 0)
     return stop(3, args.flags.prefix ? 'no key has this prefix' : 'there is no such key; for a folder, add --prefix');
+  const refusal = findRefusal(plan, batches.length, args);
   if (args.flags.dryRun) {
     const changes = plan.map(({ key, target = '', overwrites }) => ({ key, target, overwrites }));
     const lines = changes.map(
       ({ key, target, overwrites }) =>
         `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
     );
-    return finish(0, lines, { changes });
+    if (refusal === null) return finish(0, lines, { changes });
+    const { exit, problem } = refusal;
+    return finish(exit, [...lines, `The ${verb} would be refused: ${problem}.`], { changes, problem });
   }
-  if (!args.flags.overwrite && plan.some(({ overwrites }) => overwrites))
-    return stop(3, `it would replace ${describeExisting(plan)}; --overwrite allows that`);
-  if (batches.length > 1 && !args.flags.inBatches)
+  if (refusal?.exit === 3) return stop(3, refusal.problem);
+  if (refusal !== null)
     throw new UsageError(`these keys take ${batches.length} transactions`, {
       next: 'add --in-batches; other clients may then see the change half done',
     });

@@ -14,12 +14,16 @@ export interface UndoableWrite {
   readonly revision: number;
   /** The revision that the key has as long as no one else changes it; 0 if the write deleted it. */
   readonly expected: number;
+  /** The new name, if the write renamed the key. */
+  readonly movedTo?: string;
 }
 
 export interface UndoableChange {
   readonly writes: readonly UndoableWrite[];
   /** The keys of these ranges are known only from the history. */
   readonly deletedRanges: readonly { readonly range: KeyRange; readonly revision: number }[];
+  /** An undo of this change has stopped halfway. */
+  readonly isPartlyUndone?: boolean;
 }
 
 const PARALLEL_KEYS = 32;
@@ -30,20 +34,33 @@ export interface UndoPlan {
   readonly writes: readonly UndoableWrite[];
   /** By key, the revision of the version that returns; 0 for a key that did not exist. */
   readonly restored: ReadonlyMap<string, number>;
+  /** The keys that stay as they are. */
+  readonly skipped: readonly string[];
 }
 
-/** Throws a UsageError if a key was changed since, if its old version is compacted, or if that version's lease has expired. */
+/**
+ * Throws a UsageError if a key was changed since, if its old version is compacted, or if that version's lease has expired.
+ * The rest of a partly undone change skips the keys that were changed, since refusing would leave it half done.
+ */
 export async function planUndo(kv: KvClient, change: UndoableChange, options: CallOptions): Promise<UndoPlan> {
   const writes = await listWrites(kv, change, options);
   const leases = new Map<number, string>();
   const plan: PlannedChange[] = [];
   const restored = new Map<string, number>();
   const spend = createPlanBudget();
-  const planOne = async ({ key, revision, expected }: UndoableWrite): Promise<PlannedChange> => {
+  const skipped = new Set<string>();
+  const conflicts: string[] = [];
+  const planOne = async ({ key, revision, expected, movedTo }: UndoableWrite): Promise<PlannedChange | null> => {
     const [{ kv: current }, old] = await Promise.all([kv.get(key, options), readBefore(kv, key, revision, options)]);
     if ((current?.modRevision ?? 0) !== expected) {
       const what = current === null ? 'deleted since' : `changed since, at rev ${current.modRevision}`;
-      throw new UsageError(`${quoteConsoleShellWord(key)} was ${what}`);
+      const conflict = `${quoteConsoleShellWord(key)} was ${what}`;
+      if (!change.isPartlyUndone) throw new UsageError(conflict);
+      conflicts.push(conflict);
+      skipped.add(key);
+      // A value that cannot return to its old name must stay under the new one.
+      if (movedTo !== undefined && current?.value !== old?.value) skipped.add(movedTo);
+      return null;
     }
     restored.set(key, old?.modRevision ?? 0);
     if (old === null) return deleteChange(key, expected);
@@ -52,12 +69,19 @@ export async function planUndo(kv: KvClient, change: UndoableChange, options: Ca
     return putChange(key, expected, old);
   };
   for (let at = 0; at < writes.length; at += PARALLEL_KEYS) {
-    plan.push(...(await Promise.all(writes.slice(at, at + PARALLEL_KEYS).map(planOne))));
+    plan.push(...(await Promise.all(writes.slice(at, at + PARALLEL_KEYS).map(planOne))).filter((each) => each !== null));
   }
+  const isUndone = ({ key }: { readonly key: string }): boolean => !skipped.has(key);
+  if (conflicts[0] !== undefined && !plan.some(isUndone)) throw new UsageError(conflicts[0]);
   for (const [lease, key] of leases) await requireLease(kv, lease, key, options);
   // Values return before keys are deleted, so an undo of a rename that stops halfway loses nothing.
   const isDeletion = ({ key }: PlannedChange): number => Number(restored.get(key) === 0);
-  return { plan: plan.sort((a, b) => isDeletion(a) - isDeletion(b)), writes, restored };
+  return {
+    plan: plan.filter(isUndone).sort((a, b) => isDeletion(a) - isDeletion(b)),
+    writes: writes.filter(isUndone),
+    restored,
+    skipped: [...skipped],
+  };
 }
 
 async function listWrites(

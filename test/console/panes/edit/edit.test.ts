@@ -117,6 +117,14 @@ describe('a value of several lines', () => {
     expect(stored(session)?.value).toBe('名前: a\r\n\tport: 8080\r\n\tx\r\n');
   });
 
+  it('keeps pasted CRLF, says that the line ends are mixed, and ends new lines as the stored value does', async () => {
+    const session = await onKey('a\nb\n');
+    await session.press('e');
+    expect(await paste(session, 'x\r\n')).toContain('LF and CRLF are mixed; new lines end with LF');
+    await session.press('y', 'enter', 'ctrl-s');
+    expect(stored(session)?.value).toBe('x\r\ny\na\nb\n');
+  });
+
   it('gets its lines back from a terminal that pastes them with CR', async () => {
     const session = await onKey('');
     await session.press('e');
@@ -152,7 +160,9 @@ it('warns before it saves broken JSON in place of valid JSON', async () => {
 it('shows a pasted list of commands, and runs it until a command fails', async () => {
   const session = new ConsoleSession();
   await session.press(':');
-  expect(await paste(session, 'put a "1\r2"\rput b 2\rnonsense\rput c 3\r')).toMatch(/these 4 commands(.|\n)*4 {2}put c 3/);
+  expect(await paste(session, 'put a "1\r2"\rput b 2\rnonsense\rput c 3\r')).toMatch(
+    /these 4 commands.*discards them\.(.|\n)*4 {2}put c 3/,
+  );
   expect(session.store.rows.size).toBe(0);
   expect(await session.press('enter')).toContain('1 command of the list did not run');
   expect([...session.store.rows.values()].map(({ value }) => value)).toEqual(['1\n2', '2']);

@@ -4,15 +4,23 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { asRevision } from '../../../../src/base/brand.ts';
+import { plainText } from '../../../../src/console/drawing/rows.ts';
+import { UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
+import { listRows } from '../../../../src/console/panes/keys/list-view.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
-import { connect } from '../../../support/one-node-client.ts';
+import { connect, type Network } from '../../../support/one-node-client.ts';
 
 const START = { 'a/1': 'one', 'a/2': 'two', b: 'three' };
 
-async function inKeys(start: Record<string, string> = START, changes: Partial<State> = {}) {
-  const { kv } = connect((serve) => serve());
+async function inKeys(
+  start: Record<string, string> = START,
+  changes: Partial<State> = {},
+  network: Network = (serve) => serve(),
+) {
+  const { kv } = connect(network);
   for (const [key, value] of Object.entries(start)) await kv.put(key, value);
   const session = new ConsoleSession(changes, { ...new FakeDriver(), kv });
   await session.press('4');
@@ -53,6 +61,58 @@ it('touches no key that was changed after the preview, or after the change to un
   expect(await stored()).toEqual({ 'a/1': 'theirs', b: 'three' });
 });
 
+it.each([
+  ['deletes a search result', ['/', 'one', 'enter'], ['x']],
+  ['renames a marked key', ['space'], ['R', 'ctrl-u', 'c', 'enter']],
+  ['copies a marked folder', ['k', 'space'], ['c', 'ctrl-u', 'c', 'enter']],
+])('names a key that has changed since it was listed, before it %s', async (_, select, act) => {
+  const { kv, session, stored } = await inKeys();
+  await session.press(...select);
+  await kv.put('a/1', 'theirs');
+  expect(await session.press(...act, 'enter')).toMatch(/1 key changed after(.|\n)*a\/1.* changed at rev 4/);
+  expect(await stored()).toEqual({ ...START, 'a/1': 'theirs' });
+  expect(await session.press('O')).toContain('U undoes it');
+});
+
+it('says that the results of a search are older than the store', async () => {
+  const { session } = await inKeys();
+  expect(await session.press('/', 'one', 'enter')).not.toContain('as of rev');
+  const { status } = session.state;
+  const nodes = status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, revision: asRevision(4) } }));
+  const rows = listRows({ ...session.state, status: { ...status, nodes } }, 80, 10, UTF8_GLYPHS);
+  expect(rows.map(plainText).join()).toContain('as of rev 3; the store is newer');
+});
+
+const MANY = Object.fromEntries(Array.from({ length: 130 }, (_, i) => [`a/${100 + i}`, 'v']));
+
+it('starts no undo of several transactions if a key was changed during the preview', async () => {
+  const { kv, session, stored } = await inKeys(MANY);
+  await session.press('R', 'ctrl-u', 'b', 'enter', 'enter', 'U');
+  await kv.put('b/229', 'theirs');
+  const before = await stored();
+  expect(await session.press('enter')).toContain('Nothing was changed. Reason: "b/229"');
+  expect(await stored()).toEqual(before);
+});
+
+it.each([
+  ['b/229', {}],
+  ['a/229', { 'b/229': 'v' }],
+])('continues an undo that a write to %s stopped halfway, and loses no value', async (key, kept) => {
+  let interfere: (() => Promise<unknown>) | null = null;
+  const { kv, session, stored } = await inKeys(MANY, {}, async (serve, params) => {
+    const write = JSON.stringify(params['success'] ?? '').includes('a/100') ? interfere : null;
+    await write?.();
+    return serve();
+  });
+  await session.press('R', 'ctrl-u', 'b', 'enter', 'enter', 'U');
+  interfere = () => kv.put(key, 'theirs');
+  expect(await session.press('enter')).toMatch(/Undone in part: rename 130 keys(.|\n)*continues/);
+  expect(await session.press('escape', 'U')).toContain(`"${key}"`);
+  expect(await session.press('enter')).toContain('Undone: rename 130 keys, except');
+  expect(await stored()).toEqual({ ...MANY, [key]: 'theirs', ...kept });
+  expect(await session.press('U')).toContain('no change');
+});
+
 it('overwrites only at its own key', async () => {
   const { session, stored } = await inKeys();
   expect(await session.press('c', 'ctrl-u', 'b', 'enter', 'enter')).toContain('would overwrite 1 existing key');
@@ -78,8 +138,13 @@ it('only exports in a read-only console, and replaces no file', async () => {
   vi.useRealTimers();
   for (const key of ['x', 'c', 'R', 'U']) expect(await session.press(key, 'escape', key)).toContain('Read-only');
   await session.press('k');
+  vi.stubEnv('HOME', dir);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await session.press('X', 'ctrl-u', '~/missing/a.json', 'enter');
+  await expect.poll(() => session.text, { timeout: 20_000 }).toContain('its folder does not exist');
+  await session.press('escape');
   for (const outcome of ['Exported 2 keys', 'exists']) {
-    await session.press('X', 'ctrl-u', join(dir, 'a.json'), 'enter');
+    await session.press('X', 'ctrl-u', '~/a.json', 'enter');
     await expect.poll(() => session.text, { timeout: 20_000 }).toContain(outcome);
   }
   expect(JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))).toEqual({ 'a/1': 'one', 'a/2': 'two' });

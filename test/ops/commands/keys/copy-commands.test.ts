@@ -9,6 +9,11 @@ it('copies and renames, and asks for a flag before it overwrites or takes severa
   for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, Uint8Array.of(0xff, i));
   for (const [line, exit, text] of [
     ['copy a/100 one', 0, 'Copied "a/100".'],
+    ['copy a/101 one --dry-run', 3, 'would be refused: it would replace 1 key'],
+    ['copy a/101 one --dry-run --overwrite', 0, '(exists)'],
+    ['rename a/ b/ --prefix --dry-run', 2, '--in-batches'],
+    ['rename a/ b --prefix --in-batches --dry-run', 0, 'Warning: only OLD ends with a slash'],
+    ['copy a b/ --prefix --in-batches --dry-run', 0, 'Warning: only NEW ends with a slash'],
     ['rename a/101 one', 3, 'would replace 1 key'],
     ['rename a/101 one --overwrite', 0, 'Renamed'],
     ['rename a/101 two', 3, 'no such key'],
@@ -21,4 +26,15 @@ it('copies and renames, and asks for a flag before it overwrites or takes severa
   }
   expect((await kv.range({ prefix: 'a/' })).count).toBe(0);
   expect([...((await kv.getBytes('one')) ?? []), ...((await kv.getBytes('b/169')) ?? [])]).toEqual([0xff, 101, 0xff, 169]);
+});
+
+it('says how to finish a rename that was interrupted', async () => {
+  const interrupt = new AbortController();
+  const { kv } = connect((serve, params) => serve().finally(() => 'success' in params && interrupt.abort()));
+  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: interrupt.signal };
+  for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, 'v');
+  const line = 'rename a/ b/ --prefix --in-batches';
+  expect((await runShellLine(line, context)).lines.join()).toContain('run the same command again');
+  expect((await runShellLine(line, { ...context, signal: new AbortController().signal })).exit).toBe(0);
+  expect((await kv.range({ prefix: 'b/' })).count).toBe(70);
 });
