@@ -127,7 +127,8 @@ function globalsOf(
 
 function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): void {
   const { cluster, urls, tokenFile, caFile, unclear } = globals;
-  const remote = urls.length > 0 ? '--url' : isPath(cluster) ? `--cluster ${cluster}` : null;
+  const folderFlag = isPath(cluster) ? `--cluster ${cluster}` : null;
+  const remote = urls.length > 0 ? '--url' : folderFlag;
   if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
     const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {

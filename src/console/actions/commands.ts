@@ -112,7 +112,8 @@ function showResult(state: State, message: Message & { type: 'finished' }): Stat
   const soFar = shown.transcript.find(({ id }) => id === message.id)?.soFar ?? [];
   const all = [...soFar, ...lines];
   if (all.length === 0) return next;
-  const severity = result.exit === 0 ? 'info' : result.exit === 3 ? 'warn' : 'error';
+  const failure = result.exit === 3 ? 'warn' : 'error';
+  const severity = result.exit === 0 ? 'info' : failure;
   const trailer = result.trailer === undefined ? '' : `   ${result.trailer}`;
   const flash = `${lines.join('  ')}${trailer}`;
   const fits = measureTextWidth(sanitizeUntrustedText(flash, state.size.columns)) <= state.size.columns - 2;

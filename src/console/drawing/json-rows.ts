@@ -91,7 +91,8 @@ function indentJson(json: string): readonly string[] {
   for (const [token] of json.matchAll(/"(?:[^"\\]|\\.)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s"[\]{},:]+/g)) {
     if (lines.length > MAX_ROWS) break;
     if (token === '}' || token === ']') lines.push('  '.repeat(--depth));
-    lines[lines.length - 1] += token === ':' ? ': ' : /^[[{]/.test(token) ? token.replace(/\s/g, '') : token;
+    const compact = /^[[{]/.test(token) ? token.replace(/\s/g, '') : token;
+    lines[lines.length - 1] += token === ':' ? ': ' : compact;
     if (token === '{' || token === '[') depth += 1;
     if (token === '{' || token === '[' || token === ',') lines.push('  '.repeat(depth));
   }

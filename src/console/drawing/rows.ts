@@ -152,7 +152,10 @@ export function sideBySide(
       // The divider joins the rules of the titles on both sides.
       const [left, right] = [isRule(before.at(-1), before.at(-1)?.text.at(-1)), isRule(cells[0], cells[0]?.text[0])];
       const { top, cross, toLeft, toRight } = line.junctions;
-      const middle = left && right ? (y === 0 ? top : cross) : left ? toLeft : right ? toRight : line.vertical;
+      let middle = line.vertical;
+      if (left && right) middle = y === 0 ? top : cross;
+      else if (left) middle = toLeft;
+      else if (right) middle = toRight;
       const divider = `${left ? line.horizontal : ' '}${middle}${right ? line.horizontal : ' '}`;
       return before.concat(dim(divider), cells);
     }, EMPTY_ROW),

@@ -137,7 +137,7 @@ export function toAnsi(line: Row, theme: Theme): string {
     const own = sgrOf(each, theme);
     const wanted = own !== open && !visible && isBlank(each) ? open : own;
     visible = showsOnBlanks(each);
-    if (wanted !== open) painted += open === '' ? `\x1b[${wanted}m` : wanted === '' ? '\x1b[0m' : `\x1b[0;${wanted}m`;
+    if (wanted !== open) painted += switchStyle(open, wanted);
     open = wanted;
     painted += isSingleWidthText(each.text) ? each.text : reserveCells(each.text);
   }
@@ -291,3 +291,9 @@ export const ASCII_GLYPHS: Glyphs = {
   bars: [' ', '.', '.', ':', ':', '=', '=', '#', '#'],
   isUnicode: false,
 };
+
+/** The escape sequence that changes from one list of SGR parameters to another. An empty list is the plain style. */
+function switchStyle(from: string, to: string): string {
+  if (from === '') return `\x1b[${to}m`;
+  return to === '' ? '\x1b[0m' : `\x1b[0;${to}m`;
+}

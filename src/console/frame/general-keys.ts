@@ -55,7 +55,8 @@ export function interrupt(state: State): State {
   if (state.quitArmedUntil !== null) return emit(state, { type: 'quit', detach: false });
   const nodes = formatCountWithNoun(state.status.nodes.length, 'node');
   const stops = state.ownsNodes ? ` and stops ${nodes} (${keyFor(state.keymap, 'detach')} leaves them running)` : '';
-  const text = `Ctrl-C again quits${state.debug?.isUnsaved ? ' without saving your run' : state.torture === null ? stops : ' and ends the run'}.`;
+  const ends = state.torture === null ? stops : ' and ends the run';
+  const text = `Ctrl-C again quits${state.debug?.isUnsaved ? ' without saving your run' : ends}.`;
   return notify({ ...state, quitArmedUntil: state.now + QUIT_ARMED_MS }, text, 'warn');
 }
 

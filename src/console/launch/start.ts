@@ -131,7 +131,8 @@ async function printSummary(invocation: CliCommandInvocation<'start'>, started: 
   const { io, globals } = invocation;
   const { file, leader, term, created, launched, problems, tookMs } = started;
   const flag = formatClusterSelectionFlags(invocation);
-  const what = launched.length === 0 ? 'was running' : created ? 'created' : 'resumed';
+  const howLaunched = created ? 'created' : 'resumed';
+  const what = launched.length === 0 ? 'was running' : howLaunched;
   const count = file.nodes.length;
   const nodes = problems.length === 0 ? formatCountWithNoun(count, 'node') : `${count - problems.length} of ${count} nodes serve`;
   const reasonOf = (id: string): string => problems.find(({ node }) => node === id)?.reason ?? '';

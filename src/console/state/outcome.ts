@@ -155,7 +155,10 @@ function commitsText(seen: Observation): string {
     if (after.length > 0) return 'commits continued';
     return `no commit for ${formatTimeBetween(Math.max(since, grown.at(-1) ?? since), end)}`;
   }
-  if (!grown.some((at) => at > since)) return end - since < SETTLED_MS ? '' : steady ? 'no more commits' : 'no writes meanwhile';
+  if (!grown.some((at) => at > since)) {
+    if (end - since < SETTLED_MS) return '';
+    return steady ? 'no more commits' : 'no writes meanwhile';
+  }
   if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
   const gap = longestGap(grown, since);
   return gap < STEADY_GAP_MS ? 'no gap in commits' : `longest gap in commits ${formatTimeBetween(0, gap)}`;

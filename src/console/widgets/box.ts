@@ -116,8 +116,9 @@ export function framePanel(rows: readonly Row[], width: number, height: number, 
   const inner = fitRows(rows, height - 1).map((row) => fitRow(row, width - 2, glyphs.ellipsis));
   const framed = inner.map((row, y) => {
     const [first, last] = [row[0], row.at(-1)];
-    const left = first?.style === 'dim' && first.text === `${line} ` ? (y === 0 ? topLeft : glyphs.junctions.toRight) : side;
-    const right = last?.style === 'dim' && last.text.endsWith(line) ? (y === 0 ? topRight : glyphs.junctions.toLeft) : side;
+    const [leftJoint, rightJoint] = y === 0 ? [topLeft, topRight] : [glyphs.junctions.toRight, glyphs.junctions.toLeft];
+    const left = first?.style === 'dim' && first.text === `${line} ` ? leftJoint : side;
+    const right = last?.style === 'dim' && last.text.endsWith(line) ? rightJoint : side;
     return [ink(left), ...row, ink(right)];
   });
   const bottom = (inner.at(-1) ?? []).map(({ text, cells, style }) =>
@@ -131,9 +132,11 @@ export function joinFrames(panels: readonly (readonly Row[])[], glyphs: Glyphs):
   const [topLeft, topRight] = shapesOf(glyphs).light;
   const { toRight, toLeft, top } = glyphs.junctions;
   const join = (row: Row): Row =>
-    row.map((each, x) =>
-      each.text === topLeft || each.text === topRight ? dim(x === 0 ? toRight : x === row.length - 1 ? toLeft : top) : each,
-    );
+    row.map((each, x) => {
+      if (each.text !== topLeft && each.text !== topRight) return each;
+      if (x === 0) return dim(toRight);
+      return dim(x === row.length - 1 ? toLeft : top);
+    });
   return panels.flatMap(([first = [], ...rows], i) => [
     i === 0 ? first : join(first),
     ...(i === panels.length - 1 ? rows : rows.slice(0, -1)),

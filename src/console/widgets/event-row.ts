@@ -31,16 +31,18 @@ export function renderEvent(event: EventRow, { shown, width, wraps, hasDetails }
   const isWide = width >= (hasDetails ? 60 : 90);
   const names = [...new Set(shown.flatMap((each) => each.node ?? []))];
   const name = sanitizeUntrustedText(shortenName(event.node ?? '', names, 8, glyphs.ellipsis), 8);
+  const source = name === '' ? [] : [span(`${name} `, 'bold')];
   const head = [
     dim(` ${formatClockTime(event.time, isWide)} `),
     ...(hasDetails && width >= 100 ? [dim(padEndToWidth(event.kind, 9))] : []),
-    ...(event.kind === 'command' ? [span('> ', 'key')] : name === '' ? [] : [span(`${name} `, 'bold')]),
+    ...(event.kind === 'command' ? [span('> ', 'key')] : source),
   ];
   const room = Math.max(1, width - rowWidth(head) - 1);
   const text = sanitizeUntrustedText(event.text, width * MAX_LINES);
   // A command shows what the user typed, so it is never shortened or wrapped.
   const showsAll = (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
-  const lines = showsAll ? [text] : wraps ? wrap(text, room, glyphs) : [shorten(text, room)];
+  let lines: readonly string[] = [text];
+  if (!showsAll) lines = wraps ? wrap(text, room, glyphs) : [shorten(text, room)];
   const steps = dim(isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '');
   return lines.map((line, i) => {
     const row = [...(i === 0 ? head : [blanks(rowWidth(head))]), span(line, severityStyle(event))];

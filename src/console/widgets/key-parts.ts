@@ -58,7 +58,9 @@ export function diffRows(before: readonly Row[], after: readonly Row[]): readonl
   });
   if (changes === undefined) return after.map((row) => [span('  '), ...row]);
   return changes.flatMap(({ added, removed, value }) => {
-    const mark = added ? span('+ ', 'good', true) : removed ? span('- ', 'bad', true) : span('  ');
+    let mark = span('  ');
+    if (added) mark = span('+ ', 'good', true);
+    else if (removed) mark = span('- ', 'bad', true);
     return value.map(({ row }): Row => [mark, ...row]);
   });
 }

@@ -127,10 +127,10 @@ function nameOf({ status, glyphs }: NodesScene, id: string, width: number): stri
 function titleOf(scene: NodesScene, { id, state }: ObservedNode, width: number): Row {
   const { glyphs, cursor, marked = [] } = scene;
   const marks = `${id === cursor ? glyphs.cursor : ''}${marked.includes(id) ? glyphs.mark : ''}`;
-  return textRow(
-    marks + nameOf(scene, id, width - marks.length),
-    id === cursor ? 'active' : marks !== '' ? 'key' : state === 'up' ? 'bold' : 'dim',
-  );
+  const name = marks + nameOf(scene, id, width - marks.length);
+  if (id === cursor) return textRow(name, 'active');
+  if (marks !== '') return textRow(name, 'key');
+  return textRow(name, state === 'up' ? 'bold' : 'dim');
 }
 
 function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
@@ -221,7 +221,9 @@ function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
     const { wall } = shapesOf(glyphs);
     const lost = to.length > 0 ? to : from;
     const names = lost.map((id) => nameOf(scene, id, 10)).join(' ');
-    const way = to.length === 0 ? 'from ' : from.length === 0 ? 'to ' : '';
+    let way = '';
+    if (to.length === 0) way = 'from ';
+    else if (from.length === 0) way = 'to ';
     const long = `cannot ${to.length > 0 ? 'reach' : 'hear'} ${names}`;
     return warn(long, `${wall} ${way}${names}`, `${wall} ${names}`, `${wall} ${lost.length} cut`);
   }

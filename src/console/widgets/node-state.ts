@@ -42,8 +42,10 @@ export function countVotes({ id, state, status }: ObservedNode): readonly [has: 
 }
 
 /** One word for a fault. It is more exact than the kind, which is `link` for a cut. */
-export const faultWord = ({ command, kind, label }: ActiveFault): string =>
-  kind === 'client-link' ? 'client' : label === command ? kind : 'cut';
+export function faultWord({ command, kind, label }: ActiveFault): string {
+  if (kind === 'client-link') return 'client';
+  return label === command ? kind : 'cut';
+}
 
 /** Five is a prime, so the colours also differ if the terms advance by two, three or four. */
 const TERM_STYLES = ['term0', 'term1', 'term2', 'term3', 'term4'] as const;

@@ -132,7 +132,11 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
   if (columns.every(({ phases }) => phases.every(({ faults }) => faults.length === 0))) return [];
   const active = columns.map(({ phases }) => phases.flatMap(({ faults }) => faults));
   const starts = active.map((faults, x) => faults.findLast(({ id }) => !active[x - 1]?.some((fault) => fault.id === id)));
-  let line = active.map(({ length }, x) => (starts[x] ? glyphs.commit : length > 0 ? shapesOf(glyphs).lasting : ' ')).join('');
+  const cells = active.map(({ length }, x) => {
+    if (starts[x]) return glyphs.commit;
+    return length > 0 ? shapesOf(glyphs).lasting : ' ';
+  });
+  let line = cells.join('');
   for (const [x, fault] of [...starts.entries()].reverse()) {
     if (fault === undefined) continue;
     const command = sanitizeUntrustedText(fault.label, 40);
@@ -162,8 +166,8 @@ function drawAxis({ phases, end }: Timeline, columns: readonly Column[], cursor:
     const x = Math.floor(((at + until) / 2 - start) / COLUMN_MS - text.cells / 2);
     return [{ x: Math.min(x, columns.length - text.cells - 5), text }];
   });
-  const words = cursor === null ? '' : cursor + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(cursor)}`;
-  const mark = cursor === null ? [] : [{ x: cursor, text: span(words, 'key') }];
+  const wordsAt = (x: number): string => (x + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(x)}`);
+  const mark = cursor === null ? [] : [{ x: cursor, text: span(wordsAt(cursor), 'key') }];
   const ends = [columns.length - 1, 0].map((x) => ({ x, text: dim(ago(x)) }));
   return placeLabels([...mark, ...gaps.toReversed(), ...ends], columns.length);
 }

@@ -76,7 +76,8 @@ export class DebugDriver implements ClusterDriver {
       const checked = env.invariants.checked(invariant.id);
       const detail =
         violation instanceof ClusterInvariantViolation && violation.promise === invariant.id ? violation.message : null;
-      const state = detail !== null ? 'broken' : checked > 0 ? 'holds' : 'not-yet';
+      const unbroken = checked > 0 ? 'holds' : 'not-yet';
+      const state = detail === null ? unbroken : 'broken';
       return { ...invariant, state, checked, lastAt: checked > 0 ? asWallClockTime(env.now) : null, detail } as const;
     });
     const coverage = { from: 1, to: env.invariants.commitIndex, behind: 0, skipped: 0 };

@@ -250,13 +250,15 @@ export class LessonRun {
     const choice: PredictionChoice | undefined = choices.find(({ id }) => id === predicted);
     const verdict = judgeLessonPrediction(outcome, predicted);
     if (verdict !== 'none') this.#verdicts[step.of] = verdict;
+    const describe = (answer: NonNullable<typeof predicted>): string =>
+      choice === undefined ? this.#withUnit(asked, answer) : this.#say(choice.text);
     this.#keep();
     this.#page(step, {
       kind: 'outcome',
       words: outcome.text,
       verdict,
       repeats: true,
-      predicted: predicted === null ? null : choice === undefined ? this.#withUnit(asked, predicted) : this.#say(choice.text),
+      predicted: predicted === null ? null : describe(predicted),
       because: verdict === 'wrong' && choice?.because != null ? this.#say(choice.because) : null,
     });
     await this.#enter();
@@ -305,12 +307,9 @@ export class LessonRun {
   async #end(): Promise<void> {
     const verdicts = Object.values(this.#verdicts);
     const right = verdicts.filter((each) => each === 'right' || each === 'close').length;
-    const score =
-      verdicts.length === 0
-        ? LESSON_INTERFACE_TEXTS.noneAsked
-        : right === verdicts.length
-          ? LESSON_INTERFACE_TEXTS.allRight(right)
-          : LESSON_INTERFACE_TEXTS.score(right, verdicts.length);
+    let score = LESSON_INTERFACE_TEXTS.score(right, verdicts.length);
+    if (verdicts.length === 0) score = LESSON_INTERFACE_TEXTS.noneAsked;
+    else if (right === verdicts.length) score = LESSON_INTERFACE_TEXTS.allRight(right);
     const remember = this.#say(this.#start.lesson.remember);
     const { debug } = this.#start.lesson;
     const words = debug === undefined ? score : LESSON_INTERFACE_TEXTS.withDebugger(score, debug);

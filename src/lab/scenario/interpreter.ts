@@ -99,13 +99,11 @@ export class ScenarioInterpreter {
         return (await isScenarioConditionMet(statement.condition, context))
           ? done()
           : failed(statement.otherwise ?? 'the condition is false');
-      case 'show':
-        return done(
-          await (statement.what === 'log' ? formatLogs : statement.what === 'keys' ? describeStoredKeys : describeRoles)(
-            context,
-            statement.nodes,
-          ),
-        );
+      case 'show': {
+        if (statement.what === 'log') return done(await formatLogs(context, statement.nodes));
+        const describe = statement.what === 'keys' ? describeStoredKeys : describeRoles;
+        return done(await describe(context, statement.nodes));
+      }
       case 'command':
         return this.#command(statement);
       case 'begin':

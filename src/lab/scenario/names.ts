@@ -76,7 +76,8 @@ export class ScenarioNodeNames {
       nodes: this.#all.filter((id) => this.#labelOf(id) === label),
     }));
     const rest = this.#all.filter((id) => this.#labelOf(id) === null);
-    const label = rest.length === this.#all.length ? 'all' : rest.length === 1 ? 'the other' : 'the others';
+    const others = rest.length === 1 ? 'the other' : 'the others';
+    const label = rest.length === this.#all.length ? 'all' : others;
     return [...named, ...given, { label, nodes: rest }].filter(({ nodes }) => nodes.length > 0);
   }
 

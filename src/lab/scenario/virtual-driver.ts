@@ -298,12 +298,12 @@ export class SimulatedClusterDriver implements ClusterDriver {
 
   #viewOf(node: SimNode): ObservedNode {
     const { id, state, replica } = node;
-    const runs = state === 'up' || state === 'opening';
+    const unlessPaused = state === 'up' || state === 'opening' ? 'up' : 'down';
     return {
       id,
       url: `virtual:${id}`,
       pid: null,
-      state: state === 'paused' ? 'paused' : runs ? 'up' : 'down',
+      state: state === 'paused' ? 'paused' : unlessPaused,
       status: replica === null ? null : virtualStatus(node, replica),
       seenAt: this.#cluster.queue.now,
     };

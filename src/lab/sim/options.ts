@@ -243,9 +243,10 @@ function vary(usual: SimOptions): SimOptions {
   const { differences, limits, nodes, seed, snapshotEntries, transactions } = usual;
   const random = createSeededRandom(seed).fork('edges');
   const drawsEdges = random.next() < 0.025;
+  const withoutEtcdApi = drawsEdges ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE;
   const older = {
     node: asNodeId(`n${random.integer(1, nodes + 1)}`),
-    lacks: transactions?.etcdApi === true ? ETCD_RAFT_FEATURE : drawsEdges ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE,
+    lacks: transactions?.etcdApi === true ? ETCD_RAFT_FEATURE : withoutEtcdApi,
   };
   const hasOlder = (drawsEdges || transactions !== null) && random.next() < 0.1;
   const options = hasOlder ? { ...usual, differences: { ...differences, older } } : usual;

@@ -266,7 +266,8 @@ function describeClientFault(action: ClientFaultAction): string {
       return `among ${selected}, ${amount} will commit without a reply${nth === undefined ? '' : `, from number ${nth} on`}`;
     }
     if (share === 1 && count === 1) return `the next write of ${clients} on ${nodes} commits, and its reply is lost`;
-    const writes = share < 1 ? `${percent(share)} of the writes` : count === null ? 'all writes' : `the next ${count} writes`;
+    const everyWrite = count === null ? 'all writes' : `the next ${count} writes`;
+    const writes = share < 1 ? `${percent(share)} of the writes` : everyWrite;
     const most = share < 1 && count !== null ? `, at most ${count}` : '';
     return `${writes} of ${clients} on ${nodes} commit without a reply${most}`;
   }

@@ -45,7 +45,9 @@ function quotaCell({ database }: ObservedNode, glyphs: Glyphs): Row {
   const { allocatedBytes, quotaBytes, usedBytes } = database;
   const cells = (bytes: number): number => Math.min(BAR_CELLS, Math.round((BAR_CELLS * bytes) / quotaBytes));
   const share = allocatedBytes / quotaBytes;
-  const style: Style = share >= FULL ? 'bad' : share >= NEAR ? 'warn' : 'good';
+  let style: Style = 'good';
+  if (share >= FULL) style = 'bad';
+  else if (share >= NEAR) style = 'warn';
   const used = Math.max(cells(usedBytes), usedBytes > 0 ? 1 : 0);
   const free = Math.max(0, cells(allocatedBytes) - used);
   const bar: readonly Span[] = [

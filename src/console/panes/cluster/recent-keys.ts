@@ -92,7 +92,8 @@ export function recentKeysDueInMs(state: State): number | null {
   const isSame = source.progress === recent.source.progress;
   if (recent.loading !== null || (isSame && recent.problem === null)) return null;
   if ((state.moment !== null || state.debug !== null) && !isSame) return 0;
-  const watchedMs = status.polling !== undefined ? POLLED_RELOAD_MS : isUnderSteadyLoad(state) ? STEADY_RELOAD_MS : RELOAD_MS;
+  const pushedMs = isUnderSteadyLoad(state) ? STEADY_RELOAD_MS : RELOAD_MS;
+  const watchedMs = status.polling === undefined ? pushedMs : POLLED_RELOAD_MS;
   const reloadMs = traffic.isRunning ? RELOAD_MS : watchedMs;
   return Math.max(0, (recent.loadedAt ?? 0) + Math.max(reloadMs, recent.pauseMs) - state.now);
 }

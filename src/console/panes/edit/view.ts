@@ -28,7 +28,8 @@ export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: 
   );
   if (stage === 'typing')
     return isOnOneLine(edit) ? [title] : [title, ...renderTextRows(line, { width, height: height - 1 }, glyphs)];
-  const style = stage === 'failed' ? 'bad' : stage === 'busy' ? 'dim' : 'warn';
+  const unlessFailed = stage === 'busy' ? 'dim' : 'warn';
+  const style = stage === 'failed' ? 'bad' : unlessFailed;
   const words = wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, style));
   if (stage === 'busy') return [title, ...words];
   const rowsOf = (value: string): readonly Row[] => valueRows(value, Math.max(8, width - 4)).rows;
@@ -62,7 +63,8 @@ function describeLineEnds(text: string, stored: string): readonly string[] {
 export function listEditHints(edit: KeyEdit): readonly (readonly [string, string])[] {
   const { stage, base } = edit;
   if (stage === 'busy') return [];
-  const save = stage !== 'conflict' ? 'save' : base === null ? 'create it again' : 'overwrite';
+  const resolveConflict = base === null ? 'create it again' : 'overwrite';
+  const save = stage === 'conflict' ? resolveConflict : 'save';
   return [
     [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save],
     [entersNewLine(edit) ? 'Enter' : 'Ctrl-N', 'new line'],

@@ -68,6 +68,7 @@ function describePrediction(state: State, fault: number | null): readonly string
   const outcome = outcomeOfFault(state, fault);
   if (outcome === null) return [];
   const { predicted, observed, wrong, verdict } = outcome;
-  const end = verdict === 'kept' ? 'As predicted.' : wrong.length === 0 ? '' : `Not as predicted: ${wrong.join(', ')}.`;
+  const mismatch = wrong.length === 0 ? '' : `Not as predicted: ${wrong.join(', ')}.`;
+  const end = verdict === 'kept' ? 'As predicted.' : mismatch;
   return [`Predicted: ${predicted}.`, observed === '' ? '' : `Observed: ${observed}.`, end].filter((line) => line !== '');
 }

@@ -95,7 +95,8 @@ function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
       `Closed: the menu has no ${name}. Press ${keyFor(state.keymap, 'fault-menu')} again, and move with the arrow keys.`,
       'warn',
     );
-  return moveByKey(state, rows, name === 'tab' ? 'down' : name === 'shift-tab' ? 'up' : name) ?? state;
+  if (name === 'tab') return moveByKey(state, rows, 'down') ?? state;
+  return moveByKey(state, rows, name === 'shift-tab' ? 'up' : name) ?? state;
 }
 
 const COLUMN_WIDTH = 19;

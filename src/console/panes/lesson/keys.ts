@@ -73,10 +73,11 @@ export function lessonKeys(
   const shown: LessonPageKind = past ? 'explain' : kind;
   const answers = LESSON_LETTERS.slice(0, choices).map(labelOf);
   const range = answers.every(({ length }) => length === 1) ? `a-${answers.at(-1) ?? 'd'}` : answers.join(' ');
+  const labelFor = (key: string): string => (key.length === 1 ? labelOf(key) : key);
   return LESSON_KEY_BINDINGS.filter(({ key, on }) => (key !== 'X' || hasExercise) && (on === null || on.includes(shown))).map(
     ({ key, ...binding }) => ({
       ...binding,
-      key: key === 'a-d' ? range : key.length === 1 ? labelOf(key) : key,
+      key: key === 'a-d' ? range : labelFor(key),
     }),
   );
 }

@@ -84,7 +84,8 @@ function verdictRows(shown: LessonPage, prose: (text: string, style: Style) => r
   const line = describeVerdict(shown);
   if (line === null) return [];
   const isGood = verdict === 'right' || verdict === 'close';
-  const glyph = isGood ? glyphs.holds : verdict === 'wrong' ? glyphs.broken : glyphs.unknown;
+  const badGlyph = verdict === 'wrong' ? glyphs.broken : glyphs.unknown;
+  const glyph = isGood ? glyphs.holds : badGlyph;
   return prose(`${glyph} ${line}`, isGood ? 'good' : 'warn');
 }
 

@@ -94,7 +94,9 @@ export const moreLoss = ({ drop }: LinkImpairment): Partial<LinkImpairment> => (
 /** Increases or decreases the injected delay of a network link, in steps that grow with its value. */
 export function shifted([min, max]: LinkImpairment['delayMs'], direction: 1 | -1): LinkImpairment['delayMs'] {
   const at = direction > 0 ? max : max - 1;
-  const step = at < 100 ? 10 : at < 1_000 ? 50 : 500;
+  let step = 500;
+  if (at < 100) step = 10;
+  else if (at < 1_000) step = 50;
   const shift = (ms: number): number => clamp(ms + direction * step, 0, MAX_DELAY_MS);
   return [shift(min), shift(max)];
 }

@@ -43,7 +43,8 @@ export function drawDiagram(
     if (row.type === 'note') return textRow(shorten(row.text, textCells), 'key');
     if (row.type === 'role') {
       const { node, role } = row;
-      const glyph = role === 'leader' || role === 'down' ? role : role.endsWith('candidate') ? 'candidate' : 'follower';
+      const otherRole = role.endsWith('candidate') ? 'candidate' : 'follower';
+      const glyph = role === 'leader' || role === 'down' ? role : otherRole;
       if (ids.includes(node)) lanes[ids.indexOf(node) * pitch] = span(glyphs[glyph], role === 'leader' ? role : 'warn');
       const text = `${node} ${role}${role === 'down' ? '' : ` T${row.term}`}`;
       const reason = shorten(`: ${formatElectionReason(row.reason, node)}`, textCells - text.length);

@@ -52,7 +52,8 @@ const onNode =
 /** The nodes as a list that continues at its other end. */
 function nodeRing(state: State): List {
   const list = nodeList(state, state.status.nodes);
-  return { ...list, select: (to, isPastEnd) => list.select(isPastEnd ? 0 : to + list.cursor === 0 ? list.count - 1 : to, false) };
+  const wrapToLast = (to: number): number => (to + list.cursor === 0 ? list.count - 1 : to);
+  return { ...list, select: (to, isPastEnd) => list.select(isPastEnd ? 0 : wrapToLast(to), false) };
 }
 
 function lineList(state: State): List {

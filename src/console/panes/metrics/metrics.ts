@@ -23,7 +23,8 @@ export const metricsView: View = {
 
 export function renderMetricsView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const large = sizeClass(state.size) === 'L';
-  const columns = large ? 3 : width >= 76 ? 2 : 1;
+  const smallColumns = width >= 76 ? 2 : 1;
+  const columns = large ? 3 : smallColumns;
   const rows = columns === 1 ? clamp(Math.floor(height / 5), 1, 4) : 2;
   const each = Math.floor((width - (columns - 1) * 3) / columns);
   const tall = Math.floor(height / rows);

@@ -124,6 +124,7 @@ function welcomeRows(glyphs: Glyphs): readonly Row[] {
 
 function previewRow({ preview, candidates }: Prompt, width: number, glyphs: Glyphs): readonly Row[] {
   if (preview === null || candidates.length > 0) return [];
-  const style: Style = preview.severity === 'info' ? 'dim' : preview.severity === 'warn' ? 'warn' : 'bad';
+  const problemStyle = preview.severity === 'warn' ? 'warn' : 'bad';
+  const style: Style = preview.severity === 'info' ? 'dim' : problemStyle;
   return [[span(truncateTextToWidth(` ${escapeForTerminal(preview.text)}`, width, glyphs.ellipsis), style)]];
 }

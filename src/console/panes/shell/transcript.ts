@@ -28,7 +28,8 @@ function entryRows(entry: TranscriptEntry, width: number, glyphs: Glyphs): reado
   const shown: Row = [dim(entry.prompt), span(sanitizeUntrustedText(entry.line, width), 'bold')];
   const soFar = (entry.soFar ?? []).map((line): Row => [span(sanitizeUntrustedText(line, width))]);
   if (entry.result === null) return [shown, ...soFar, [dim(` ${glyphs.ellipsis} running, Ctrl-C stops it`)]];
-  const style: Style = entry.result.exit === 0 ? 'plain' : entry.result.exit === 3 ? 'warn' : 'bad';
+  const failureStyle = entry.result.exit === 3 ? 'warn' : 'bad';
+  const style: Style = entry.result.exit === 0 ? 'plain' : failureStyle;
   const output = resultLines(entry.result, width, glyphs);
   const lines = output.map((line): Row => [span(sanitizeUntrustedText(line, width), style)]);
   const all = [shown, ...soFar, ...lines];

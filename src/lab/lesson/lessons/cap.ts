@@ -129,8 +129,9 @@ const TWO_SIDES: LessonPart = {
         const read = facts.answer('at n4 get lesson:x');
         const ms = facts.tookMs('at n4 put lesson:x 2');
         if (write === null || read === null || ms === null) return null;
+        const failure = write === FAILURE_LINES.definite ? 'refuses' : 'hangs';
         return {
-          choice: write === 'OK' ? 'takes' : write === FAILURE_LINES.definite ? 'refuses' : 'hangs',
+          choice: write === 'OK' ? 'takes' : failure,
           text: bilingual(
             `n4 answered the write after ${Math.round(ms)} ms: "${write}". A linearizable read got "${read}". So n4 gave up availability to stay consistent. In the terms of CAP, this store is CP.`,
             `n4 在 ${Math.round(ms)} 毫秒后答复写入：${resultInChinese(write)}。要求此刻为真的读取得到：${resultInChinese(read)}。n4 为了一致性放弃了可用性，并且立刻说明：用 CAP 的说法，这是一个 CP 存储。`,
@@ -164,8 +165,9 @@ const TWO_SIDES: LessonPart = {
       outcome: (facts) => {
         const answer = facts.answer('at n4 get lesson:x --consistency stale');
         if (answer === null) return null;
+        const failure = answer === FAILURE_LINES.read ? 'refused' : null;
         return {
-          choice: answer === '"1"' ? 'old' : answer === FAILURE_LINES.read ? 'refused' : null,
+          choice: answer === '"1"' ? 'old' : failure,
           text: bilingual(
             `n4 answered ${answer}, although x is 3 on the other side. This read was available but not consistent, and the client chose that.`,
             `n4 答复 ${answer}，而另一侧的 x 已经是 3。可用，但不一致：这一次读取做了相反的取舍，而且由客户端自己决定。`,

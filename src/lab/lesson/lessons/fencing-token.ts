@@ -76,7 +76,7 @@ const LOCK_ALONE: LessonPart = {
         const answer = facts.answer(READ_FILE);
         if (answer === null) return null;
         return {
-          choice: answer === '"ann"' ? 'ann' : answer === '"bob"' ? 'bob' : null,
+          choice: ['ann', 'bob'].find((writer) => answer === `"${writer}"`) ?? null,
           text: bilingual(
             `The file contains ${answer}. The lease had expired and bob was the only holder of the lock, yet his write was overwritten. Checking the lock before writing would not help ann, because the pause can come right after the check.`,
             `文件里是 ${answer}。ann 的租约已经到期，之后只有 bob 持有锁，他的写入却丢了：ann 不知道自己的时间已经用完。写入之前先检查也没有用，因为暂停可能恰好发生在检查之后。`,
@@ -168,8 +168,9 @@ const WITH_TOKEN: LessonPart = {
         const answer = facts.answer(LATE_WRITE);
         const file = facts.answer(READ_FILE);
         if (answer === null || file === null) return null;
+        const success = answer.startsWith('SUCCESS') ? 'written' : null;
         return {
-          choice: answer === 'FAILURE' ? 'refused' : answer.startsWith('SUCCESS') ? 'written' : null,
+          choice: answer === 'FAILURE' ? 'refused' : success,
           text: bilingual(
             `The answer was ${answer}, and the file contains ${file}. Your programs need no counter for this: the token of a lock is the revision that created its key, and revisions only grow. A resource outside the store remembers the highest token that it has seen, and refuses lower ones.`,
             `答复是 ${answer}，文件里是 ${file}。程序不必自己计数：锁的令牌就是创建这个键的修订号，它只会增大。存储之外的资源则记住见过的最大令牌，并拒绝更小的。`,

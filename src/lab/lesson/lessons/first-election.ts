@@ -268,7 +268,7 @@ const DEATH: LessonPart = {
         if (status === null || (status.role !== 'leader' && status.leader === null)) return null;
         const { role, term, leader } = status;
         return {
-          choice: role === 'leader' ? 'leader' : role === 'follower' ? 'follower' : 'candidate',
+          choice: role === 'leader' || role === 'follower' ? role : 'candidate',
           text:
             role === 'leader'
               ? bilingual(

@@ -143,8 +143,9 @@ const WRONG_SIDE: LessonPart = {
       outcome: (facts) => {
         const answer = facts.answer('finish lost');
         if (answer === null) return null;
+        const failure = answer === FAILURE_LINES.definite ? 'refused' : 'unknown';
         return {
-          choice: answer === 'OK' ? 'ok' : answer === FAILURE_LINES.definite ? 'refused' : 'unknown',
+          choice: answer === 'OK' ? 'ok' : failure,
           text: bilingual(
             `The answer was "${answer}". x=2 is in the logs of n1 and n2, but it is not committed. The client cannot know whether it will be, so both "OK" and "failed" would be guesses. The client can safely retry with the same request number: the store applies it at most once.`,
             `答复是：${resultInChinese(answer)}。条目在 n1、n2 的日志里，但未提交，以后可能被提交，也可能被覆盖。此时答复「成功」或「失败」都只是猜测；客户端得到「未知」后，可以用同一个请求编号重试，最多只会被应用一次。`,
@@ -203,8 +204,9 @@ const WRONG_SIDE: LessonPart = {
         const cut = facts.truncated('heal');
         if (answer === null || cut.length === 0) return null;
         const who = formatBilingualNameList(cut);
+        const unlessKept = answer === '"2"' ? 'lost' : null;
         return {
-          choice: answer === '"3"' ? 'kept' : answer === '"2"' ? 'lost' : null,
+          choice: answer === '"3"' ? 'kept' : unlessKept,
           text: bilingual(
             `x is ${answer}. ${who.en} saw the newer term and deleted x=2, because the new leader has a different entry at that index. No client was told that x=2 had succeeded, so no acknowledged write is lost.`,
             `x 是 ${answer}。${who.zh} 看到更新的任期后删除了 x=2，因为新领导者在那个位置是另一个条目。没有客户端被告知 x=2 已成功，所以没有丢失任何已确认的写入。`,

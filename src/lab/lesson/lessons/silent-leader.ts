@@ -109,8 +109,9 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
         const status = facts.status.nodes.find(({ id }) => id === lone)?.status ?? null;
         if (status === null) return null;
         const { term } = facts.status;
+        const asFollower = status.term > term ? 'new-term' : 'steps-down';
         return {
-          choice: status.role === 'leader' ? 'leads' : status.term > term ? 'new-term' : 'steps-down',
+          choice: status.role === 'leader' ? 'leads' : asFollower,
           text: bilingual(
             `${lone} is ${status.role === 'pre-candidate' ? 'asking for pre-votes that reach no node' : `a ${status.role} without a leader`}. It is still in term ${status.term}, while the others are in term ${term}. It refuses requests instead of answering with data that may be old. Next we repair its links.`,
             `${lone} 现在${status.role === 'pre-candidate' ? '正在发起没人听得到的预投票' : '没有领导者可跟随'}，仍停在任期 ${status.term}，而其他节点已在任期 ${term}。它不会拿可能过期的内容答复客户端。下一页恢复链路。`,

@@ -234,8 +234,9 @@ const GROWTH: LessonPart = {
         if (few === null || many === null || short === null || long === null) return null;
         const ratio = many / few;
         const times = ratio.toFixed(1);
+        const largeGrowth = ratio < 30 ? 'ten' : 'hundred';
         return {
-          choice: ratio < 2 ? 'little' : ratio < 30 ? 'ten' : 'hundred',
+          choice: ratio < 2 ? 'little' : largeGrowth,
           text: bilingual(
             `The skip list went from ${few.toFixed(1)} to ${many.toFixed(1)} comparisons, a factor of ${times}. The linked list went from ${whole(short)} to ${whole(long)}. Four times as many keys add about one level, and each level costs a few comparisons. That is O(log n), like a balanced tree.`,
             `从 ${few.toFixed(1)} 次到 ${many.toFixed(1)} 次比较，是原来的 ${times} 倍；而链表从 ${whole(short)} 次到 ${whole(long)} 次。键多四倍，大约只多一层，每层只多几次比较：这就是 O(log n)，与平衡树一样。`,

@@ -271,8 +271,9 @@ const ODD: LessonPart = {
         const one = facts.answer('put lesson:x 1');
         const two = facts.answer('put lesson:x 2');
         if (one === null || two === null) return null;
+        const firstWrite = one === 'OK' ? 'one' : null;
         return {
-          choice: two === 'OK' ? 'two' : one === 'OK' ? 'one' : null,
+          choice: two === 'OK' ? 'two' : firstWrite,
           text: bilingual(
             `With n4 down, the answer to x=1 was "${one}". With n3 down too, the answer to x=2 was "${two}". Four nodes survive one failure, just like three, and cost more. Five survive two. That is why clusters usually have an odd number of nodes.`,
             `n4 故障时，x=1 的答复：${resultInChinese(one)}。n3 也故障时，x=2 的答复：${resultInChinese(two)}。四个节点和三个一样只能承受一个故障，成本却更高；五个可以承受两个。所以集群通常使用奇数个节点。`,

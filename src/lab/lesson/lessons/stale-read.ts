@@ -87,7 +87,8 @@ const CUT_OFF: LessonPart = {
         const led = facts.leaderAfter('isolate n1');
         const written = facts.answer('put lesson:x new');
         if (answer === null || led === null || written === null) return null;
-        const choice = answer === FAILURE_LINES.read ? 'none' : answer === '"old"' ? 'old' : 'new';
+        const value = answer === '"old"' ? 'old' : 'new';
+        const choice = answer === FAILURE_LINES.read ? 'none' : value;
         const response =
           choice === 'none'
             ? bilingual('n1 returned no value', 'n1 没有给出答案')
@@ -151,7 +152,7 @@ const CUT_OFF: LessonPart = {
         const answer = facts.answer('at n1 get lesson:x --consistency stale');
         if (answer === null) return null;
         return {
-          choice: answer === '"old"' ? 'old' : answer === '"new"' ? 'new' : 'none',
+          choice: ['old', 'new'].find((value) => answer === `"${value}"`) ?? 'none',
           text: bilingual(
             `The answer was ${answer}. That value was current once, but the client cannot tell how long ago. This is fine for a page counter, and wrong for a bank balance. In this store each read chooses its own guarantee.`,
             `答案是 ${answer}。它曾经为真，但没人能说它已经过期多久。对访问计数来说这很划算，对银行余额就不行；在这里，每次读取都可以自己选择。`,

@@ -171,11 +171,9 @@ function holds(
   publicIds: ReadonlyMap<number, string>,
 ): boolean {
   if (target === 'value' && kv === null) return false;
-  const order =
-    target === 'value'
-      ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)))
-      : target === 'public-lease'
-        ? Number(BigInt(publicIds.get(kv?.lease ?? 0) ?? 0) - BigInt(operand))
-        : numbersOf(kv)[target] - operand;
+  let order: number;
+  if (target === 'value') order = Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)));
+  else if (target === 'public-lease') order = Number(BigInt(publicIds.get(kv?.lease ?? 0) ?? 0) - BigInt(operand));
+  else order = numbersOf(kv)[target] - operand;
   return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[result];
 }

@@ -80,7 +80,8 @@ export class SimNodeRaftSettingsSource {
     const pick = (choices: readonly number[], usual: number): number => choices[random.integer(0, choices.length)] ?? usual;
     const own = { heartbeatMs: pick(HEARTBEATS_MS, USUAL.heartbeatMs), electionMs: pick(ELECTIONS_MS, USUAL.electionMs) };
     const slow = { ...USUAL, electionMs: 3 * USUAL.electionMs };
-    const times = timeouts === 'each process' ? own : timeouts === id ? slow : common;
+    const fixed = timeouts === id ? slow : common;
+    const times = timeouts === 'each process' ? own : fixed;
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;

@@ -10,5 +10,6 @@ export interface UnhealedSimNodeFault {
 }
 
 export function describeUnhealedSimFault({ kind, ofLeader, isHandedLead }: UnhealedSimNodeFault): string {
-  return `${kind} ${ofLeader ? 'leader' : isHandedLead ? 'node that is handed the lead' : 'node'}`;
+  if (ofLeader) return `${kind} leader`;
+  return isHandedLead ? `${kind} node that is handed the lead` : `${kind} node`;
 }
