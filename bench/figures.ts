@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClusterClient } from '../src/client/client.ts';
+import { ClusterClient } from '../src/client/cluster-client.ts';
 import { readAccessToken, readClusterConfig } from '../src/ops/cluster/files/directory.ts';
 import { startCluster, stopCluster } from '../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess } from '../src/ops/cluster/processes/processes.ts';

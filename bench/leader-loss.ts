@@ -1,7 +1,7 @@
 /** A cluster of this machine that loses its leader, and gets it back. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../src/base/brand.ts';
-import type { ClusterClient } from '../src/client/client.ts';
+import type { ClusterClient } from '../src/client/cluster-client.ts';
 import { withLocalFaults } from '../src/ops/cluster/faults/local-faults.ts';
 import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../src/ops/cluster/processes/processes.ts';
 import type { MemberStatus } from '../src/store/replica/status.ts';

@@ -9,7 +9,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
-import { ClusterClient } from '../src/client/client.ts';
+import { ClusterClient } from '../src/client/cluster-client.ts';
 import { BenchmarkResult } from '../src/lab/bench/result.ts';
 import { DebugSession } from '../src/lab/debug/session.ts';
 import { Timeline } from '../src/lab/debug/timeline.ts';

@@ -19,7 +19,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClusterClient } from '../src/client/client.ts';
+import { ClusterClient } from '../src/client/cluster-client.ts';
 import { readAccessToken } from '../src/ops/cluster/files/directory.ts';
 import { removeCluster, startCluster, stopCluster } from '../src/ops/cluster/launch/lifecycle.ts';
 import { argumentsOf } from './arguments.ts';

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClusterClient } from '../src/client/client.ts';
+import { ClusterClient } from '../src/client/cluster-client.ts';
 import { readAccessToken } from '../src/ops/cluster/files/directory.ts';
 import { startCluster } from '../src/ops/cluster/launch/lifecycle.ts';
 import { PtyScreen } from '../test/support/pty-screen.ts';

@@ -7,7 +7,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../src/base/brand.ts';
-import { ClusterClient } from '../src/client/client.ts';
+import { ClusterClient } from '../src/client/cluster-client.ts';
 import type { KeyValue, KvCommand } from '../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../src/store/net/api/client-api.ts';
 import type { AppliedCommandReply, NodeAdminService, NodeKvService } from '../src/store/net/api/service.ts';

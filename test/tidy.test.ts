@@ -75,6 +75,18 @@ const OUTSIDE_THE_SIMULATOR = new RegExp(
 /** A file is split by idea, not by length. This bound only catches one that has several. */
 const MAX_LINES = 600;
 
+/** Files in which the only class is not the subject: they describe a format or a list, or are named by the package's exports. */
+const NOT_NAMED_AFTER_THEIR_CLASS = [
+  'check/model.ts',
+  'cli/client-library.ts',
+  'lab/sim/faults/differences.ts',
+  'store/kv/snapshot-records.ts',
+  'store/node/members-file.ts',
+  'store/raft/invariants/invariant-list.ts',
+  'store/raft/member-list.ts',
+  'store/storage/hard-state.ts',
+];
+
 interface SourceFile {
   readonly path: string;
   readonly folder: string;
@@ -130,6 +142,20 @@ function importsOf(text: string): string[] {
     /(?:^|\n)\s*(?:import|export)[^'"`;]*?from\s*['"]([^'"]+)['"]|import\(\s*['"]([^'"]+)['"]\s*\)|(?:^|\n)import\s*['"]([^'"]+)['"]/g,
   );
   return [...found].map((match) => match[1] ?? match[2] ?? match[3] ?? '');
+}
+
+/**
+ * The class after which a file should be named but is not: its only class, unless that is private to the file or an error. The
+ * name may begin with one word of the file's folders, as `RaftCore` in store/raft/core.ts does.
+ */
+function findMisnamedClass({ path, code }: Pick<SourceFile, 'path' | 'code'>): readonly string[] {
+  const classes = [...code.matchAll(/^(export )?(?:abstract )?class (\w+)/gm)];
+  const [, exported, name = ''] = classes[0] ?? [];
+  if (classes.length !== 1 || exported === undefined) return [];
+  if (/^export class \w+ extends \w*Error\b/m.test(code)) return [];
+  const fileName = basename(path).replace(/\.tsx?$|-/g, '');
+  const prefixes = ['', ...dirname(path).split(/[/-]/)];
+  return prefixes.some((prefix) => prefix + fileName === name.toLowerCase()) ? [] : [name];
 }
 
 const rowOf = (folder: string): number => ROWS.findIndex((row) => row.includes(folder));
@@ -223,6 +249,13 @@ describe('the source', () => {
 
   it(`has no file over ${MAX_LINES} lines`, () => {
     expect(offences(({ text }) => (text.split('\n').length > MAX_LINES ? [`${text.split('\n').length} lines`] : []))).toEqual([]);
+  });
+
+  it('names a file with one class after that class', () => {
+    const misnamed = files.filter((file) => findMisnamedClass(file).length > 0).map(({ path }) => path);
+    expect(misnamed.toSorted()).toEqual(NOT_NAMED_AFTER_THEIR_CLASS);
+    expect(findMisnamedClass({ path: 'store/raft/core.ts', code: 'export class RaftCore {}' })).toEqual([]);
+    expect(findMisnamedClass({ path: 'store/raft/core.ts', code: 'export class KvCore {}' })).toEqual(['KvCore']);
   });
 
   it('has no circle of imports', () => {

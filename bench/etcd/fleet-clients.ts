@@ -1,6 +1,6 @@
 /** A process with thousands of clients, for fleet.ts. It answers each order with the number of clients that failed. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { connectRpcSocket } from '../../src/store/net/connect.ts';
 import type { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
 import type { Leader } from './contenders.ts';

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readAccessToken, readClusterConfig } from '../../src/ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
 import { clusterDirPath } from '../../src/ops/cluster/files/home.ts';

@@ -12,7 +12,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LIMITS } from '../../src/base/limits.ts';
 import { pause, poll } from '../../src/base/wait.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { RawCluster } from '../../test/support/raw-cluster.ts';

@@ -1,5 +1,5 @@
 /** Puts at a given rate or as fast as answers come, with the time of every answer. */
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 
 export const VALUE_BYTES = 256;
 const DEADLINE_MS = 20_000;

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId } from '../../src/base/brand.ts';
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../src/ops/cluster/files/file-schemas.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';

@@ -5,7 +5,7 @@
  * A fresh local cluster of three nodes in a folder of its own for temporary files. Linux. Exit code 3 when a bound does not hold.
  */
 import { LIMITS } from '../../src/base/limits.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess, pauseNode, resumeNode } from '../../src/ops/cluster/processes/processes.ts';

@@ -1,7 +1,7 @@
 /** What the nodes tell of themselves meanwhile: terms, memory, event loops, queues. */
 import { readFileSync } from 'node:fs';
 import type { NodeId } from '../../src/base/brand.ts';
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 
 export interface NodeLook {
   readonly id: string;

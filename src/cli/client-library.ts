@@ -5,7 +5,7 @@ import { ClusterError } from '../base/cluster-error.ts';
 import { RpcError } from '../base/errors.ts';
 import { hasRetry } from '../client/call-errors.ts';
 import { checkCalls, findProblem } from '../client/check-calls.ts';
-import { type ClientOptions, ClusterClient } from '../client/client.ts';
+import { type ClientOptions, ClusterClient } from '../client/cluster-client.ts';
 import { refuseIfGone } from '../client/cluster-pin.ts';
 import type { NodeDialer } from '../client/connection.ts';
 import { LeaseLostError } from '../client/kept-leases.ts';
@@ -21,7 +21,7 @@ import type { KeyValue } from '../store/kv/commands.ts';
 
 export type { ErrorData, ErrorKind, Outcome } from '../base/errors.ts';
 export type { ErrorWithRetry } from '../client/call-errors.ts';
-export type { ClientOptions } from '../client/client.ts';
+export type { ClientOptions } from '../client/cluster-client.ts';
 export type { KeptLease } from '../client/kept-leases.ts';
 export type {
   CallOptions,

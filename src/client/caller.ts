@@ -7,8 +7,8 @@ import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts
 import { CLIENT_CLOSED, toAbortError } from './call-errors.ts';
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnection } from './connection.ts';
-import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
-import { type ClientCallDeadline, TIMED_OUT } from './deadline.ts';
+import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
+import { type ClientDeadline, TIMED_OUT } from './deadline.ts';
 import type { LeaderFinder } from './leader-finder.ts';
 import { RoundRobin } from './round-robin.ts';
 import { jitter } from './runtime.ts';
@@ -17,7 +17,7 @@ import { authErrorKindOf } from './survey.ts';
 export interface ClientCall {
   readonly method: string;
   readonly params: object;
-  readonly deadline: ClientCallDeadline;
+  readonly deadline: ClientDeadline;
   /** True for writes: an attempt without a response may have changed the store, so its outcome is unknown. */
   readonly changes: boolean;
   /** Nodes that may answer the client's call: the leader, any node, each in turn, or the node with this id. */
@@ -101,11 +101,11 @@ type Outcome =
 type Failure = Exclude<Outcome, { readonly type: 'answer' | 'held' }>;
 
 export class Caller {
-  readonly #pool: NodeConnectionPool;
+  readonly #pool: ConnectionPool;
   readonly #finder: LeaderFinder;
   readonly #turns: RoundRobin;
 
-  constructor(pool: NodeConnectionPool, finder: LeaderFinder) {
+  constructor(pool: ConnectionPool, finder: LeaderFinder) {
     this.#pool = pool;
     this.#finder = finder;
     this.#turns = new RoundRobin(pool.runtime.clock);
@@ -254,10 +254,10 @@ class Attempts {
   readonly #refusedBy = new Set<NodeEndpoint>();
   #maybeApplied = false;
   #last: RpcError | null = null;
-  readonly #pool: NodeConnectionPool;
+  readonly #pool: ConnectionPool;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, pool: NodeConnectionPool) {
+  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, pool: ConnectionPool) {
     this.#pool = pool;
     this.#turns = turns;
     this.#finder = finder;

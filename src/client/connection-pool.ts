@@ -30,7 +30,7 @@ const CROWD_SHARE = 1 / 20;
 /** A handshake takes three round trips, so a node that did not finish one in time gets this many times as long for the next. */
 const SLOW_DIAL_FACTOR = 3;
 
-export class NodeConnectionPool {
+export class ConnectionPool {
   readonly runtime: Runtime;
   readonly #options: NodeConnectionPoolOptions;
   readonly #open = new Map<NodeEndpoint, NodeConnection>();

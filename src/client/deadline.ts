@@ -2,7 +2,7 @@
 import { type Clock, realClock } from '../base/clock.ts';
 import { invalidInput } from './strict-input.ts';
 
-export class ClientCallDeadline {
+export class ClientDeadline {
   readonly #milliseconds: number;
   #at: number;
   readonly #signal: AbortSignal | null;
@@ -65,7 +65,7 @@ export class ClientCallDeadline {
   }
 }
 
-/** Result of `ClientCallDeadline.within` when the deadline, the given timeout or a cancellation came first. */
+/** Result of `ClientDeadline.within` when the deadline, the given timeout or a cancellation came first. */
 export const TIMED_OUT = Symbol('late');
 
 export function checkDuration(name: string, ms: number): number {

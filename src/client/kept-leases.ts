@@ -9,7 +9,7 @@ import { LIMITS } from '../base/limits.ts';
 import type { RouteOptions } from './call.ts';
 import { asDefinite, closedError, forCaller, mapWrite, retryAfterCloseError } from './call-errors.ts';
 import { checkCalls } from './check-calls.ts';
-import { ClientCallDeadline } from './deadline.ts';
+import { ClientDeadline } from './deadline.ts';
 import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
 import { endingCall } from './signatures.ts';
 import { isRecord } from './strict-input.ts';
@@ -105,7 +105,7 @@ export class LeaseRenewer {
     deadlineMs: number = options.deadlineMs ?? LIMITS.requestDeadlineMs,
   ): Promise<KeptLease> {
     const sentAt = this.#clock.now();
-    const deadline = new ClientCallDeadline(deadlineMs, options.signal, this.#clock);
+    const deadline = new ClientDeadline(deadlineMs, options.signal, this.#clock);
     let kept: Promise<KeptLease> | undefined;
     return await mapWrite(this.#client.grantLease(ttlMs, options), (granted) => {
       // The result of a retry comes after the first deadline, and may come several times.
@@ -121,7 +121,7 @@ export class LeaseRenewer {
     grantSentAt: number,
     options: RouteOptions & { deadlineMs: number },
   ): Promise<KeptLease> {
-    const deadline = new ClientCallDeadline(options.deadlineMs, options.signal, this.#clock);
+    const deadline = new ClientDeadline(options.deadlineMs, options.signal, this.#clock);
     const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isBackground: true });
     let [lease, sentAt] = [granted, grantSentAt];
     while (this.#clock.now() - sentAt > lease.ttlMs * MAX_GRANT_SHARE) {

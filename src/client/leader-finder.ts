@@ -4,8 +4,8 @@ import type { CancelTimer, Clock } from '../base/clock.ts';
 import { LIMITS } from '../base/limits.ts';
 import { sameUrl } from '../base/same-url.ts';
 import type { NodeConnection } from './connection.ts';
-import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
-import { type ClientCallDeadline, TIMED_OUT } from './deadline.ts';
+import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
+import { type ClientDeadline, TIMED_OUT } from './deadline.ts';
 import { RoleProbes } from './role-probes.ts';
 import { jitter } from './runtime.ts';
 import { type LeaderSurveyResult, SURVEY_MS, surveyNodesForLeader } from './survey.ts';
@@ -35,7 +35,7 @@ export interface LeaderHint {
 }
 
 export class LeaderFinder {
-  readonly #pool: NodeConnectionPool;
+  readonly #pool: ConnectionPool;
   readonly #clock: Clock;
   readonly #probes: RoleProbes;
   readonly #endpoints: NodeEndpoint[];
@@ -61,7 +61,7 @@ export class LeaderFinder {
   #cancelRefresh: CancelTimer = () => {};
   #failures: readonly string[] = [];
 
-  constructor(pool: NodeConnectionPool, endpoints: readonly NodeEndpoint[]) {
+  constructor(pool: ConnectionPool, endpoints: readonly NodeEndpoint[]) {
     this.#pool = pool;
     this.#clock = pool.runtime.clock;
     this.#probes = new RoleProbes(pool);
@@ -125,7 +125,7 @@ export class LeaderFinder {
   }
 
   /** Searches until it finds the leader. Null at the deadline. Throws when all nodes refuse the token. */
-  async locate(deadline: ClientCallDeadline): Promise<NodeEndpoint | null> {
+  async locate(deadline: ClientDeadline): Promise<NodeEndpoint | null> {
     for (
       let pauseMs = FIRST_PAUSE_MS;
       deadline.remainingMs > 0 && !this.#pool.closed;
@@ -189,7 +189,7 @@ export class LeaderFinder {
    * Asks all nodes while `silent`, the presumed leader or a relay, does not respond to a call. True if the call should take another
    * route: another node leads, or a follower has a leader while `silent` is out of reach or has lost touch with the cluster.
    */
-  async findsOtherRoute(silent: NodeEndpoint, deadline: ClientCallDeadline): Promise<boolean> {
+  async findsOtherRoute(silent: NodeEndpoint, deadline: ClientDeadline): Promise<boolean> {
     if (this.#surveyGapMs > 0) await deadline.sleep(this.#surveyGapMs);
     if (deadline.remainingMs === 0) return false;
     const survey = await deadline.within(this.#joinSurvey(silent));
@@ -222,7 +222,7 @@ export class LeaderFinder {
   }
 
   /** Asks all nodes if the id is unknown. Null if no node has it. */
-  async byId(id: string, deadline: ClientCallDeadline): Promise<NodeEndpoint | null> {
+  async byId(id: string, deadline: ClientDeadline): Promise<NodeEndpoint | null> {
     const find = (): NodeEndpoint | null => this.#addressOf(id) ?? null;
     if (find() === null && this.#endpoints.some((each) => each.id === null)) await deadline.within(this.#joinSurvey());
     return find();

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { LIMITS } from '../base/limits.ts';
-import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
+import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
 /** Long enough for any link on which a call can succeed within the default deadline. */
 const PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;
@@ -28,11 +28,11 @@ export interface RoleAnswer {
  * than that. Each node therefore has at most one request in flight, which all surveys share until it ends.
  */
 export class RoleProbes {
-  readonly #pool: NodeConnectionPool;
+  readonly #pool: ConnectionPool;
   readonly #pending = new WeakMap<NodeEndpoint, { readonly askedAt: number; readonly answer: Promise<RoleAnswer> }>();
   readonly #answers = new WeakMap<NodeEndpoint, RoleAnswer>();
 
-  constructor(pool: NodeConnectionPool) {
+  constructor(pool: ConnectionPool) {
     this.#pool = pool;
   }
 

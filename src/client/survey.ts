@@ -3,7 +3,7 @@
 import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { isOtherCluster } from './cluster-pin.ts';
-import type { NodeConnectionPool, NodeEndpoint } from './connection-pool.ts';
+import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import type { RoleAnswer, RoleProbes } from './role-probes.ts';
 
 /** After this time, the response of a single node ends a survey. */
@@ -31,7 +31,7 @@ export interface LeaderSurveyResult {
  * the nodes in `notAwaited`. Never rejects.
  */
 export async function surveyNodesForLeader(
-  pool: NodeConnectionPool,
+  pool: ConnectionPool,
   probes: RoleProbes,
   endpoints: readonly NodeEndpoint[],
   notAwaited: ReadonlySet<NodeEndpoint> = new Set(),

@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import { Caller } from '../../src/client/caller.ts';
-import { ClientCallDeadline } from '../../src/client/deadline.ts';
+import { ClientDeadline } from '../../src/client/deadline.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -14,7 +14,7 @@ it.each(['STORAGE_FULL', 'OVERLOADED'] as const)('reports %s, although its retri
   const executor = new Caller(pool as never, finder as never);
   const kinds = Array.from({ length: 200 }, (_, at) =>
     executor
-      .run({ method: 'kv.put', params: {}, changes: true, to: 'leader', deadline: new ClientCallDeadline(800 + at) })
+      .run({ method: 'kv.put', params: {}, changes: true, to: 'leader', deadline: new ClientDeadline(800 + at) })
       .catch((error: RpcError) => error.kind),
   );
   await vi.runAllTimersAsync();

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import type { NodeDialer } from '../../src/client/connection.ts';
 import { fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
 

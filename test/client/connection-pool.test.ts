@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
+import { ConnectionPool } from '../../src/client/connection-pool.ts';
 
 it('reports a late close once, before the successor opens, and keeps the successor', async () => {
   const events: string[] = [];
   const closes: (() => void)[] = [];
   const notifications: ((method: string, params: unknown) => void)[] = [];
-  const pool = new NodeConnectionPool({
+  const pool = new ConnectionPool({
     dial: async ({ onClose, onNotification }) => {
       closes.push(onClose);
       notifications.push(onNotification);

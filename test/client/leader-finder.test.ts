@@ -2,8 +2,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { NodeConnection } from '../../src/client/connection.ts';
-import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
-import { ClientCallDeadline } from '../../src/client/deadline.ts';
+import { ConnectionPool } from '../../src/client/connection-pool.ts';
+import { ClientDeadline } from '../../src/client/deadline.ts';
 import { LeaderFinder } from '../../src/client/leader-finder.ts';
 import { itInFakeTime } from '../support/fake-time.ts';
 
@@ -24,7 +24,7 @@ describe('LeaderFinder', () => {
         return { id: self, role: isElected && self === 'n2' ? 'leader' : 'follower', term: 1, leader: null };
       },
     });
-    const pool: NodeConnectionPool = new NodeConnectionPool({
+    const pool: ConnectionPool = new ConnectionPool({
       dial: async ({ url }) => {
         const self = members.find((member) => member.url === url)?.id;
         if (self === undefined || self === 'n4') throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
@@ -46,7 +46,7 @@ describe('LeaderFinder', () => {
     const finder: LeaderFinder = new LeaderFinder(pool, endpoints);
     onTestFinished(() => finder.close());
     if (finder.target !== null) finder.lost(finder.target);
-    const leader = await finder.locate(new ClientCallDeadline(5_000));
+    const leader = await finder.locate(new ClientDeadline(5_000));
     expect(leader?.url).toBe(urlOf('n2'));
   });
 });
@@ -59,7 +59,7 @@ describe('a node with 10,000 connections', () => {
       counts[method] = (counts[method] ?? 0) + 1;
       return { self: 'n1', members: members.slice(0, 1), pollMs, id: 'n1', role: 'follower', term: 1 };
     };
-    const pool: NodeConnectionPool = new NodeConnectionPool({
+    const pool: ConnectionPool = new ConnectionPool({
       dial: async () => ({ open: true, close: () => {}, request }),
       token: 'token',
       ca: null,
@@ -71,7 +71,7 @@ describe('a node with 10,000 connections', () => {
     const endpoint = { url: urlOf('n1'), id: null };
     const finder: LeaderFinder = new LeaderFinder(pool, [endpoint]);
     finder.lost(endpoint);
-    const search = finder.locate(new ClientCallDeadline(60_000));
+    const search = finder.locate(new ClientDeadline(60_000));
     await vi.advanceTimersByTimeAsync(60_000);
     pool.close();
     finder.close();
@@ -94,7 +94,7 @@ describe('a node with 10,000 connections', () => {
 describe('members that have changed', () => {
   it('are learned while the old ones still answer, so that a client survives them all', async () => {
     let present = ['n1', 'n2', 'n3'];
-    const pool: NodeConnectionPool = new NodeConnectionPool({
+    const pool: ConnectionPool = new ConnectionPool({
       dial: async ({ url }) => {
         const self = present.find((id) => urlOf(id) === url);
         if (self === undefined) throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
@@ -117,7 +117,7 @@ describe('members that have changed', () => {
     onTestFinished(() => finder.close());
     const clock = vi.spyOn(performance, 'now');
     if (finder.target !== null) finder.lost(finder.target);
-    expect((await finder.locate(new ClientCallDeadline(5_000)))?.id).toBe('n3');
+    expect((await finder.locate(new ClientDeadline(5_000)))?.id).toBe('n3');
     present = ['n3', 'n4', 'n5'];
     clock.mockReturnValue(performance.now() + 6_000);
     const leader = finder.target;
@@ -125,7 +125,7 @@ describe('members that have changed', () => {
     clock.mockRestore();
     present = ['n4', 'n5'];
     if (leader !== null) finder.lost(leader);
-    expect((await finder.locate(new ClientCallDeadline(5_000)))?.id).toBe('n5');
+    expect((await finder.locate(new ClientDeadline(5_000)))?.id).toBe('n5');
   });
 });
 
@@ -136,7 +136,7 @@ describe('members that have moved', () => {
   async function announceMoves(announce: (finder: LeaderFinder) => unknown = (finder) => finder.refreshMembers()) {
     const ids = ['n1', 'n2', 'n3'];
     const world = { leader: 'n1', listening: new Set(ids.map(urlOf)), announced: ids.map(urlOf), dialled: new Set<string>() };
-    const pool: NodeConnectionPool = new NodeConnectionPool({
+    const pool: ConnectionPool = new ConnectionPool({
       dial: async ({ url }) => {
         world.dialled.add(url);
         if (!world.listening.has(url)) throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
@@ -163,7 +163,7 @@ describe('members that have moved', () => {
     onTestFinished(() => finder.close());
     const locate = async (): Promise<string | undefined> => {
       if (finder.target !== null) finder.lost(finder.target);
-      return (await finder.locate(new ClientCallDeadline(1_000)))?.url;
+      return (await finder.locate(new ClientDeadline(1_000)))?.url;
     };
     expect(await locate()).toBe(urlOf('n1'));
     world.announced = [urlOf('n1'), movedUrl('n2'), movedUrl('n3')];
@@ -198,7 +198,7 @@ describe('members that have moved', () => {
     const { finder } = await announceMoves();
     const urls: string[] = [];
     for (let attempt = 0; attempt < 4; attempt++) {
-      const endpoint = await finder.byId('n2', new ClientCallDeadline(1_000));
+      const endpoint = await finder.byId('n2', new ClientDeadline(1_000));
       if (endpoint === null) break;
       urls.push(endpoint.url);
       finder.dialFailed(endpoint);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import type { RaftEvent } from '../../src/store/raft/messages.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';

@@ -2,9 +2,9 @@
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import type { NodeDialer } from '../../src/client/connection.ts';
-import { NodeConnectionPool } from '../../src/client/connection-pool.ts';
+import { ConnectionPool } from '../../src/client/connection-pool.ts';
 import { LeaderFinder } from '../../src/client/leader-finder.ts';
 import { type FakeNode, fakeCluster, lead } from '../ops/cluster/fake-nodes.ts';
 import { itInFakeTime } from '../support/fake-time.ts';
@@ -57,7 +57,7 @@ describe('a client with the url of one node', () => {
     const { nodes, dial } = fakeCluster(60);
     const first = at(nodes, 0);
     const handlers = { onNotification: () => {}, onOpen: () => {}, onClose: () => {} };
-    const pool = new NodeConnectionPool({ dial, token: '', ca: null, dialTimeoutMs: 1_000, ...handlers });
+    const pool = new ConnectionPool({ dial, token: '', ca: null, dialTimeoutMs: 1_000, ...handlers });
     const given = { url: first.url, id: null };
     const finder = new LeaderFinder(pool, [given]);
     for (const node of nodes.slice(1)) {

@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { textToBytes } from '../../src/base/byte-text.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { KvClient } from '../../src/client/kv-client.ts';
 import { CLIENT_SIGNATURES } from '../../src/client/signatures.ts';
 import { startStore } from '../support/start-store.ts';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { plainText } from '../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
-import { ScreenReaderAnnouncer } from '../../src/console/launch/spoken-console.ts';
+import { ScreenReaderAnnouncer } from '../../src/console/launch/screen-reader-announcer.ts';
 import { NO_TRAFFIC } from '../../src/console/state/traffic-generator.ts';
 import { SimulatedConsole } from '../support/simulated-console.ts';
 

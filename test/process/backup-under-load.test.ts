@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { clientOf, contentOf, jsonOf } from './backups.ts';
 import { testCluster } from './in-home.ts';
 

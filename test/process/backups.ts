@@ -1,7 +1,7 @@
 /** What the tests of backup and recovery share. */
 import { expect, onTestFinished } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readRangePages } from '../../src/client/range-pages.ts';
 import { runCommand } from './run-command.ts';
 

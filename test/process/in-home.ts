@@ -5,7 +5,7 @@ import { afterAll, beforeEach, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createTestHome, type TestHome } from '../../src/cli/testing/test-home.ts';
 import { startCluster, type TestCluster, type TestClusterOptions } from '../../src/cli/testing/testing-library.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 

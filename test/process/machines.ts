@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { NodeId } from '../../src/base/brand.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import type { Site } from '../../src/lab/torture/operator/site.ts';
 import { operatorFolderPaths, readConnectionConfig } from '../../src/ops/cluster/files/operator-folder.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';

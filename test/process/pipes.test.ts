@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { searchSample } from '../support/search-size.ts';
 import { sharedCluster, until } from './in-home.ts';
 

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { connect } from 'node:tls';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
 import { createMachineFolders } from '../../src/ops/cluster/files/machine-folders.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';

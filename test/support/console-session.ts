@@ -1,7 +1,7 @@
 /** The reducer with its real effects on a fake driver, without a terminal. */
 
 import { KvClient } from '../../src/client/kv-client.ts';
-import { EffectRunner } from '../../src/console/frame/effects.ts';
+import { EffectRunner } from '../../src/console/frame/effect-runner.ts';
 import { Store } from '../../src/console/frame/store.ts';
 import type { EditorOutcome, Message } from '../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';

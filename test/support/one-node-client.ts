@@ -3,7 +3,7 @@ import { onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { pause } from '../../src/base/wait.ts';
-import { ClusterClient } from '../../src/client/client.ts';
+import { ClusterClient } from '../../src/client/cluster-client.ts';
 import type { KvCommand } from '../../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
 import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { sleep } from '../../src/base/clock.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
-import type { ClusterClient } from '../../src/client/client.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
 import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
 

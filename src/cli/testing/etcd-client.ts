@@ -3,7 +3,7 @@
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { Call } from '../../client/call.ts';
 import { checkCalls } from '../../client/check-calls.ts';
-import { ClientCallDeadline, checkDuration, TIMED_OUT } from '../../client/deadline.ts';
+import { ClientDeadline, checkDuration, TIMED_OUT } from '../../client/deadline.ts';
 import { LeaseRenewer } from '../../client/kept-leases.ts';
 import { KvClient } from '../../client/kv-client.ts';
 import { Locks } from '../../client/lock/locks.ts';
@@ -115,7 +115,7 @@ class EtcdTestClient extends KvClient implements SharedClient {
   async end(options: Parameters<Method<'end'>>[0] = {}): Promise<void> {
     if (this.#closed.signal.aborted) return;
     try {
-      const deadline = new ClientCallDeadline(options.deadlineMs ?? this.#defaultDeadlineMs, options.signal);
+      const deadline = new ClientDeadline(options.deadlineMs ?? this.#defaultDeadlineMs, options.signal);
       if ((await deadline.within(this.#locks.leaderWork.stop(new ClusterError('The client is closed.')))) === TIMED_OUT) {
         throw new ClusterError('The client was closed before the work of lead() had returned.');
       }

@@ -4,7 +4,7 @@ import { errorMessageOf, SerializableError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { asDefinite } from '../call-errors.ts';
 import { checkCalls } from '../check-calls.ts';
-import { ClientCallDeadline, checkDuration, onAbort } from '../deadline.ts';
+import { ClientDeadline, checkDuration, onAbort } from '../deadline.ts';
 import { type KeptLease, LeaseRenewer } from '../kept-leases.ts';
 import type { CallOptions, KvClient } from '../kv-client.ts';
 import { endingCall } from '../signatures.ts';
@@ -209,8 +209,8 @@ export class Locks {
   async #withdraw(lease: KeptLease, { joinsQueue, signal }: Wait): Promise<void> {
     const { clock } = this.#kv.runtime;
     const revoked = this.#revokeQuietly(lease, `lease ${lease.id} was revoked`);
-    await new ClientCallDeadline(Number.POSITIVE_INFINITY, signal, clock).within(revoked);
-    if (signal.aborted && joinsQueue) await new ClientCallDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
+    await new ClientDeadline(Number.POSITIVE_INFINITY, signal, clock).within(revoked);
+    if (signal.aborted && joinsQueue) await new ClientDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
   }
 
   /** If this fails, the lease expires later. */

@@ -3,7 +3,7 @@ import type { WriteRetry } from '../../base/write-retry.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import type { RouteOptions } from '../call.ts';
 import { hasReason, SUPERSEDED, setRetry, toAbortError } from '../call-errors.ts';
-import { ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
+import { ClientDeadline, TIMED_OUT } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions } from '../kv-types.ts';
 import { jitter } from '../runtime.ts';
@@ -45,7 +45,7 @@ export class Updater {
 
   async update(key: string, change: KeyUpdate, options: CallOptions): Promise<Updated> {
     const { clock } = this.#kv.runtime;
-    const deadline = new ClientCallDeadline(this.#deadlineMsOf(options), options.signal, clock);
+    const deadline = new ClientDeadline(this.#deadlineMsOf(options), options.signal, clock);
     const earlier = this.#tails.get(key);
     const done = Promise.withResolvers<void>();
     const tail: Promise<unknown> = Promise.all([earlier, done.promise]).then(
@@ -71,7 +71,7 @@ export class Updater {
     await Promise.all(this.#tails.values());
   }
 
-  async #run(key: string, change: KeyUpdate, deadline: ClientCallDeadline, options: CallOptions): Promise<Updated> {
+  async #run(key: string, change: KeyUpdate, deadline: ClientDeadline, options: CallOptions): Promise<Updated> {
     const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isPending: true });
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const { kv, revision } = await this.#kv.get(key, { ...rest(), consistency: 'linearizable' });
@@ -129,7 +129,7 @@ export class Updater {
   }
 }
 
-function timeoutError(deadline: ClientCallDeadline, cause: string): RpcError {
+function timeoutError(deadline: ClientDeadline, cause: string): RpcError {
   const error = new RpcError('OVERLOADED', {
     detail: `${deadline.cancelled ? 'Cancelled' : 'Timed out'}; nothing was changed. ${cause}`,
   });

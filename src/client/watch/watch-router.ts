@@ -5,7 +5,7 @@ import { RpcError } from '../../base/errors.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodParams, RpcMethodParamsInput } from '../../store/wire/methods.ts';
 import type { NodeConnection } from '../connection.ts';
-import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
+import type { ConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 
 export type WatchParams = RpcMethodParamsInput<'kv.watch'>;
 export type WatchNotice = RpcMethodParams<'kv.event'>;
@@ -31,11 +31,11 @@ interface NodeWatches {
 export const nameOf = (node: NodeEndpoint): string => node.id ?? node.url;
 
 export class WatchRouter {
-  readonly #pool: NodeConnectionPool;
+  readonly #pool: ConnectionPool;
   readonly #lanes = new Map<NodeEndpoint, NodeWatches>();
   #lastId = 0;
 
-  constructor(pool: NodeConnectionPool) {
+  constructor(pool: ConnectionPool) {
     this.#pool = pool;
   }
 

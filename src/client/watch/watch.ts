@@ -5,7 +5,7 @@ import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
 import { forCaller } from '../call-errors.ts';
 import { runCallback } from '../callbacks.ts';
 import { refuseIfGone } from '../cluster-pin.ts';
-import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
+import type { ConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 import { onAbort } from '../deadline.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, PutOrDeleteEvent, WatchOptions } from '../kv-types.ts';
@@ -19,7 +19,7 @@ export interface WatchHost {
   readonly router: WatchRouter;
   readonly endpoints: () => readonly NodeEndpoint[];
   readonly isUnreachable: (node: NodeEndpoint) => boolean;
-  readonly pool: Pick<NodeConnectionPool, 'current' | 'pollMs' | 'stretch'>;
+  readonly pool: Pick<ConnectionPool, 'current' | 'pollMs' | 'stretch'>;
   /** A revision that includes every acknowledged write, and none that this client makes later. */
   readonly startRevision: (options: CallOptions) => Promise<number>;
 }

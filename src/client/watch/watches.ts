@@ -5,7 +5,7 @@
 import { sleep } from '../../base/clock.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import { closedError } from '../call-errors.ts';
-import type { NodeConnectionPool, NodeEndpoint } from '../connection-pool.ts';
+import type { ConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 import type { KvClient } from '../kv-client.ts';
 import type { CallOptions, WatchOptions } from '../kv-types.ts';
 import type { LeaderFinder } from '../leader-finder.ts';
@@ -19,14 +19,14 @@ const REVISION_QUERY = { prefix: ' ', countOnly: true } as const;
 export class Watches {
   readonly router: WatchRouter;
   readonly #kv: Pick<KvClient, 'get' | 'range' | 'runtime'>;
-  readonly #pool: NodeConnectionPool;
+  readonly #pool: ConnectionPool;
   readonly #finder: LeaderFinder;
   readonly #host: WatchHost;
   readonly #open = new Set<Watch>();
   #starting: Promise<void> | null = null;
   #checks = new AbortController();
 
-  constructor(kv: Pick<KvClient, 'get' | 'range' | 'runtime'>, pool: NodeConnectionPool, finder: LeaderFinder) {
+  constructor(kv: Pick<KvClient, 'get' | 'range' | 'runtime'>, pool: ConnectionPool, finder: LeaderFinder) {
     this.router = new WatchRouter(pool);
     this.#kv = kv;
     this.#pool = pool;

@@ -10,7 +10,7 @@ import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../stor
 import type { RetryUnknownOptions, RouteOptions } from '../call.ts';
 import { forCaller, hasReason, retryAfterCloseError, SUPERSEDED } from '../call-errors.ts';
 import type { Caller } from '../caller.ts';
-import { ClientCallDeadline } from '../deadline.ts';
+import { ClientDeadline } from '../deadline.ts';
 import type { CallOptions, RetriedWrite } from '../kv-client.ts';
 import type { Runtime } from '../runtime.ts';
 import { footprintOf, NO_KEYS } from './footprint.ts';
@@ -22,7 +22,7 @@ import { WriteWindow } from './write-window.ts';
 export interface WriterOptions {
   readonly runtime: Runtime;
   readonly caller: Caller;
-  readonly deadlineOf: (options: CallOptions) => ClientCallDeadline;
+  readonly deadlineOf: (options: CallOptions) => ClientDeadline;
   /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
   readonly failures: () => readonly string[];
 }
@@ -115,7 +115,7 @@ export class ExactlyOnceWriter {
     }
   }
 
-  openSession(deadline: ClientCallDeadline): Promise<void> {
+  openSession(deadline: ClientDeadline): Promise<void> {
     return this.#context.session.ensureOpen(deadline);
   }
 
@@ -159,7 +159,7 @@ export class ExactlyOnceWriter {
 
   async #openSession(): Promise<number> {
     const { caller, runtime } = this.#context;
-    const deadline = new ClientCallDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
+    const deadline = new ClientDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
     const onFailure = ({ kind, message }: RpcError): void => {
       // The search for the leader explains these two better.
       this.#sessionProblem = kind === 'NOT_LEADER' || kind === 'UNKNOWN_OUTCOME' ? null : message;

@@ -7,7 +7,7 @@ import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
 import { CLIENT_CLOSED, SUPERSEDED, toAbortError } from '../call-errors.ts';
 import { type AttemptGate, type Caller, type ClientCall, WriteSessionExpiredError } from '../caller.ts';
-import { ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
+import { ClientDeadline, TIMED_OUT } from '../deadline.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Place, WriteOrder } from './write-order.ts';
 import type { ClientWriteSession } from './write-session.ts';
@@ -45,7 +45,7 @@ export interface WriteRequest {
 }
 
 export interface WriteTime {
-  readonly deadline: ClientCallDeadline;
+  readonly deadline: ClientDeadline;
   /** False for the default deadline, which starts again while the writes ahead of this one succeed. */
   readonly hasOwnDeadline: boolean;
 }
@@ -106,7 +106,7 @@ export class SessionWrite {
   startCancel(): void {
     const { caller, runtime } = this.#context;
     if (this.#work !== null || !this.isInDoubt || caller.isClosed) return;
-    const deadline = new ClientCallDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
+    const deadline = new ClientDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
     // A cancellation first has the earlier writes cancelled, and there may be hundreds of them. The promise bounds the stack.
     const cancelling = Promise.resolve().then(() => this.#cancel({ deadline, hasOwnDeadline: true }));
     this.#alone(cancelling).catch(() => runtime.clock.inBackground(CANCEL_PAUSE_MS, () => this.#offerCancel()));
@@ -290,7 +290,7 @@ export class SessionWrite {
     });
   }
 
-  #neverSent(deadline: ClientCallDeadline, cause = ''): RpcError {
+  #neverSent(deadline: ClientDeadline, cause = ''): RpcError {
     if (deadline.cancelled)
       return toAbortError(new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }));
     if (this.#context.caller.isClosed)

@@ -5,7 +5,7 @@
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { SessionNumbers, type WriteTicket } from '../../store/wire/session-numbers.ts';
-import { type ClientCallDeadline, TIMED_OUT } from '../deadline.ts';
+import { type ClientDeadline, TIMED_OUT } from '../deadline.ts';
 
 /** Assigns sequence numbers to writes. Opens a session at the first write, and again when the store has dropped it. */
 export class ClientWriteSession {
@@ -44,7 +44,7 @@ export class ClientWriteSession {
    * Waits for the session and sequence number of the next write; null at the deadline. Rejects with the RpcError that
    * prevented a new session, or with OVERLOADED when too many writes wait. In all these cases nothing was sent.
    */
-  async ticket(deadline: ClientCallDeadline): Promise<WriteTicket | null> {
+  async ticket(deadline: ClientDeadline): Promise<WriteTicket | null> {
     while (deadline.remainingMs > 0 && !this.#isClosed()) {
       if (!this.#numbers.isOpen) await this.ensureOpen(deadline);
       if (!this.#numbers.isOpen) continue;
@@ -67,7 +67,7 @@ export class ClientWriteSession {
   }
 
   /** All waiting writes share one attempt to open the session, so the attempt has its own deadline. */
-  async ensureOpen(deadline: ClientCallDeadline): Promise<void> {
+  async ensureOpen(deadline: ClientDeadline): Promise<void> {
     this.#opening ??= this.#open()
       .then((id) => this.#numbers.opened(id))
       .finally(() => {
@@ -82,7 +82,7 @@ export class ClientWriteSession {
     }
   }
 
-  async #waitForSlot(deadline: ClientCallDeadline): Promise<void> {
+  async #waitForSlot(deadline: ClientDeadline): Promise<void> {
     if (this.#waiting.length >= LIMITS.proposalQueue) {
       throw new RpcError('OVERLOADED', { detail: `More than ${LIMITS.proposalQueue} writes of this client are queued.` });
     }

@@ -8,7 +8,7 @@ import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 type Show = (text: string | null) => void;
 type Listener = (event: ClusterEvent) => void;
 
-export class ScenarioNarrator {
+export class Narrator {
   readonly #speed: number;
   #signal: AbortSignal;
   readonly #listeners = new Set<Listener>();

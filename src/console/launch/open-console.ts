@@ -79,7 +79,7 @@ export async function showClusterUntilExit(
     traffic?.start();
     if (!hasScreen) return await streamEvents(io, driver, flags.plain === true);
     if (isSpoken(invocation)) {
-      const { runScreenReaderConsole } = await import('./spoken-console.ts');
+      const { runScreenReaderConsole } = await import('./screen-reader-announcer.ts');
       return await runScreenReaderConsole(invocation, driver, more.writable !== false);
     }
     return await showWithLessons(invocation, driver, more);

@@ -6,7 +6,7 @@ import type { ScenarioEnvironmentFactory } from '../../lab/scenario/environment.
 import { runScenarioScript, type ScenarioResult } from '../../lab/scenario/run.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
-import { ScenarioNarrator } from './narrator.ts';
+import { Narrator } from './narrator.ts';
 import { runFullScreenConsole } from './open-console.ts';
 import { withoutDetach } from './own-cluster.ts';
 
@@ -27,7 +27,7 @@ export async function runScenarioInConsole(
   const { open, speed, leaving } = options;
   io.err.write(`starting ${formatCountWithNoun(script.shape.nodes, 'node')}\n`);
   const env = await open(script.shape);
-  const narrator = new ScenarioNarrator(speed, leaving.signal);
+  const narrator = new Narrator(speed, leaving.signal);
   const driver = { ...withoutDetach(env.driver), onEvent: narrator.eventsOf(env.driver) };
   try {
     const playing = runScenarioScript(script, () => Promise.resolve(env), { audience: narrator.audience, keepsEnv: true });

@@ -6,7 +6,7 @@ import { assertVoterCount, Cast } from '../../lab/scenario/cast.ts';
 import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
-import { ScenarioNarrator } from './narrator.ts';
+import { Narrator } from './narrator.ts';
 import { assertPlayable, environmentOf } from './own-cluster.ts';
 
 /** How long the console shows the result. */
@@ -20,12 +20,12 @@ interface RunningScenario {
 
 export class ConsoleScenarioPlayer {
   readonly #driver: ClusterDriver;
-  readonly narrator: ScenarioNarrator;
+  readonly narrator: Narrator;
   #running: RunningScenario | null = null;
 
   constructor(driver: ClusterDriver) {
     this.#driver = driver;
-    this.narrator = new ScenarioNarrator(1, new AbortController().signal);
+    this.narrator = new Narrator(1, new AbortController().signal);
   }
 
   /** Resolves once the scenario runs. With `ls`, returns the scenarios for this cluster size. Throws a UsageError. */

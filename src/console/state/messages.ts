@@ -1,4 +1,4 @@
-/** Messages change the state. Effects ask `frame/effects.ts` for something that is not pure. */
+/** Messages change the state. Effects ask `frame/effect-runner.ts` for something that is not pure. */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';

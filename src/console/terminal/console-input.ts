@@ -55,7 +55,7 @@ const MOUSE = /^\x1b\[<(\d+);(\d+);(\d+)([Mm])$/u;
 /** Terminals without the encoding above send bytes that are 32 too high, or like rxvt decimal numbers. */
 const OLD_MOUSE = /^\x1b\[(?:M(.*)|\d+;\d+;\d+M)$/su;
 
-export class ConsoleInputStream extends PassThrough {
+export class ConsoleInput extends PassThrough {
   readonly isTTY = true;
   readonly #terminal: TerminalInputStream;
   readonly #reports: InputCallbacks;

@@ -23,7 +23,7 @@ const MOUSE = { on: '\x1b[?1000h\x1b[?1006h', off: '\x1b[?1006l\x1b[?1000l' };
 
 const PIECES = /\x1b\[([0-?]*)[ -/]*([@-~])|[\r\n]|\x1b|[^\x1b\r\n]+/g;
 
-export class ConsoleOutputStream extends Writable {
+export class ConsoleOutput extends Writable {
   readonly isTTY = true;
   readonly #terminal: TerminalOutput;
   readonly #onResize = (): void => {

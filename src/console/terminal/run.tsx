@@ -12,7 +12,7 @@ import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { LineHistory } from '../../ops/shell/line-history.ts';
 import type { Size } from '../drawing/layout.ts';
 import { ASCII_GLYPHS, type Background, selectTheme, toAnsi, UTF8_GLYPHS } from '../drawing/theme.ts';
-import { EffectRunner } from '../frame/effects.ts';
+import { EffectRunner } from '../frame/effect-runner.ts';
 import { frameIntervalMs, SYSTEM_TIMERS, startFeed } from '../frame/feed.ts';
 import { renderFrame } from '../frame/frame.ts';
 import { createState } from '../frame/registry.ts';
@@ -23,8 +23,8 @@ import type { Timers } from '../state/pane.ts';
 import { RecordingNavigator } from '../state/recording-navigator.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
 import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './background.ts';
-import { ConsoleInputStream, discardInput, type TerminalInputStream } from './console-input.ts';
-import { ConsoleOutputStream, formatClipboardSequence, type TerminalOutput } from './console-output.ts';
+import { ConsoleInput, discardInput, type TerminalInputStream } from './console-input.ts';
+import { ConsoleOutput, formatClipboardSequence, type TerminalOutput } from './console-output.ts';
 import { formatCrashReport } from './crash-card.ts';
 import { editInExternalEditor } from './external-editor.ts';
 import { render } from './ink.ts';
@@ -159,12 +159,12 @@ class Session {
     // Before the first frame, which must know of virtual time.
     for (const { feed } of this.#replay ? [] : PANES.all)
       if (feed !== undefined) this.#cleanups.push(feed(this.#driver, this.#store, this.#timers, this.#recording));
-    const stdin = new ConsoleInputStream(this.#stdin, {
+    const stdin = new ConsoleInput(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
       onReply: (reply) => this.#takeBackground(parseBackgroundReply(reply)),
     });
-    const stdout = new ConsoleOutputStream(this.#stdout, capturesMouse);
+    const stdout = new ConsoleOutput(this.#stdout, capturesMouse);
     this.#cleanups.push(() => stdout.release());
     // Turns the terminal's echo off before the first frame. Ink enables raw mode only after that frame, and a key pressed before
     // would be printed into it.

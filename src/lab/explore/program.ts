@@ -1,6 +1,6 @@
 import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
-import type { ClientOptions, ClusterClient } from '../../client/client.ts';
+import type { ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { ClientMachine, type RequestTap, withTap } from '../sim/clients/client-machine.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';

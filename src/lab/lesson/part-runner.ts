@@ -6,7 +6,7 @@ import { newestVisibleLogIndex } from '../../ops/explain/log-cells.ts';
 import { ScenarioContext } from '../scenario/context.ts';
 import type { ScenarioEnvironment } from '../scenario/environment.ts';
 import { ScenarioInterpreter, type ScenarioStatementResult } from '../scenario/interpreter.ts';
-import { ScenarioNodeNames } from '../scenario/names.ts';
+import { ScenarioNames } from '../scenario/names.ts';
 import { parseScenarioStatement } from '../scenario/statement.ts';
 import { LessonFacts } from './facts.ts';
 import type { Lesson, LessonPart } from './lesson.ts';
@@ -21,7 +21,7 @@ const MAX_ENTRIES = 64;
 export class LessonPartRunner {
   readonly #env: ScenarioEnvironment;
   readonly #lesson: LessonClusterSize;
-  readonly #names: ScenarioNodeNames;
+  readonly #names: ScenarioNames;
   readonly #interpreter: ScenarioInterpreter;
   readonly #unsubscribe: () => void;
   readonly facts: LessonFacts;
@@ -35,7 +35,7 @@ export class LessonPartRunner {
     this.#lesson = lesson;
     // Names that the lesson gives to nodes. Command output shows the nodes' ids instead, because the learner sees these ids in
     // the console.
-    this.#names = new ScenarioNodeNames(present, new Set(present()));
+    this.#names = new ScenarioNames(present, new Set(present()));
     this.#interpreter = new ScenarioInterpreter(env);
     this.facts = new LessonFacts(
       () => env.driver.status(),

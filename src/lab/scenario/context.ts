@@ -8,7 +8,7 @@ import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts'
 import { parseLoggedCommand } from '../../ops/explain/node-texts.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioEnvironment } from './environment.ts';
-import type { ScenarioNodeNames } from './names.ts';
+import type { ScenarioNames } from './names.ts';
 
 /** Numbers terms in order of appearance. Real terms differ between runs, as the number of failed elections does. */
 class ScenarioTermLabels {
@@ -29,14 +29,14 @@ const PAGE_ROWS = 256;
 
 export class ScenarioContext {
   readonly env: ScenarioEnvironment;
-  readonly names: ScenarioNodeNames;
+  readonly names: ScenarioNames;
   readonly terms = new ScenarioTermLabels();
   /** Last log index before the scenario started. The scenario's output does not show earlier entries. */
   readonly #before: LogIndex;
   /** The terms in which some node led when a statement began. */
   readonly #ledTerms = new Set<number>();
 
-  constructor(env: ScenarioEnvironment, names: ScenarioNodeNames) {
+  constructor(env: ScenarioEnvironment, names: ScenarioNames) {
     this.env = env;
     this.names = names;
     const { nodes, term } = env.driver.status();

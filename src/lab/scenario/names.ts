@@ -11,7 +11,7 @@ interface Group {
   readonly nodes: readonly NodeId[];
 }
 
-export class ScenarioNodeNames {
+export class ScenarioNames {
   readonly #present: () => readonly NodeId[];
   /** Ids of nodes that the scenario's text contains, such as `n3`. Its output calls these nodes by their ids. */
   readonly #literalNames: ReadonlySet<string>;

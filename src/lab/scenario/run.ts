@@ -6,7 +6,7 @@ import { Cast } from './cast.ts';
 import { ScenarioContext } from './context.ts';
 import type { ScenarioEnvironment, ScenarioEnvironmentFactory } from './environment.ts';
 import { ScenarioInterpreter } from './interpreter.ts';
-import { ScenarioNodeNames } from './names.ts';
+import { ScenarioNames } from './names.ts';
 import type { ScenarioBlock, ScenarioLine, ScenarioScript } from './script.ts';
 import { ScenarioFailure, ScenarioScriptError } from './script-error.ts';
 import { describeRoles } from './show.ts';
@@ -84,7 +84,7 @@ export async function beginScenario(
   if (first === undefined) throw new Error(`there is no node ${leader}`);
   const interpreter = new ScenarioInterpreter(env);
   await interpreter.prepare(first, START_TIMEOUT_MS);
-  const context = new ScenarioContext(env, new ScenarioNodeNames(ids, literal));
+  const context = new ScenarioContext(env, new ScenarioNames(ids, literal));
   interpreter.enter(context);
   return { interpreter, context };
 }

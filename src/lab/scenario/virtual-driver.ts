@@ -52,7 +52,7 @@ const KINDS: Readonly<Record<RaftEvent['type'], ClusterEventKind>> = {
   repair: 'log',
 };
 
-export class SimulatedClusterDriver implements ClusterDriver {
+export class VirtualDriver implements ClusterDriver {
   readonly kv: KvClient;
   readonly #handlers: ActionHandlers = {
     'process-faults': (action) => this.#runFault(action),

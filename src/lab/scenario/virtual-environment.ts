@@ -11,7 +11,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type Call, isReadOnly, isStale, routeOf } from '../../client/call.ts';
-import type { ClusterClient } from '../../client/client.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
 import { type FlightVerb, isAuxiliary } from '../../ops/cluster/trace/debugger.ts';
 import { StateHasher } from '../../store/kv/state-hash.ts';
 import type { Replica } from '../../store/replica/replica.ts';
@@ -30,7 +30,7 @@ import { simUrlOf } from '../sim/machine/node-settings.ts';
 import { SimTrace } from '../sim/trace.ts';
 import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from './environment.ts';
 import { callOnce } from './environment.ts';
-import { SimulatedClusterDriver } from './virtual-driver.ts';
+import { VirtualDriver } from './virtual-driver.ts';
 import { VirtualServer } from './virtual-server.ts';
 
 const LATENCY_MS = [0.2, 1.5] as const;
@@ -58,7 +58,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   onRecord: (record: TraceRecord) => void = () => {};
   readonly #history = new SimTrace(() => this.now, null);
   #answers = 0;
-  readonly driver: SimulatedClusterDriver;
+  readonly driver: VirtualDriver;
   readonly #cluster: SimCluster;
   readonly #machine: ClientMachine;
   readonly #client: ClusterClient;
@@ -98,7 +98,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       this.#client.replaceMembers(this.#machine.endpoints);
       return call(method, params, options);
     });
-    this.driver = new SimulatedClusterDriver(
+    this.driver = new VirtualDriver(
       this.#cluster,
       kv,
       () => {

@@ -14,9 +14,9 @@ import type { ReplicaOptions } from '../../store/replica/options.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import { SIM_ALL_KEYS_QUERY } from './clients/history.ts';
-import { StoreModel } from './clients/model.ts';
+import { StoreModel } from './clients/store-model.ts';
 import { FeatureMonitor } from './feature-monitor.ts';
-import { SimLeaseLifetimeChecker } from './lease-monitor.ts';
+import { LeaseMonitor } from './lease-monitor.ts';
 import type { SimNode } from './machine/node.ts';
 import { MembershipMonitor } from './membership-monitor.ts';
 
@@ -25,7 +25,7 @@ const REFERENCE = 'one machine that applies the log once';
 
 export class SimInvariantMonitor {
   readonly model: StoreModel;
-  readonly leases: SimLeaseLifetimeChecker;
+  readonly leases: LeaseMonitor;
   readonly #checker = new InvariantChecker();
   readonly features = new FeatureMonitor();
   readonly membership = new MembershipMonitor((id) => this.#checker.isCommitted(id));
@@ -45,7 +45,7 @@ export class SimInvariantMonitor {
 
   constructor(now: () => number, valuesRepeat = false, limits: Pick<ReplicaOptions, 'historyLimits' | 'sessionLimits'> = {}) {
     const { historyLimits, sessionLimits = LIMITS } = limits;
-    this.leases = new SimLeaseLifetimeChecker(now);
+    this.leases = new LeaseMonitor(now);
     this.model = new StoreModel(valuesRepeat, sessionLimits);
     this.#reference = new KvMachine(createEmptyParts(sessionLimits));
     this.#reference.limitHistory(historyLimits);

@@ -48,7 +48,7 @@ const LATE_MS = 200;
 /** A simulated leader whose event loop had no turn for this many milliseconds gives all leases their full time again. */
 const STALL_MS = 1_000;
 
-export class SimLeaseLifetimeChecker {
+export class LeaseMonitor {
   readonly #now: () => number;
   readonly #leases = new Map<number, WatchedLease>();
   readonly #leaderships = new Map<NodeId, Leadership>();

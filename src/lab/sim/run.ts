@@ -12,11 +12,11 @@ import type { RaftMessage } from '../../store/raft/messages.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
 import { ProgramLoad } from './clients/programs/program-load.ts';
 import type { InjectedSimClientBugs } from './clients/shared-client.ts';
-import { SimClientWorkload, type SimOperationOutcomeCounts } from './clients/workload.ts';
+import { type SimOperationOutcomeCounts, SimWorkload } from './clients/workload.ts';
+import { SimFaultInjector } from './faults/fault-injector.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
 import { fillAllDisks, type Hardship, type HardshipContext, rotInUse, slowAllDisks } from './faults/hardships.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
-import { SimFaultInjector } from './faults/injector.ts';
 import { randomFaultSchedule } from './faults/nemesis.ts';
 import type { WindowCounts } from './faults/windows.ts';
 import { SimCluster } from './machine/cluster.ts';
@@ -91,7 +91,7 @@ class Simulation {
   readonly #trace: SimTrace;
   readonly #cluster: SimCluster;
   readonly #injector: SimFaultInjector;
-  readonly #workload: SimClientWorkload;
+  readonly #workload: SimWorkload;
   readonly #programs: ProgramLoad | null;
   readonly #schedule: readonly ScheduledSimFault[];
   readonly #slowdown: number;
@@ -149,7 +149,7 @@ class Simulation {
     this.#cluster = cluster;
     this.#trace = new SimTrace(() => cluster.queue.now, setting.onTrace ?? null);
     this.#injector = new SimFaultInjector({ cluster, random: random.fork('injector'), note });
-    this.#workload = new SimClientWorkload(options, random.fork('workload'), {
+    this.#workload = new SimWorkload(options, random.fork('workload'), {
       cluster,
       plants: plants ?? {},
       onOperation: (operation) => note(operation.process, describeOperation(operation)),

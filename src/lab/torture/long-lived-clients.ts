@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { pause, poll } from '../../base/wait.ts';
-import type { ClusterClient } from '../../client/client.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { OwnedName } from '../../client/lock/locks.ts';
 
 export interface LongLivedCounts {

@@ -5,7 +5,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { pause, poll } from '../../base/wait.ts';
 import type { RecordedOperation } from '../../check/history.ts';
 import { OperationRecorder } from '../../check/operation-recorder.ts';
-import type { ClusterClient } from '../../client/client.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { type ClusterAction, isMembershipChangeAction } from '../../ops/cluster/driver.ts';

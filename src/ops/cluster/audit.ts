@@ -1,7 +1,7 @@
 /** Collects what only `doctor` compares: the credentials that each node accepts, and what the operator's folder expects. */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
-import type { ClusterClient } from '../../client/client.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CredentialFingerprint } from '../../store/net/api/service.ts';
 import { parseAccessTokens } from '../../store/node/access-tokens.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/fingerprints.ts';

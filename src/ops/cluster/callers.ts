@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
-import type { ClusterClient } from '../../client/client.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { ClientList, ClusterStatus, KeyStorageUsageByPrefix, ListedClient, ObservedNode } from './driver.ts';
 
 const ASK = { deadlineMs: 2_000, retry: false };

@@ -1,7 +1,7 @@
 /** Creates clients for a local cluster, given its folder. */
 import { existsSync } from 'node:fs';
 import { RpcError } from '../../base/errors.ts';
-import { type ClientOptions, ClusterClient } from '../../client/client.ts';
+import { type ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
 import { CLUSTER_GONE } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { asOperator, dialNode } from '../../client/dial.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
-import type { ClusterClient } from '../../client/client.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';

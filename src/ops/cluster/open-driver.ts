@@ -5,7 +5,7 @@ import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { defined } from '../../base/defined.ts';
 import { editedText } from '../../base/text/edited-text.ts';
-import { ClusterClient } from '../../client/client.ts';
+import { ClusterClient } from '../../client/cluster-client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { asOperator, dialNode, withAdminFallback } from '../../client/dial.ts';

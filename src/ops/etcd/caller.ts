@@ -1,7 +1,7 @@
 /** Sends calls to the user's endpoints, and tries the next one as long as no write can be applied twice. */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
-import { ClientCallDeadline } from '../../client/deadline.ts';
+import { ClientDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import type { EtcdMember } from './members.ts';
 import { classifyEtcdFailure, isRefusal } from './transport/call-error.ts';
@@ -63,8 +63,8 @@ export class EtcdCaller {
   /** Throws an RpcError that says whether the outcome is known. */
   async call<M extends MethodName>(method: M, request: Request<M>, options: EtcdCallOptions = {}): Promise<ResponseOf<M>> {
     const { changes = false, deadlineMs = ETCD_DEADLINE_MS, needsLeader, node, signal } = options;
-    const deadline = new ClientCallDeadline(deadlineMs, signal);
-    const retries = new ClientCallDeadline(options.retryForMs ?? deadlineMs, signal);
+    const deadline = new ClientDeadline(deadlineMs, signal);
+    const retries = new ClientDeadline(options.retryForMs ?? deadlineMs, signal);
     let last = new RpcError('NO_QUORUM', { detail: 'the call ended before it was sent' });
     do {
       const candidates = node === undefined ? this.endpoints() : [this.#addressOf(node)];

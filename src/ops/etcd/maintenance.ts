@@ -6,7 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { ClientCallDeadline } from '../../client/deadline.ts';
+import { ClientDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import type { ActionHandlers } from '../cluster/action-handlers.ts';
 import type { ActionOptions, ClusterActionResult, MembershipChangeAction } from '../cluster/driver.ts';
@@ -109,7 +109,7 @@ function waitFor<T>({ onProgress }: MaintenanceContext, what: string, call: Prom
  */
 async function defragment(context: MaintenanceContext, nodes: readonly NodeId[]): Promise<string> {
   const { observer, onProgress, signal } = context;
-  const interruptible = new ClientCallDeadline(Number.POSITIVE_INFINITY, signal);
+  const interruptible = new ClientDeadline(Number.POSITIVE_INFINITY, signal);
   const answers = async (node: NodeId): Promise<boolean> =>
     !interruptible.cancelled && (await interruptible.within(observer.refreshMember(node, CHECK_MS))) === true;
   if (observer.store.status.leader === null) await interruptible.within(observer.refresh(CHECK_MS));

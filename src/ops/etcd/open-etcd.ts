@@ -2,7 +2,7 @@
 
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
-import { ClientCallDeadline } from '../../client/deadline.ts';
+import { ClientDeadline } from '../../client/deadline.ts';
 import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';
@@ -42,11 +42,11 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   const { endpoints } = transport;
   const failures = new Map<string, unknown>();
   const done = new AbortController();
-  const election = new ClientCallDeadline(CONNECT_MS, done.signal);
+  const election = new ClientDeadline(CONNECT_MS, done.signal);
   const calls = endpoints.map((url) => queryEndpoint(transport, url, election));
   const all = Promise.all(calls.map((call, at) => call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error))));
   const first = await Promise.any(calls).catch(() => null);
-  await new ClientCallDeadline(LATE_MS).within(all);
+  await new ClientDeadline(LATE_MS).within(all);
   done.abort();
   const reasons = [...failures].map(([url, error]) => `${url}: ${reasonOf(error, url)}`);
   const mixed = reasons[[...failures.values()].findIndex(isOtherCluster)];
@@ -62,7 +62,7 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
 const isOtherCluster = (error: unknown): boolean => error instanceof EtcdCallError && error.problem === 'other-cluster';
 
 /** If the list needs a login, this waits for a leader until `election` ends. */
-async function queryEndpoint(transport: EtcdTransport, url: string, election: ClientCallDeadline): Promise<MemberListResponse> {
+async function queryEndpoint(transport: EtcdTransport, url: string, election: ClientDeadline): Promise<MemberListResponse> {
   const timing = { timeoutMs: CONNECT_MS };
   try {
     const response = await transport.call({ url }, 'MemberList', {}, timing);

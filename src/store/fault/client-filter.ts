@@ -8,7 +8,7 @@ export type ClaimWrite = (fault: string, number: number, write: string) => boole
 
 type LoseReplyRule = Extract<ClientFault, { effect: 'lose-reply' }>;
 
-export class ClientFaultApplier {
+export class ClientFilter {
   /** Whether any rule is in force. Nothing else is consulted while it is false. */
   isActive = false;
   /** Called after the rules have changed. */

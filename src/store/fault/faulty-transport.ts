@@ -4,11 +4,11 @@ import { LIMITS } from '../../base/limits.ts';
 import type { RaftMessage } from '../raft/messages.ts';
 import type { CancelFunction, RaftTransport, ReplicaClock } from '../replica/ports.ts';
 import { messageKindOf } from '../replica/trace.ts';
-import { DELIVER_IMMEDIATELY, type LinkFaultApplier } from './link-filter.ts';
+import { DELIVER_IMMEDIATELY, type LinkFilter } from './link-filter.ts';
 
-export class FaultyRaftTransport implements RaftTransport {
+export class FaultyTransport implements RaftTransport {
   readonly #inner: RaftTransport;
-  readonly #filter: LinkFaultApplier;
+  readonly #filter: LinkFilter;
   readonly #clock: ReplicaClock;
   readonly #held = new Map<CancelFunction, RaftMessage>();
   readonly #maxHeld: number;
@@ -16,7 +16,7 @@ export class FaultyRaftTransport implements RaftTransport {
   onDrop: (message: RaftMessage) => void = () => {};
 
   /** While `maxHeld` messages are delayed, a further one that is to be delayed is dropped. */
-  constructor(inner: RaftTransport, filter: LinkFaultApplier, clock: ReplicaClock, maxHeld: number = LIMITS.heldMessages) {
+  constructor(inner: RaftTransport, filter: LinkFilter, clock: ReplicaClock, maxHeld: number = LIMITS.heldMessages) {
     this.#inner = inner;
     this.#filter = filter;
     this.#clock = clock;

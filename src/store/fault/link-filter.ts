@@ -12,7 +12,7 @@ type LinkPlan = Pick<ActiveFaultRules, 'links'>;
 
 export const DELIVER_IMMEDIATELY: MessageDeliveryDecision = { delaysMs: [0] };
 
-export class LinkFaultApplier {
+export class LinkFilter {
   readonly #self: NodeId;
   readonly #clock: Pick<ReplicaClock, 'wallTime'>;
   readonly #random: RandomSource;

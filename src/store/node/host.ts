@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../base/clock.ts';
 import type { RandomSource } from '../../base/random.ts';
-import type { FaultyRaftTransport } from '../fault/faulty-transport.ts';
+import type { FaultyTransport } from '../fault/faulty-transport.ts';
 import type { KvCommand } from '../kv/commands.ts';
 import type { AppliedCommandReply } from '../net/api/service.ts';
 import type { AuthenticatedCaller } from '../net/handshake-authenticator.ts';
@@ -104,7 +104,7 @@ export interface NodeProbe {
 export interface ProbedParts {
   readonly replica: Replica;
   readonly faults: NodeFaultInjector;
-  readonly transport: FaultyRaftTransport;
+  readonly transport: FaultyTransport;
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly status: () => MemberStatus;
 }

@@ -6,7 +6,7 @@ import { sleep } from '../../base/clock.ts';
 import { defined } from '../../base/defined.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
-import { FaultyRaftTransport } from '../fault/faulty-transport.ts';
+import { FaultyTransport } from '../fault/faulty-transport.ts';
 import { historyLimitsFor } from '../kv/history.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { Forwarder } from '../net/api/forwarder.ts';
@@ -148,7 +148,7 @@ export class NodeParts {
     this.#isFirstStart = isConfirmed && isNodeStateEmpty(recovered);
     this.#guard = this.#createGuard();
     this.#peers = this.#createPeers(random);
-    const transport = new FaultyRaftTransport(this.#peers, opened.faults.links, clock);
+    const transport = new FaultyTransport(this.#peers, opened.faults.links, clock);
     transport.onDrop = (message) => this.#onDrop(message, 'link-fault');
     this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.#replica });
     this.#membership = new PeerMembership(host, loaded, this.#peers, log);

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
-import type { ClusterClient } from '../../../src/client/client.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode } from '../../../src/client/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
 import type { MachineService } from '../../support/machine-service.ts';

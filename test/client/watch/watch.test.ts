@@ -3,7 +3,7 @@ import { asLogIndex, asNodeId, asWallClockTime } from '../../../src/base/brand.t
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { isStale } from '../../../src/client/call.ts';
-import { ClusterClient } from '../../../src/client/client.ts';
+import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeConnection, NodeDialOptions } from '../../../src/client/connection.ts';
 import type { WatchEvent, WatchOptions, WatchQuery } from '../../../src/client/kv-client.ts';
 import type { WatchNotice } from '../../../src/client/watch/watch-router.ts';

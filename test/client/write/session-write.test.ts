@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
-import type { ClusterClient } from '../../../src/client/client.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { connect, settle, slow } from '../../support/one-node-client.ts';
 
 type Loss = 'request' | 'reply';

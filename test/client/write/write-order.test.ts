@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { pause } from '../../../src/base/wait.ts';
-import type { ClusterClient } from '../../../src/client/client.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { WriteOptions } from '../../../src/client/kv-client.ts';
 import { connect, type Network, outcomeOf, settle, slow } from '../../support/one-node-client.ts';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ScenarioNarrator } from '../../../src/console/launch/narrator.ts';
+import { Narrator } from '../../../src/console/launch/narrator.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { fakeCluster } from '../../ops/commands/fake-cluster.ts';
 
@@ -98,7 +98,7 @@ describe('the narrator', () => {
   it('shows each sentence, and puts it among the events of the cluster, numbered in one row', async () => {
     const shown: (string | null)[] = [];
     const seen: string[] = [];
-    const narrator = new ScenarioNarrator(1_000, new AbortController().signal);
+    const narrator = new Narrator(1_000, new AbortController().signal);
     const stop = narrator.narration((text) => shown.push(text));
     const end = narrator.eventsOf(fakeCluster())(({ seq, text }) => void seen.push(`${seq} ${text}`));
     const before = seen.length;

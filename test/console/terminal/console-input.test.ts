@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { ConsoleInputStream, discardInput } from '../../../src/console/terminal/console-input.ts';
+import { ConsoleInput, discardInput } from '../../../src/console/terminal/console-input.ts';
 import { FakeInput } from '../../support/screen.ts';
 
 const ESCAPE_KEY = '\x1b[27u';
@@ -18,7 +18,7 @@ afterEach(() => {
 async function given(gapMs: number, ...pieces: readonly (string | Buffer)[]): Promise<readonly string[]> {
   const terminal = new FakeInput();
   const taken: string[] = [];
-  const input = new ConsoleInputStream(terminal, {
+  const input = new ConsoleInput(terminal, {
     onWheel: (direction) => taken.push(`wheel ${direction}`),
     onReply: (reply) => taken.push(`reply ${reply}`),
   });
@@ -105,7 +105,7 @@ describe('mouse reports in the old encodings', () => {
 it('discards what was typed while another program had the terminal', async () => {
   vi.useRealTimers();
   const terminal = new FakeInput();
-  const input = new ConsoleInputStream(terminal, { onWheel: () => {}, onReply: () => {} });
+  const input = new ConsoleInput(terminal, { onWheel: () => {}, onReply: () => {} });
   terminal.write('exit\n');
   await discardInput(terminal);
   input.setRawMode(true);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision, asTerm } from '../../../src/base/brand.ts';
-import { SimLeaseLifetimeChecker } from '../../../src/lab/sim/lease-monitor.ts';
+import { LeaseMonitor } from '../../../src/lab/sim/lease-monitor.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
-import { VirtualTimeQueue } from '../../../src/lab/sim/machine/event-queue.ts';
+import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import type { Replica } from '../../../src/store/replica/replica.ts';
 
@@ -12,7 +12,7 @@ const TERM = asTerm(3);
 
 /** A leader with one lease, whose end is proposed as soon as `isEnding`. */
 function leaderWithLease() {
-  const queue = new VirtualTimeQueue();
+  const queue = new EventQueue();
   const clock = new SimClock(queue, 500);
   const node = { id: asNodeId('n1'), clock } as SimNode;
   const state = { isEnding: false };
@@ -20,7 +20,7 @@ function leaderWithLease() {
     leases: { isCounting: true, remainingMs: () => (state.isEnding ? null : 1) },
     machine: { leases: new Map([[LEASE, { ttlMs: TTL_MS }]]) },
   } as unknown as Replica;
-  const monitor = new SimLeaseLifetimeChecker(() => queue.now);
+  const monitor = new LeaseMonitor(() => queue.now);
   /** With a turn of the leader every 100 ms. */
   const pass = (ms: number): void => {
     for (let left = ms; left > 0; left -= 100) {

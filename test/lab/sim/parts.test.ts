@@ -3,13 +3,13 @@ import { asLogIndex, asMillis, asNodeId, asRevision, asTerm, asWallClockTime } f
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import { SIM_ALL_KEYS_QUERY } from '../../../src/lab/sim/clients/history.ts';
-import { StoreModel } from '../../../src/lab/sim/clients/model.ts';
+import { StoreModel } from '../../../src/lab/sim/clients/store-model.ts';
 import { valueEquals } from '../../../src/lab/sim/clients/store-use.ts';
 import { describeSimFault } from '../../../src/lab/sim/faults/faults.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { SimDisk } from '../../../src/lab/sim/machine/disk.ts';
-import { VirtualTimeQueue } from '../../../src/lab/sim/machine/event-queue.ts';
-import { SimDiskDurabilityChecker } from '../../../src/lab/sim/machine/ledger.ts';
+import { DurabilityChecker } from '../../../src/lab/sim/machine/durability-checker.ts';
+import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { SimTrace } from '../../../src/lab/sim/trace.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
@@ -31,7 +31,7 @@ const entry = (index: number, inTerm = 1, data = ''): LogEntry => ({
 describe('virtual time', () => {
   it('runs events by time, and those of one time in the order of scheduling', () => {
     const random = createSeededRandom(3);
-    const queue = new VirtualTimeQueue();
+    const queue = new EventQueue();
     const seen: (readonly [number, number])[] = [];
     for (let i = 0; i < 500; i += 1) {
       const at = random.integer(0, 50);
@@ -44,7 +44,7 @@ describe('virtual time', () => {
   });
 
   it('skips cancelled events, and stops at the given end', () => {
-    const queue = new VirtualTimeQueue();
+    const queue = new EventQueue();
     const seen: string[] = [];
     const cancel = queue.after(1, () => seen.push('cancelled'));
     queue.after(2, () => seen.push('kept'));
@@ -55,7 +55,7 @@ describe('virtual time', () => {
   });
 
   it('follows the clock rate of each machine', () => {
-    const queue = new VirtualTimeQueue();
+    const queue = new EventQueue();
     const clock = new SimClock(queue, 100);
     const pass = (ms: number): void => {
       queue.after(ms, () => {});
@@ -80,7 +80,7 @@ describe('virtual time', () => {
 
 describe('a simulated disk', () => {
   const diskOf = (onCrashPoint: () => void = () => {}) => {
-    const queue = new VirtualTimeQueue();
+    const queue = new EventQueue();
     const disk = new SimDisk(
       {
         now: () => 0,
@@ -175,8 +175,8 @@ describe('the durability check of a disk', () => {
     damage: null,
   });
   /** Acknowledges the first `acknowledged` batches. */
-  const ledgerAfter = (batches: readonly RaftPersistBatch[], acknowledged: number): SimDiskDurabilityChecker => {
-    const ledger = new SimDiskDurabilityChecker('n1');
+  const checkerAfter = (batches: readonly RaftPersistBatch[], acknowledged: number): DurabilityChecker => {
+    const checker = new DurabilityChecker('n1');
     let left = acknowledged;
     const store: RaftLogStore = {
       append: (_, done) => {
@@ -188,9 +188,9 @@ describe('the durability check of a disk', () => {
       syncTimes: () => ({ p50Ms: 0, p99Ms: 0, maxMs: 0, count: 0 }),
       close: () => {},
     };
-    const watched = ledger.watch(store);
+    const watched = checker.watch(store);
     for (const each of batches) watched.append(each, () => {});
-    return ledger;
+    return checker;
   };
   const history = [batch([entry(1), entry(2)], 1), batch([entry(2, 2)], 2), batch([entry(3, 2)])];
 
@@ -200,15 +200,15 @@ describe('the durability check of a disk', () => {
       [entry(1), entry(2, 2)],
       [entry(1), entry(2, 2), entry(3, 2)],
     ])
-      expect(() => ledgerAfter(history, 1).checkRecovered(recovered(entries, 1), false)).not.toThrow();
+      expect(() => checkerAfter(history, 1).checkRecovered(recovered(entries, 1), false)).not.toThrow();
   });
 
   it('detects a missing entry, replacement or vote', () => {
-    expect(() => ledgerAfter(history, 1).checkRecovered(recovered([entry(1)], 1), false)).toThrow(/what the disk acknowledged/);
-    expect(() => ledgerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2)], 2), false)).toThrow(
+    expect(() => checkerAfter(history, 1).checkRecovered(recovered([entry(1)], 1), false)).toThrow(/what the disk acknowledged/);
+    expect(() => checkerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2)], 2), false)).toThrow(
       /what the disk acknowledged/,
     );
-    expect(() => ledgerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2, 2)], 1), false)).toThrow(/term and vote/);
+    expect(() => checkerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2, 2)], 1), false)).toThrow(/term and vote/);
   });
 
   it('accepts a lost end of the log only after bit rot, and only in a new term', () => {
@@ -218,7 +218,7 @@ describe('the durability check of a disk', () => {
       hardState: { term: asTerm(inTerm), votedFor: null, repairFrom: asTerm(inTerm) },
       damage,
     });
-    const check = (found: RecoveredNodeState, isCorrupted = true) => ledgerAfter(history, 3).checkRecovered(found, isCorrupted);
+    const check = (found: RecoveredNodeState, isCorrupted = true) => checkerAfter(history, 3).checkRecovered(found, isCorrupted);
     for (const entries of [[], [entry(1)], [entry(1), entry(2)], [entry(1), entry(2, 2)]])
       expect(() => check(repairing(entries, 3))).not.toThrow();
     expect(() => check(repairing([entry(1)], 3), false)).toThrow(/only rot damages a log/);
@@ -226,7 +226,7 @@ describe('the durability check of a disk', () => {
     expect(() => check({ ...recovered([entry(1)], 3), damage })).toThrow(/a repair begins in a new term/);
     expect(() => check(repairing([entry(1, 2)], 3))).toThrow(/what remains of a damaged log/);
     // What was replaced stands in the file still: a second damage, before its replacement, brings it back.
-    const twice = ledgerAfter(history, 3);
+    const twice = checkerAfter(history, 3);
     twice.checkRecovered(repairing([entry(1), entry(2, 2)], 3), true);
     expect(() => twice.checkRecovered(repairing([entry(1), entry(2, 2), entry(3, 2)], 4), true)).toThrow(
       /what remains of a damaged log/,

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import type { ClusterClient } from '../../../src/client/client.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { WatchOptions, WatchQuery } from '../../../src/client/kv-types.ts';
 import { LongLivedClients } from '../../../src/lab/torture/long-lived-clients.ts';
 import { startStore } from '../../support/start-store.ts';

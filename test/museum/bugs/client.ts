@@ -17,7 +17,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     source: 'release 0.4.0',
     edits: [
       {
-        file: 'client/client.ts',
+        file: 'client/cluster-client.ts',
         find: "if (to === 'leader') return { to };",
         replace: "if (to === 'leader') return { to, forward: false };",
       },

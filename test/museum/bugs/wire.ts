@@ -96,7 +96,11 @@ export const WIRE_BUGS: readonly Bug[] = [
           "const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };\n    if ('sequence' in params && typeof params.sequence === 'number') params.sequence += Math.floor(performance.now() * 1_000);",
       },
     ],
-    caught: { by: 'test', file: 'client/client.test.ts', name: 'when nodes are gone > repeats a write under its old name' },
+    caught: {
+      by: 'test',
+      file: 'client/cluster-client.test.ts',
+      name: 'when nodes are gone > repeats a write under its old name',
+    },
   },
   {
     name: 'last-error-is-the-outcome',
@@ -111,7 +115,7 @@ export const WIRE_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'test',
-      file: 'client/client.test.ts',
+      file: 'client/cluster-client.test.ts',
       name: 'the outcome of a write > is unknown when any attempt may have been applied',
     },
   },

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { FaultyRaftTransport } from '../../../src/store/fault/faulty-transport.ts';
-import { LinkFaultApplier } from '../../../src/store/fault/link-filter.ts';
+import { FaultyTransport } from '../../../src/store/fault/faulty-transport.ts';
+import { LinkFilter } from '../../../src/store/fault/link-filter.ts';
 import { type LinkFault, NO_ACTIVE_FAULT_RULES } from '../../../src/store/fault/plan.ts';
 import { createLinkFault } from '../../../src/store/fault/presets.ts';
 import type { RaftMessage } from '../../../src/store/raft/messages.ts';
@@ -15,10 +15,10 @@ const message = (number: number, to: NodeId = n2): RaftMessage => ({ type: 'time
 
 function transport(links: readonly LinkFault[], maxHeld?: number) {
   const clock = new FakeClock();
-  const filter = new LinkFaultApplier(n1, clock, createSeededRandom(3));
+  const filter = new LinkFilter(n1, clock, createSeededRandom(3));
   filter.setPlan({ links });
   const sent: number[] = [];
-  const faulty = new FaultyRaftTransport({ send: (each) => sent.push(each.term) }, filter, clock, maxHeld);
+  const faulty = new FaultyTransport({ send: (each) => sent.push(each.term) }, filter, clock, maxHeld);
   return { clock, filter, faulty, sent };
 }
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { LinkFaultApplier, type MessageDeliveryDecision } from '../../../src/store/fault/link-filter.ts';
+import { LinkFilter, type MessageDeliveryDecision } from '../../../src/store/fault/link-filter.ts';
 import type { LinkFault } from '../../../src/store/fault/plan.ts';
 import { createLinkFault } from '../../../src/store/fault/presets.ts';
 import { FakeClock } from './fake-clock.ts';
@@ -10,14 +10,14 @@ import { FakeClock } from './fake-clock.ts';
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
 const UNTOUCHED: MessageDeliveryDecision = { delaysMs: [0] };
 
-function filter(links: readonly LinkFault[], seed = 1): { filter: LinkFaultApplier; clock: FakeClock } {
+function filter(links: readonly LinkFault[], seed = 1): { filter: LinkFilter; clock: FakeClock } {
   const clock = new FakeClock();
-  const made = new LinkFaultApplier(n1, clock, createSeededRandom(seed));
+  const made = new LinkFilter(n1, clock, createSeededRandom(seed));
   made.setPlan({ links });
   return { filter: made, clock };
 }
 
-function fates(made: LinkFaultApplier, count = 10_000): MessageDeliveryDecision[] {
+function fates(made: LinkFilter, count = 10_000): MessageDeliveryDecision[] {
   return Array.from({ length: count }, () => made.fate(n1, n2));
 }
 
@@ -25,7 +25,7 @@ const delaysOf = (fate: MessageDeliveryDecision): readonly number[] => (fate ===
 
 describe('the link filter', () => {
   it('touches nothing without a plan', () => {
-    const made = new LinkFaultApplier(n1, new FakeClock(), createSeededRandom(1));
+    const made = new LinkFilter(n1, new FakeClock(), createSeededRandom(1));
     expect(made.plan()).toEqual({ links: [] });
     expect(made.fate(n1, n2)).toEqual(UNTOUCHED);
   });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asTerm, asWallClockTime, type Revision } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
-import { StoreModel } from '../../../src/lab/sim/clients/model.ts';
+import { StoreModel } from '../../../src/lab/sim/clients/store-model.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../../src/store/kv/commands.ts';
 import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';

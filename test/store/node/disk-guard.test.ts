@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ClusterClient } from '../../../src/client/client.ts';
+import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { nodeFsDisk } from '../../../src/store/storage/node-disk.ts';
 import {
   call,

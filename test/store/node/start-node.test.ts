@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import parsePrometheusText from 'parse-prometheus-text-format';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { ClusterClient } from '../../../src/client/client.ts';
+import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode, withAdminFallback } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket } from '../../../src/store/net/connect.ts';

@@ -2,7 +2,7 @@ import { setImmediate as otherWork } from 'node:timers/promises';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonDrawing } from '../figure.ts';
 import type { Lesson, LessonAnimationContext, LessonPart } from '../lesson.ts';
-import { SkipListDrawing } from '../search/search.ts';
+import { SkipListDrawing } from '../search/skip-list-drawing.ts';
 import { createLessonTableRow, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
 import { LESSON_KEY_PREFIX } from '../shown.ts';
 import { countComparisons } from '../structures/comparisons.ts';

@@ -1,7 +1,7 @@
 import { asNodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { type ClientOptions, ClusterClient } from '../../../client/client.ts';
+import { type ClientOptions, ClusterClient } from '../../../client/cluster-client.ts';
 import type { NodeConnection, NodeDialer } from '../../../client/connection.ts';
 import { createNodeDialer } from '../../../client/dial.ts';
 import type { Runtime } from '../../../client/runtime.ts';

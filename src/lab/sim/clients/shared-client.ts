@@ -1,6 +1,6 @@
 import { RpcError } from '../../../base/errors.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { NodeConnection } from '../../../client/connection.ts';
 import type { SessionRequestId } from '../../../store/kv/commands.ts';
 import type { SimCluster } from '../machine/cluster.ts';

@@ -33,7 +33,7 @@ const EDGE_SHARE = 0.12;
 /** Just below the numbers that need more bytes in a snapshot, and near the largest one. */
 const SEQUENCE_BASES = [2 ** 32 - 5, 2 ** 48 - 5, Number.MAX_SAFE_INTEGER - 1e7];
 
-export class SimClientWorkload {
+export class SimWorkload {
   readonly #callers: readonly SimCaller[];
   readonly #shared: SharedClient[] = [];
   readonly #operations: SimHistoryOperation[] = [];

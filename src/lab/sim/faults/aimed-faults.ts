@@ -1,7 +1,7 @@
 /** Draws faults that wait for a window (windows.ts) and hit the node that enters it. */
 import type { SimOptions } from '../options.ts';
 import type { ScheduledSimFault, SimFaultAction } from './faults.ts';
-import type { SimFaultRandomizer } from './kinds/draw.ts';
+import type { FaultRandomizer } from './kinds/fault-randomizer.ts';
 import type { Window } from './windows.ts';
 
 const MEMBER_WINDOWS: readonly Window[] = [
@@ -11,7 +11,7 @@ const MEMBER_WINDOWS: readonly Window[] = [
   'removed-leader',
 ];
 
-export function drawAimedFaults(options: SimOptions, draw: SimFaultRandomizer, endMs: number): readonly ScheduledSimFault[] {
+export function drawAimedFaults(options: SimOptions, draw: FaultRandomizer, endMs: number): readonly ScheduledSimFault[] {
   if (!options.aimsFaults) return [];
   const { random } = draw;
   const faults: ScheduledSimFault[] = [];
@@ -51,7 +51,7 @@ export function drawAimedFaults(options: SimOptions, draw: SimFaultRandomizer, e
   return faults;
 }
 
-function drawActions(draw: SimFaultRandomizer): readonly SimFaultAction[] {
+function drawActions(draw: FaultRandomizer): readonly SimFaultAction[] {
   const node = 'trigger';
   const downMs = draw.ms(10, 800);
   const forMs = draw.ms(300, 1_800);

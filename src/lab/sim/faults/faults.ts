@@ -4,7 +4,7 @@ import { SIM_CLOCK_FAULTS } from './kinds/clock.ts';
 import { randomCrashOptions, SIM_PROCESS_FAULTS } from './kinds/crash.ts';
 import type { SimFaultContext, SimFaultDescriptor } from './kinds/descriptor.ts';
 import { SIM_DISK_FAULTS } from './kinds/disk.ts';
-import type { SimFaultRandomizer } from './kinds/draw.ts';
+import type { FaultRandomizer } from './kinds/fault-randomizer.ts';
 import { SIM_FOLDER_FAULTS } from './kinds/folder.ts';
 import { SIM_DISTURBANCE_FAULTS, SIM_ELECTION_FAULTS } from './kinds/leadership.ts';
 import { SIM_LINK_FAULTS } from './kinds/link.ts';
@@ -37,7 +37,7 @@ export type ScheduledSimFault = SimFaultAction & { readonly atMs: number; readon
 const DESCRIPTORS: Readonly<Record<SimFaultKind, AnySimFaultDescriptor>> = SIM_FAULTS;
 
 interface AnySimFaultDescriptor {
-  readonly draw?: (draw: SimFaultRandomizer) => object | null;
+  readonly draw?: (draw: FaultRandomizer) => object | null;
   readonly inject: (options: never, context: SimFaultContext) => void;
 }
 
@@ -52,7 +52,7 @@ export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.f
 );
 
 /** Draws a simulated fault of this kind, or a crash when a cluster of this size cannot have it. */
-export function randomFault(kind: SimFaultKind, draw: SimFaultRandomizer): SimFaultAction {
+export function randomFault(kind: SimFaultKind, draw: FaultRandomizer): SimFaultAction {
   const options = DESCRIPTORS[kind].draw?.(draw) ?? null;
   return options === null ? { kind: 'crash', ...randomCrashOptions(draw) } : ({ kind, ...options } as SimFaultAction);
 }

@@ -49,7 +49,7 @@ export class FolderOperator {
   restore(node: SimNode, age: number, downMs: number, keepsFlag: boolean): void {
     const copy = this.#copyOf(node, age);
     if (copy === null || !this.#isPlain(node) || !this.#cluster.canLoseDisks([node.id])) return;
-    const isUnused = copy.ledger.reach.term === 0;
+    const isUnused = copy.durability.reach.term === 0;
     this.#install(node, copy, isUnused && !copy.isOfFirstStart ? 'own' : 'outdated');
     const isFlagged = keepsFlag && isUnused && copy.isOfFirstStart;
     this.#later(downMs, () => (isFlagged && node.folder === copy ? node.startAsNew(true) : node.start()));
@@ -63,7 +63,7 @@ export class FolderOperator {
     const { folders, network } = this.#cluster;
     copy.kind = 'clone';
     const clone = this.#cluster.createStranger(node.id, copy, { network, machine, host: hasOwnAddress ? machine : node.id });
-    if (hasOwnAddress || copy.ledger.reach.term === 0) folders.suspect(clone, copy.ledger.reach, 0);
+    if (hasOwnAddress || copy.durability.reach.term === 0) folders.suspect(clone, copy.durability.reach, 0);
     this.#note(machine, 'starts with a copy of the folder');
     this.#run([clone], forMs);
   }
@@ -132,7 +132,7 @@ export class FolderOperator {
     const originals = [...cluster.nodes.values()];
     if (!originals.every((each) => this.#isPlain(each) && each.hasEntries)) return;
     cluster.folders.watchReports();
-    const copiedAt = node.folder.ledger.reach;
+    const copiedAt = node.folder.durability.reach;
     const network = cluster.createOtherNetwork(`rehearsal at ${cluster.queue.now}`);
     const cast = originals.map(({ id, folder }) => {
       const copy = folder.copy();
@@ -206,7 +206,7 @@ export class FolderOperator {
       return volume === undefined ? [] : [{ node, volume }];
     });
     const isSuperseded = ({ folder }: SimNode): boolean =>
-      !folder.isStranger && folder.kind !== 'misplaced' && folder.ledger.reach.term > 0;
+      !folder.isStranger && folder.kind !== 'misplaced' && folder.durability.reach.term > 0;
     for (const { node } of mounts) node.crash('its volume is mounted again');
     const superseded = nodes.filter(isSuperseded);
     for (const { node, volume } of mounts) {
@@ -221,11 +221,11 @@ export class FolderOperator {
   }
 
   /** Gives a node a folder that lacks some of its promises. */
-  #install(node: SimNode, folder: SimFolder, kind: FolderKind, copiedAt: DiskPosition = folder.ledger.reach): void {
+  #install(node: SimNode, folder: SimFolder, kind: FolderKind, copiedAt: DiskPosition = folder.durability.reach): void {
     folder.kind = kind;
     const replaced = this.#cluster.exchangeFolder(node, folder, 'its folder is replaced');
     this.#cluster.referee.diskLost(node.id);
-    this.#cluster.folders.suspect(node, copiedAt, replaced.ledger.reach.term);
+    this.#cluster.folders.suspect(node, copiedAt, replaced.durability.reach.term);
     this.#note(node.id, `gets a folder (${kind}) from term ${copiedAt.term}, index ${copiedAt.index}`);
   }
 

@@ -27,7 +27,7 @@ export interface SimLeaderChurnOptions {
 const FULL_TERM_SHARE = 0.3;
 const CAMPAIGN_MS: MillisecondRange = [0, 20];
 
-export class SimLeaderChurnInjector {
+export class LeaderChurn {
   readonly #cluster: SimCluster;
   readonly #random: RandomSource;
   readonly #storms = new Set<SimLeaderChurnOptions>();

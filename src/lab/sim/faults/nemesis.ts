@@ -6,7 +6,7 @@ import { createSimNodeIds } from '../machine/node-settings.ts';
 import type { SimOptions } from '../options.ts';
 import { drawAimedFaults } from './aimed-faults.ts';
 import { randomFault, type ScheduledSimFault } from './faults.ts';
-import { SimFaultRandomizer } from './kinds/draw.ts';
+import { FaultRandomizer } from './kinds/fault-randomizer.ts';
 import { randomMemberChanges, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
 import { randomDiskLosses } from './new-disks.ts';
 import { isolateSlowLeader } from './slow-leader.ts';
@@ -23,7 +23,7 @@ const STORM_EVERY = 4;
  */
 export function randomFaultSchedule(options: SimOptions, random: RandomSource): readonly ScheduledSimFault[] {
   const clocksRunAlike = options.leases?.clocksRunAlike === true;
-  const draw = new SimFaultRandomizer({ nodes: createSimNodeIds(options.nodes), clocksRunAlike }, random);
+  const draw = new FaultRandomizer({ nodes: createSimNodeIds(options.nodes), clocksRunAlike }, random);
   const faults: ScheduledSimFault[] = [];
   const { storm } = options;
   const endMs = Math.max(QUIET_MS + 1, options.seconds * 1_000 - QUIET_MS);

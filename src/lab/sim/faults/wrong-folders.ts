@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { createSeededRandom } from '../../../base/random.ts';
 import type { ScheduledSimFault, SimFaultAction } from './faults.ts';
-import type { SimFaultRandomizer } from './kinds/draw.ts';
+import type { FaultRandomizer } from './kinds/fault-randomizer.ts';
 
 /** `minority`: the folders of a minority are restored, cloned or unmounted. `all`: every machine boots without its volume. */
 export type WrongFolders = 'none' | 'minority' | 'all';
@@ -20,7 +20,7 @@ export function chooseWrongFolders(seed: number, isWanted: boolean | undefined):
   return share < all ? 'all' : 'minority';
 }
 
-export function drawFolderFaults(extent: WrongFolders, draw: SimFaultRandomizer, endMs: number): readonly ScheduledSimFault[] {
+export function drawFolderFaults(extent: WrongFolders, draw: FaultRandomizer, endMs: number): readonly ScheduledSimFault[] {
   const { damageable, random } = draw;
   if (extent === 'none') return [];
   if (extent === 'all')
@@ -43,12 +43,12 @@ export function drawFolderFaults(extent: WrongFolders, draw: SimFaultRandomizer,
   return faults;
 }
 
-function drawRestore(node: NodeId, draw: SimFaultRandomizer): SimFaultAction & { readonly kind: 'restore-folder' } {
+function drawRestore(node: NodeId, draw: FaultRandomizer): SimFaultAction & { readonly kind: 'restore-folder' } {
   const { random } = draw;
   return { kind: 'restore-folder', node, age: random.next(), downMs: draw.ms(5, 1_500), keepsFlag: random.next() < 0.5 };
 }
 
-function drawMistake(node: NodeId, draw: SimFaultRandomizer): SimFaultAction {
+function drawMistake(node: NodeId, draw: FaultRandomizer): SimFaultAction {
   const { random } = draw;
   const forMs = draw.ms(200, 4_000);
   const [first = node, second = node] = draw.shuffledNodes();

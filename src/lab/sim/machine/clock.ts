@@ -4,7 +4,7 @@
  */
 import { asMillis, asWallClockTime, type Millis, type WallClockTime } from '../../../base/brand.ts';
 import type { CancelFunction } from '../../../store/replica/ports.ts';
-import type { VirtualTimeQueue } from './event-queue.ts';
+import type { EventQueue } from './event-queue.ts';
 
 const EPOCH_MS = 1_700_000_000_000;
 
@@ -27,7 +27,7 @@ interface Timer {
 }
 
 export class SimClock {
-  readonly #queue: VirtualTimeQueue;
+  readonly #queue: EventQueue;
   #rate = 1;
   /** The simulated monotonic clock showed `#base` at virtual time `#since`. Its later times are computed from these. */
   #base: number;
@@ -36,7 +36,7 @@ export class SimClock {
   readonly #earlier: ClockPeriod[] = [];
   readonly #timers = new Set<Timer>();
 
-  constructor(queue: VirtualTimeQueue, startMs: number) {
+  constructor(queue: EventQueue, startMs: number) {
     this.#queue = queue;
     this.#base = startMs;
   }

@@ -18,7 +18,7 @@ import { SimInvariantMonitor } from '../invariant-monitor.ts';
 import { SimClock } from './clock.ts';
 import type { MillisecondRange } from './disk.ts';
 import type { Distances } from './distances.ts';
-import { VirtualTimeQueue } from './event-queue.ts';
+import { EventQueue } from './event-queue.ts';
 import { SimFlights } from './flights.ts';
 import { SimNetwork } from './network.ts';
 import { SimNode, type SimNodeOptions, type SimReplicaSettings } from './node.ts';
@@ -66,7 +66,7 @@ const UNOBSERVED = {
 } satisfies Partial<SimNodeOptions>;
 
 export class SimCluster {
-  readonly queue = new VirtualTimeQueue();
+  readonly queue = new EventQueue();
   /** Checks the invariants of the simulated cluster. If one is violated, `step` throws an InvariantViolation. */
   readonly referee: SimInvariantMonitor;
   readonly folders: FolderMonitor;

@@ -10,7 +10,7 @@ import {
   type PendingSimDiskOperation,
   type SimDiskOperationKind,
 } from '../../../store/storage/memory/memory-disk.ts';
-import type { VirtualTimeQueue } from './event-queue.ts';
+import type { EventQueue } from './event-queue.ts';
 import type { SimFolder } from './sim-folder.ts';
 
 export type MillisecondRange = readonly [fromMs: number, toMs: number];
@@ -27,7 +27,7 @@ const NOT_FOUND = createSimFileSystemError('ENOENT');
 const QUICK: MillisecondRange = [0.01, 0.1];
 
 export interface SimDiskOptions {
-  readonly queue: VirtualTimeQueue;
+  readonly queue: EventQueue;
   readonly random: RandomSource;
   readonly syncMs: MillisecondRange;
   readonly now: () => number;

@@ -10,7 +10,7 @@ interface QueuedEvent extends TimeOrderedHeapItem {
 /** Node runs a tick that a promise has queued only when no other promise is ready. */
 const afterPromises = (resolve: (value: unknown) => void): void => process.nextTick(resolve);
 
-export class VirtualTimeQueue {
+export class EventQueue {
   #now = 0;
   #order = 0;
   #failure: { readonly error: unknown } | null = null;

@@ -5,7 +5,7 @@ import type { FlightVerb, InFlightMessage } from '../../../ops/cluster/trace/deb
 import { Tracer, traceMessage } from '../../../store/node/trace/tracer.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
 import type { DropReason, MessageObserver, SentRecord, TracedMessage, TraceRecord } from '../../../store/replica/trace.ts';
-import type { VirtualTimeQueue } from './event-queue.ts';
+import type { EventQueue } from './event-queue.ts';
 
 /** The way of one message through the network. */
 export interface Route {
@@ -35,7 +35,7 @@ type ReceivedMessage = RaftMessage & { readonly [FLIGHT]?: TrackedFlight };
 export type FlightGate = (message: TracedMessage) => boolean;
 
 export interface SimFlightsOptions {
-  readonly queue: VirtualTimeQueue;
+  readonly queue: EventQueue;
   readonly latency: () => number;
   /** Ends the delay of a message by a link fault. */
   readonly release: (message: RaftMessage) => void;

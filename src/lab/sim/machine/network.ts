@@ -8,13 +8,13 @@ import { decodeRaftFrame, encodeRaftFrame } from '../../../store/wire/raft-frame
 import type { MillisecondRange } from './disk.ts';
 import { drawMs } from './disk.ts';
 import { type Distances, delayOf, sendTimeOf } from './distances.ts';
-import type { VirtualTimeQueue } from './event-queue.ts';
+import type { EventQueue } from './event-queue.ts';
 import type { SimFlights } from './flights.ts';
 import { SimPorts } from './sim-ports.ts';
 import type { SimCarrier, SimLink, SimSocket } from './sim-socket.ts';
 
 export interface SimNetworkOptions {
-  readonly queue: VirtualTimeQueue;
+  readonly queue: EventQueue;
   readonly random: RandomSource;
   readonly latencyMs: MillisecondRange;
   readonly distances: Distances | null;

@@ -18,7 +18,7 @@ import { StorageError } from '../../../store/storage/storage-error.ts';
 import type { SimReplicaResourceLimits } from '../faults/small-limits.ts';
 import { SimClock } from './clock.ts';
 import { type MillisecondRange, SimDisk } from './disk.ts';
-import type { VirtualTimeQueue } from './event-queue.ts';
+import type { EventQueue } from './event-queue.ts';
 import { createSimHost, loadSimConfig } from './host.ts';
 import type { SimNetwork } from './network.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
@@ -31,7 +31,7 @@ export interface SimNodeOptions {
   readonly id: NodeId;
   /** Default: the id. */
   readonly machine?: string;
-  readonly queue: VirtualTimeQueue;
+  readonly queue: EventQueue;
   readonly random: RandomSource;
   readonly settingsOf: (life: number) => SimNodeRaftSettings;
   readonly syncMs: MillisecondRange;
@@ -125,13 +125,13 @@ export class SimNode {
   }
 
   get hasEntries(): boolean {
-    return this.folder.kind === 'own' && this.folder.ledger.hasEntries;
+    return this.folder.kind === 'own' && this.folder.durability.hasEntries;
   }
 
   /** Whether the node is certain to have its vote, also after a restart. Only a start finds bit rot. */
   get keepsVote(): boolean {
     const mayRepair = this.disk.isCorrupted || this.replica?.coreStatus().repairing === true;
-    return this.folder.kind === 'own' && this.folder.ledger.isWhole && !mayRepair;
+    return this.folder.kind === 'own' && this.folder.durability.isWhole && !mayRepair;
   }
 
   get isRunning(): boolean {
@@ -155,7 +155,7 @@ export class SimNode {
 
   /** Starts the node with --new-cluster, unless its disk has been used. */
   startAsNew(campaignsAtOnce: boolean): void {
-    if (!this.isRunning && this.folder.ledger.reach.term === 0) {
+    if (!this.isRunning && this.folder.durability.reach.term === 0) {
       this.#firstStart = { campaignsAtOnce };
       this.folder.isOfFirstStart = true;
     }
@@ -332,7 +332,7 @@ export class SimNode {
     const { transport } = own;
     return {
       clock: this.#replicaClockOf(self),
-      logStore: this.folder.ledger.watch(own.logStore),
+      logStore: this.folder.durability.watch(own.logStore),
       tracer: network.flights?.createTracer(id),
       transport: {
         send: (message) => {

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { isNodeStateEmpty } from '../../../store/node/data/recovered-state.ts';
 import type { RecoveredNodeState } from '../../../store/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../store/storage/memory/memory-disk.ts';
-import { SimDiskDurabilityChecker } from './ledger.ts';
+import { DurabilityChecker } from './durability-checker.ts';
 
 /**
  * What a folder is to the member on whose machine it lies. Only the simulator knows this; the node has to find out.
@@ -24,7 +24,7 @@ export class SimFolder {
   kind: FolderKind = 'own';
   /** Replaced whenever a process ends. */
   memory = new CrashableMemoryDisk();
-  ledger: SimDiskDurabilityChecker;
+  durability: DurabilityChecker;
   /** Whether a node was started on it with --new-cluster. */
   isOfFirstStart = false;
   /** The number of flipped bits that no start has met yet. */
@@ -36,7 +36,7 @@ export class SimFolder {
 
   constructor(member: NodeId) {
     this.#member = member;
-    this.ledger = new SimDiskDurabilityChecker(member);
+    this.durability = new DurabilityChecker(member);
   }
 
   /** Whether a node on this folder is outside the cluster's history. The monitors and the clients do not see such a node. */
@@ -48,7 +48,7 @@ export class SimFolder {
   copy(): SimFolder {
     const copy = new SimFolder(this.#member);
     copy.memory = this.memory.copy();
-    copy.ledger = this.ledger.copy();
+    copy.durability = this.durability.copy();
     copy.isOfFirstStart = this.isOfFirstStart;
     copy.flips = this.flips;
     copy.#damagedSnapshots = this.#damagedSnapshots;
@@ -61,7 +61,7 @@ export class SimFolder {
     const damaged = this.memory.paths().filter((path) => DAMAGED_SNAPSHOT.test(path));
     if (this.isBeingSetAside) this.#startOver(recovered);
     else {
-      this.ledger.checkRecovered(recovered, this.flips > 0);
+      this.durability.checkRecovered(recovered, this.flips > 0);
       const isExplained = this.flips > 0 || damaged.length === this.#damagedSnapshots;
       assert(isExplained, 'only rot damages a snapshot', () => [this.#member, damaged]);
     }
@@ -71,8 +71,8 @@ export class SimFolder {
 
   /** After a crash in the middle of the move, any part of the data may be left. */
   #startOver(recovered: RecoveredNodeState): void {
-    this.ledger = new SimDiskDurabilityChecker(this.#member);
-    this.ledger.adopt(recovered);
+    this.durability = new DurabilityChecker(this.#member);
+    this.durability.adopt(recovered);
     if (!isNodeStateEmpty(recovered)) return;
     this.isBeingSetAside = false;
     this.isOfFirstStart = false;

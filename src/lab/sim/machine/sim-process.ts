@@ -1,6 +1,6 @@
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { SimClock } from './clock.ts';
-import type { VirtualTimeQueue } from './event-queue.ts';
+import type { EventQueue } from './event-queue.ts';
 
 /** Node waits at least this long for any timer. */
 const SHORTEST_TIMER_MS = 1;
@@ -18,7 +18,7 @@ export class SimProcess {
   /** Callbacks that wait until the process continues; null if it is not paused. */
   #held: (() => void)[] | null = null;
 
-  constructor(machine: string, machineClock: SimClock, queue: VirtualTimeQueue) {
+  constructor(machine: string, machineClock: SimClock, queue: EventQueue) {
     this.machine = machine;
     this.#machineClock = machineClock;
     const after = (delayMs: number, run: () => void): CancelTimer => this.after(Math.max(SHORTEST_TIMER_MS, delayMs), run);

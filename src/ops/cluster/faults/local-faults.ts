@@ -3,7 +3,7 @@
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isSelective } from '../../../store/fault/plan.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { readClusterConfig, writeNodeConfigs } from '../files/directory.ts';

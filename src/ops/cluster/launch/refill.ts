@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterActionResult } from '../driver.ts';
 import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';

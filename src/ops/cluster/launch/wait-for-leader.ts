@@ -4,7 +4,7 @@ import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';

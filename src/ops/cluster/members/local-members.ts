@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
 import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';

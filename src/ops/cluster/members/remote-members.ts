@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
 import { formatHostAndPort, machineOf } from '../files/machine-address.ts';
 import { type ConnectionConfig, readConnectionConfig } from '../files/operator-folder.ts';

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { MembershipRpcMethod } from '../../../client/admin-results.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';

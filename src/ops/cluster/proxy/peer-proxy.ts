@@ -11,7 +11,7 @@ import { pipeline } from 'node:stream/promises';
 import { asWallClockTime, type NodeId } from '../../../base/brand.ts';
 import { createSeededRandom } from '../../../base/random.ts';
 import { pause } from '../../../base/wait.ts';
-import { LinkFaultApplier } from '../../../store/fault/link-filter.ts';
+import { LinkFilter } from '../../../store/fault/link-filter.ts';
 import { findConnectionOwner } from '../processes/process-table.ts';
 import { DelayLine } from './delay-line.ts';
 import type { ProxiedMember, ProxySettings } from './proxy-settings.ts';
@@ -30,7 +30,7 @@ interface Exchange {
 
 export class PeerProxy {
   readonly #self: ProxiedMember;
-  readonly #faults: LinkFaultApplier;
+  readonly #faults: LinkFilter;
   readonly #exchanges = new Set<Exchange>();
   // etcd ends its idle connections and slow transfers itself.
   readonly #server = createServer({ keepAliveTimeout: 0, requestTimeout: 0 }, (incoming, response) => {
@@ -40,11 +40,7 @@ export class PeerProxy {
 
   constructor(self: ProxiedMember, settings: ProxySettings) {
     this.#self = self;
-    this.#faults = new LinkFaultApplier(
-      self.id,
-      { wallTime: () => asWallClockTime(Date.now()) },
-      createSeededRandom(self.peerPort),
-    );
+    this.#faults = new LinkFilter(self.id, { wallTime: () => asWallClockTime(Date.now()) }, createSeededRandom(self.peerPort));
     this.update(settings);
   }
 

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';

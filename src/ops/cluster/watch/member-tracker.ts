@@ -1,6 +1,6 @@
 /** Updates the list of nodes when members join, leave or move: from the cluster's folder, or from node statuses. */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { readClusterConfig } from '../files/directory.ts';

@@ -1,6 +1,6 @@
 /** Subscribes to one node's events, and again after its connection was lost. */
 import type { NodeId } from '../../../base/brand.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isOtherCluster } from '../../../client/cluster-pin.ts';
 import type { NodeEvent } from '../../../store/replica/status.ts';
 

@@ -1,7 +1,7 @@
 /** Collects the message trace of all running nodes, and subscribes again after a connection was lost. */
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
-import type { ClusterClient } from '../../../client/client.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type { ClusterDriver, MessageFeed } from '../driver.ts';
 import { MessageLog, type MessageTrace } from '../trace/message-log.ts';

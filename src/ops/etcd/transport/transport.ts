@@ -5,7 +5,7 @@
  * Newer releases report these ids only with a token. Such an address gets the token if its pages show the expected member's id,
  * and must then show both ids.
  */
-import { ClientCallDeadline, TIMED_OUT } from '../../../client/deadline.ts';
+import { ClientDeadline, TIMED_OUT } from '../../../client/deadline.ts';
 import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import { EtcdCallError, isRefusal, lacksLeader, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
@@ -110,7 +110,7 @@ export class EtcdTransport {
     request: Request<M>,
     options: TransportOptions,
   ): Promise<ResponseOf<M>> {
-    const deadline = new ClientCallDeadline(options.timeoutMs);
+    const deadline = new ClientDeadline(options.timeoutMs);
     for (let isRetry = false; ; isRetry = true) {
       const isOpen = !isRetry && OPEN_METHODS.includes(method);
       const { connection, token } = await this.#prepare(address, { ...options, timeoutMs: deadline.remainingMs }, isOpen);
@@ -170,7 +170,7 @@ export class EtcdTransport {
     maySkipLogin = false,
   ): Promise<{ connection: Connection; token: string | null }> {
     const { timeoutMs, signal } = options;
-    const deadline = new ClientCallDeadline(timeoutMs);
+    const deadline = new ClientDeadline(timeoutMs);
     try {
       let connection = await this.#connect(address, options);
       if (options.changes === true && performance.now() - connection.answeredAt > TRUSTED_MS) {
@@ -291,7 +291,7 @@ async function shareAttempt<T>(
 ): Promise<T> {
   const work = running.get(url) ?? start().finally(() => running.delete(url));
   running.set(url, work);
-  const result = await new ClientCallDeadline(timing.timeoutMs, timing.signal).within(work);
+  const result = await new ClientDeadline(timing.timeoutMs, timing.signal).within(work);
   if (result === TIMED_OUT) throw timeoutError(url, timing.timeoutMs, false);
   return result;
 }

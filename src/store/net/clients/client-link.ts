@@ -8,7 +8,7 @@
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { DelayQueue } from '../../../base/delay-queue.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { ClientFaultApplier } from '../../fault/client-filter.ts';
+import type { ClientFilter } from '../../fault/client-filter.ts';
 import type { ClientWrite } from '../../fault/client-write.ts';
 import type { ClientDirection } from '../../fault/plan.ts';
 
@@ -29,7 +29,7 @@ export interface ClientCounters {
 /** What the links of a node share. */
 export interface LinkHost {
   readonly clock: Clock;
-  readonly faults: ClientFaultApplier;
+  readonly faults: ClientFilter;
   /** The links that hold or have lost messages. */
   readonly disturbed: Set<ClientLink>;
   heldBytes: number;

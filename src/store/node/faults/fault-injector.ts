@@ -2,8 +2,8 @@
 
 import { asMillis, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { ClientFaultApplier } from '../../fault/client-filter.ts';
-import { LinkFaultApplier } from '../../fault/link-filter.ts';
+import { ClientFilter } from '../../fault/client-filter.ts';
+import { LinkFilter } from '../../fault/link-filter.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import type { CancelFunction, ReplicaClock } from '../../replica/ports.ts';
 import type { Disk } from '../../storage/disk.ts';
@@ -21,8 +21,8 @@ export interface NodeFaultInjectorOptions {
 }
 
 export class NodeFaultInjector {
-  readonly links: LinkFaultApplier;
-  readonly clients: ClientFaultApplier;
+  readonly links: LinkFilter;
+  readonly clients: ClientFilter;
   readonly disk: Disk;
   readonly clock: ReplicaClock;
   readonly #options: NodeFaultInjectorOptions;
@@ -34,8 +34,8 @@ export class NodeFaultInjector {
   constructor(options: NodeFaultInjectorOptions) {
     const { self, random, clock, disk, enabled } = options;
     this.#options = options;
-    this.links = new LinkFaultApplier(self, clock, random.fork('links'));
-    this.clients = new ClientFaultApplier(random.fork('clients'));
+    this.links = new LinkFilter(self, clock, random.fork('links'));
+    this.clients = new ClientFilter(random.fork('clients'));
     const after = (ms: number, run: () => void): void => void clock.after(asMillis(ms), run);
     this.#faultyDisk = new FaultyDisk({ inner: disk, random: random.fork('disk'), after });
     this.#faultyClock = new FaultyClock(clock);

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
-import { EffectRunner } from '../../../../src/console/frame/effects.ts';
+import { EffectRunner } from '../../../../src/console/frame/effect-runner.ts';
 import { update } from '../../../../src/console/frame/update.ts';
 import { keyList } from '../../../../src/console/panes/keys/pages.ts';
 import type { Effect, Message } from '../../../../src/console/state/messages.ts';

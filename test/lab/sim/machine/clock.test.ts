@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { SimClock } from '../../../../src/lab/sim/machine/clock.ts';
-import { VirtualTimeQueue } from '../../../../src/lab/sim/machine/event-queue.ts';
+import { EventQueue } from '../../../../src/lab/sim/machine/event-queue.ts';
 
 // The bug: a long timer that was set under a clock fault fired seconds late in the healed cluster, and leases ended too late.
 it.each([
@@ -8,7 +8,7 @@ it.each([
   { rate: 2, leapMs: 0 },
   { rate: 1, leapMs: 2_000 },
 ])('fires timers on time once a rate of $rate and a leap of $leapMs ms are healed', ({ rate, leapMs }) => {
-  const queue = new VirtualTimeQueue();
+  const queue = new EventQueue();
   const clock = new SimClock(queue, 0);
   const firedAt: number[] = [];
   clock.setRate(rate);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
-import type { ClusterClient } from '../../../../src/client/client.ts';
+import type { ClusterClient } from '../../../../src/client/cluster-client.ts';
 import type { ClusterEvent } from '../../../../src/ops/cluster/driver.ts';
 import { ClusterWatch } from '../../../../src/ops/cluster/watch/cluster-watch.ts';
 import { ClusterStatusStore } from '../../../../src/ops/cluster/watch/status-store.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
-import { ClientFaultApplier } from '../../../../src/store/fault/client-filter.ts';
+import { ClientFilter } from '../../../../src/store/fault/client-filter.ts';
 import type { ClientWrite } from '../../../../src/store/fault/client-write.ts';
 import type { ClientFaultEffect } from '../../../../src/store/fault/plan.ts';
 import { SILENCE_MS } from '../../../../src/store/net/clients/client-link.ts';
@@ -12,7 +12,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 function node(leases = new Set<string>()) {
-  const faults = new ClientFaultApplier(createSeededRandom(1));
+  const faults = new ClientFilter(createSeededRandom(1));
   const table = new ClientTable(faults, (lease) => leases.has(lease));
   const set = (...effects: ClientFaultEffect[]): void =>
     faults.set(effects.map((effect) => ({ id: '1', client: 'web', nodes: [], until: null, ...effect })));

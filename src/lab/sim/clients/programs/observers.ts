@@ -1,9 +1,9 @@
 /** A watch and a mirror that run for as long as their client, and are compared with the reference model at each change. */
 import { assert } from '../../../../base/assert.ts';
 import { RpcError } from '../../../../base/errors.ts';
-import type { ClusterClient } from '../../../../client/client.ts';
+import type { ClusterClient } from '../../../../client/cluster-client.ts';
 import type { Mirror } from '../../../../client/recipes/mirror.ts';
-import type { StoreModel } from '../model.ts';
+import type { StoreModel } from '../store-model.ts';
 
 const FOR_EVER = { deadlineMs: Number.POSITIVE_INFINITY };
 

@@ -2,7 +2,7 @@ import { assert } from '../../../../base/assert.ts';
 import { sleep } from '../../../../base/clock.ts';
 import { ClusterError } from '../../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../../base/random.ts';
-import type { ClusterClient } from '../../../../client/client.ts';
+import type { ClusterClient } from '../../../../client/cluster-client.ts';
 import type { Mirror } from '../../../../client/recipes/mirror.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import { ClientMachine } from '../client-machine.ts';

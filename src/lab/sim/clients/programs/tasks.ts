@@ -4,11 +4,11 @@ import { sleep } from '../../../../base/clock.ts';
 import { ClusterError } from '../../../../base/cluster-error.ts';
 import { RpcError } from '../../../../base/errors.ts';
 import type { RandomSource } from '../../../../base/random.ts';
-import type { ClusterClient } from '../../../../client/client.ts';
+import type { ClusterClient } from '../../../../client/cluster-client.ts';
 import type { CallOptions } from '../../../../client/kv-client.ts';
 import type { Leadership } from '../../../../client/lock/name-election.ts';
 import { REPEATABLE_VALUE } from '../history.ts';
-import type { StoreModel } from '../model.ts';
+import type { StoreModel } from '../store-model.ts';
 import type { ProgramKeys } from './program-keys.ts';
 
 export interface TaskContext {

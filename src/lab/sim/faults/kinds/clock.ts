@@ -3,7 +3,7 @@
 import type { SimNode } from '../../machine/node.ts';
 import type { SimFaultContext } from './descriptor.ts';
 import { defineSimNodeFault } from './descriptor.ts';
-import type { SimFaultTarget } from './draw.ts';
+import type { SimFaultTarget } from './fault-randomizer.ts';
 
 /** A correct clock has the rate 1. Leader leases are shortened by the quotient of these two. */
 export const SIM_EXTREME_CLOCK_RATES = { slowest: 0.4, fastest: 2 } as const;

@@ -1,6 +1,6 @@
 /** Faults of simulated processes: crashes, power loss, pauses. */
 import { defineSimFault, defineSimNodeFault } from './descriptor.ts';
-import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
+import type { FaultRandomizer, SimFaultTarget } from './fault-randomizer.ts';
 
 export interface SimCrashOptions {
   readonly node: SimFaultTarget;
@@ -16,7 +16,7 @@ const CRASH_POINT_FILES: Readonly<Record<SimCrashPointFileKind, RegExp>> = {
   snapshot: /\/snap(?:\/|$)/,
 };
 
-export const randomCrashOptions = (draw: SimFaultRandomizer): SimCrashOptions => ({
+export const randomCrashOptions = (draw: FaultRandomizer): SimCrashOptions => ({
   node: draw.target(),
   downMs: draw.ms(20, 2_000),
 });

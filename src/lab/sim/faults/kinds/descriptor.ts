@@ -5,13 +5,13 @@ import type { LinkFault } from '../../../../store/fault/plan.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import type { SimNode } from '../../machine/node.ts';
 import type { FolderOperator } from '../folder-operator.ts';
-import type { SimLeaderChurnInjector } from '../leader-churn.ts';
+import type { LeaderChurn } from '../leader-churn.ts';
 import type { SimMemberChangeInjector } from '../member-change-injector.ts';
-import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
+import type { FaultRandomizer, SimFaultTarget } from './fault-randomizer.ts';
 
 export interface SimFaultContext {
   readonly cluster: SimCluster;
-  readonly leaderChurn: SimLeaderChurnInjector;
+  readonly leaderChurn: LeaderChurn;
   readonly memberChanges: SimMemberChangeInjector;
   readonly folders: FolderOperator;
   readonly find: (target: SimFaultTarget) => SimNode | null;
@@ -26,7 +26,7 @@ export interface SimFaultDescriptor<Options extends object> {
    * Draws the simulated fault's options at random; null when a cluster of this size cannot have the fault. A kind without this
    * function is not among the random kinds: its own schedule adds it.
    */
-  readonly draw?: (draw: SimFaultRandomizer) => Options | null;
+  readonly draw?: (draw: FaultRandomizer) => Options | null;
   readonly inject: (options: Options, context: SimFaultContext) => void;
 }
 
@@ -40,7 +40,7 @@ export function defineSimNodeFault<Options extends { readonly node: SimFaultTarg
   draw,
   inject,
 }: {
-  readonly draw?: (draw: SimFaultRandomizer) => Options | null;
+  readonly draw?: (draw: FaultRandomizer) => Options | null;
   readonly inject: (node: SimNode, options: Options, context: SimFaultContext) => void;
 }): SimFaultDescriptor<Options> {
   return {

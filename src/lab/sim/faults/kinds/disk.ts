@@ -4,7 +4,7 @@ import { majority } from '../../../../base/majority.ts';
 import type { SimDiskOperationKind } from '../../../../store/storage/memory/memory-disk.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
 import { defineSimFault, defineSimNodeFault, type SimFaultContext, type SimFaultDescriptor } from './descriptor.ts';
-import type { SimFaultTarget } from './draw.ts';
+import type { SimFaultTarget } from './fault-randomizer.ts';
 
 export interface SimDiskFaultOptions {
   readonly node: SimFaultTarget;

@@ -11,7 +11,7 @@ import {
 import type { MillisecondRange } from '../../machine/disk.ts';
 import { SIM_EXTREME_CLOCK_RATES, setSimNodeClockRate } from './clock.ts';
 import { defineSimFault, defineSimNodeFault, type SimFaultDescriptor } from './descriptor.ts';
-import type { SimFaultRandomizer, SimFaultTarget } from './draw.ts';
+import type { FaultRandomizer, SimFaultTarget } from './fault-randomizer.ts';
 
 export interface SimPartitionOptions {
   readonly groups: readonly (readonly NodeId[])[];
@@ -38,7 +38,7 @@ const definePartition = (hasBridge: boolean): SimFaultDescriptor<SimPartitionOpt
   });
 
 const defineFaultOfAllLinks = <Options extends object>(
-  drawOptions: (draw: SimFaultRandomizer) => Options,
+  drawOptions: (draw: FaultRandomizer) => Options,
   toFault: (options: Options) => Parameters<typeof createLinkFault>[2],
 ): SimFaultDescriptor<Options & { readonly forMs: number }> =>
   defineSimFault({
@@ -51,7 +51,7 @@ const defineFaultOfAllLinks = <Options extends object>(
   });
 
 /** Draws the clock rate of an isolated simulated leader: with a slow clock it considers itself leader for longer. */
-function drawIsolatedClockRate({ random, clocksRunAlike }: SimFaultRandomizer): number {
+function drawIsolatedClockRate({ random, clocksRunAlike }: FaultRandomizer): number {
   const rate = random.next() < 0.4 ? SIM_EXTREME_CLOCK_RATES.slowest + random.next() * 0.2 : 1;
   return clocksRunAlike ? 1 : rate;
 }

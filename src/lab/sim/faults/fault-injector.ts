@@ -10,7 +10,7 @@ import type { SimNode } from '../machine/node.ts';
 import { describeSimFault, injectSimFault, type ScheduledSimFault, type SimFaultKind } from './faults.ts';
 import { FolderOperator } from './folder-operator.ts';
 import type { SimFaultContext } from './kinds/descriptor.ts';
-import { SimLeaderChurnInjector } from './leader-churn.ts';
+import { LeaderChurn } from './leader-churn.ts';
 import { SimMemberChangeInjector } from './member-change-injector.ts';
 import { sumWindowCounts, type Window, windowOfDisk, windowsOfLeader } from './windows.ts';
 
@@ -39,7 +39,7 @@ export class SimFaultInjector {
     this.#context = {
       cluster,
       note,
-      leaderChurn: new SimLeaderChurnInjector(cluster, random),
+      leaderChurn: new LeaderChurn(cluster, random),
       memberChanges: new SimMemberChangeInjector(cluster, note),
       folders: new FolderOperator(cluster, random.fork('folders'), (delayMs, run) => this.#schedule(delayMs, run), note),
       find: (target) => {

@@ -19,8 +19,8 @@ import { changesMembers, isStale, type Route, type RouteOptions, routeOf } from 
 import { closedError, forCaller } from './call-errors.ts';
 import { Caller, type ClientCall } from './caller.ts';
 import type { NodeDialer } from './connection.ts';
-import { NodeConnectionPool, type NodeEndpoint } from './connection-pool.ts';
-import { ClientCallDeadline, checkDuration, TIMED_OUT } from './deadline.ts';
+import { ConnectionPool, type NodeEndpoint } from './connection-pool.ts';
+import { ClientDeadline, checkDuration, TIMED_OUT } from './deadline.ts';
 import { dialNode, withName } from './dial.ts';
 import { type KeptLease, LeaseRenewer } from './kept-leases.ts';
 import type {
@@ -85,7 +85,7 @@ const RELEASE_TIMEOUT_MS = 2_000;
  */
 export class ClusterClient extends KvClient {
   readonly #renewer = new LeaseRenewer(this);
-  readonly #pool: NodeConnectionPool;
+  readonly #pool: ConnectionPool;
   readonly #finder: LeaderFinder;
   readonly #caller: Caller;
   readonly #writer: ExactlyOnceWriter;
@@ -113,7 +113,7 @@ export class ClusterClient extends KvClient {
     });
     if (options.endpoints.length === 0) throw new TypeError('a client needs the URL of at least one node');
     const dial = withOneLife(options.dial ?? dialNode);
-    this.#pool = new NodeConnectionPool({
+    this.#pool = new ConnectionPool({
       dial: options.clientName === undefined ? dial : withName(dial, options.clientName),
       runtime: this.runtime,
       clusterId: options.clusterId,
@@ -389,8 +389,8 @@ export class ClusterClient extends KvClient {
     return checkDuration('deadlineMs', deadlineMs ?? this.#defaultDeadlineMs);
   }
 
-  #deadline(options: CallOptions): ClientCallDeadline {
-    return new ClientCallDeadline(this.#deadlineMs(options), options.signal ?? null, this.runtime.clock);
+  #deadline(options: CallOptions): ClientDeadline {
+    return new ClientDeadline(this.#deadlineMs(options), options.signal ?? null, this.runtime.clock);
   }
 
   #onNotification(endpoint: NodeEndpoint, method: string, params: unknown): void {

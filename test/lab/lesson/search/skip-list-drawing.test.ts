@@ -1,6 +1,6 @@
 /** The search that is drawn is that of the store's skip list; what is counted is what other ways would need. */
 import { expect, it } from 'vitest';
-import { SkipListDrawing } from '../../../../src/lab/lesson/search/search.ts';
+import { SkipListDrawing } from '../../../../src/lab/lesson/search/skip-list-drawing.ts';
 import { countComparisons } from '../../../../src/lab/lesson/structures/comparisons.ts';
 import { sampleKeys } from '../../../../src/lab/lesson/structures/measure.ts';
 

@@ -19,7 +19,7 @@ type Found = Pick<RecoveredNodeState, 'entries' | 'offset'>;
 
 const NOTHING: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
 
-export class SimDiskDurabilityChecker {
+export class DurabilityChecker {
   readonly #node: string;
   /** Terms of the acknowledged entries, from index 1; UNKNOWN for entries that only a snapshot contains. */
   #terms: Term[] = [];
@@ -78,8 +78,8 @@ export class SimDiskDurabilityChecker {
     this.#continueFrom(recovered);
   }
 
-  copy(): SimDiskDurabilityChecker {
-    const copy = new SimDiskDurabilityChecker(this.#node);
+  copy(): DurabilityChecker {
+    const copy = new DurabilityChecker(this.#node);
     copy.#terms = [...this.#terms];
     copy.#hardState = this.#hardState;
     copy.#pending = [...this.#pending];

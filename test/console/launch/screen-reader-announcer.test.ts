@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
-import { ScreenReaderAnnouncer } from '../../../src/console/launch/spoken-console.ts';
+import { ScreenReaderAnnouncer } from '../../../src/console/launch/screen-reader-announcer.ts';
 import { createPredictionAnnouncer } from '../../../src/console/launch/spoken-predictions.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';

@@ -11,7 +11,7 @@ export interface SimFaultRandomizerOptions {
   readonly clocksRunAlike: boolean;
 }
 
-export class SimFaultRandomizer {
+export class FaultRandomizer {
   readonly random: RandomSource;
   readonly nodes: readonly NodeId[];
   readonly clocksRunAlike: boolean;
