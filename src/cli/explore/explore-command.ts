@@ -24,6 +24,7 @@ interface Finding {
 
 /** What the search has done so far. */
 interface Tally {
+  /** The runs that have finished. */
   runs: number;
   writes: readonly string[];
   tried: number;
@@ -53,7 +54,7 @@ export async function runExploreCommand(invocation: Invocation): Promise<number>
     finding = await search(setting, flags, tally, (text) => status.show(text));
   } catch (error) {
     if (!interrupt.signal.aborted) throw error;
-    finding = { verdict: 'interrupted', lines: [`Interrupted. ${describeCoverage(tally)}`] };
+    finding = { verdict: 'interrupted', lines: [describeInterruption(tally)] };
   } finally {
     status.end();
     interrupt.done();
@@ -70,9 +71,10 @@ async function search(
   show: (text: string) => void,
 ): Promise<Finding> {
   const { maxRuns, only } = flags;
-  const run = (nth: number | null): Promise<Trial> => {
+  const run = async (nth: number | null): Promise<Trial> => {
+    const trial = await runTrial(setting, nth);
     tally.runs += 1;
-    return runTrial(setting, nth);
+    return trial;
   };
   show(only === null ? 'Running without faults, to record the writes' : `Losing the reply to write ${only}`);
   const first = await run(only);
@@ -116,6 +118,16 @@ function describeCoverage({ runs, tried, writes }: Tally): string {
   return `No failure in ${formatCountWithNoun(runs, 'run')}, which lost the replies to ${tried} of ${formatCountWithNoun(writes.length, 'write')}.`;
 }
 
+export function describeInterruption(tally: Tally): string {
+  return tally.tried === 0 ? 'Interrupted before any run with a fault had finished.' : `Interrupted. ${describeCoverage(tally)}`;
+}
+
+/** A package manager puts a project's programs on the PATH of its own children only, so the user's shell needs `npx`. */
+export function wordsToStartProgram(env: NodeJS.ProcessEnv, script = ''): readonly string[] {
+  const isInProject = env['npm_execpath'] !== undefined || script.includes('node_modules/.bin/');
+  return isInProject ? ['npx', 'raftkv-tui'] : ['raftkv-tui'];
+}
+
 function unusable(reason: string, trial: Trial): Finding {
   return { verdict: 'unusable', lines: [reason, ...describeOutputs(trial)], failure: { ...trial, write: null, repeat: null } };
 }
@@ -143,7 +155,8 @@ function describeFailure(setting: TrialSetting, trial: Trial, failed: ProcessOut
     only: write,
   };
   const flags = Object.entries(given).flatMap(([name, value]) => (value === null ? [] : [`--${name}`, String(value)]));
-  const repeat = ['raftkv-tui', 'explore', ...flags, '--', ...command].map(quoteForPosixShell).join(' ');
+  const program = wordsToStartProgram(process.env, process.argv[1]);
+  const repeat = [...program, 'explore', ...flags, '--', ...command].map(quoteForPosixShell).join(' ');
   const rows = trial.writes.flatMap((text, at) => {
     if (Math.abs(at + 1 - write) > SHOWN_WRITES) return [];
     const row = `${String(at + 1).padStart(3)}  ${text}`;
