@@ -1,7 +1,8 @@
-/** `raftkv-tui explore` with a program in Python that uses Debian's etcd client. */
+/** `raftkv-tui explore` with a program in Python that uses Debian's etcd client, and the examples of `explore`. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /** Debian's packages are installed for this interpreter. */
@@ -23,6 +24,17 @@ it.runIf(hasClient)('finds the lost reply that makes a Python program count twic
       failure: { write: 1, writes: { length: 2 }, failed: { output: expect.stringContaining('visits: 2') } },
     },
   });
+});
+
+// The right program of each example takes a whole search, so only the wrong one runs here.
+it.runIf(RUNS_FULL_SEARCHES).each([
+  ['cache', 'misses a change'],
+  ['counter', 'counts twice'],
+  ['fence', 'is not enough'],
+])('finds the bug of examples/explore-%s.test.mjs', (name, title) => {
+  const args = ['--test', '--test-reporter=tap', `--test-name-pattern=${title}`, `examples/explore-${name}.test.mjs`];
+  const { stdout } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8', timeout: 80_000 });
+  expect(stdout).toMatch(new RegExp(`^ok 1 - .*${title}$`, 'm'));
 });
 
 it('does not pass a command that makes no write', { timeout: 120_000 }, () => {

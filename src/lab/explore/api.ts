@@ -23,6 +23,8 @@ export interface ExploreOptions {
   readonly seed?: number;
   /** The search starts no further run after this much real time. Default 20,000. */
   readonly budgetMs?: number;
+  /** Ends the search before its next run, with the reason of the signal. Pass the signal of the runner's test. */
+  readonly signal?: AbortSignal | undefined;
   /** The search ends after this many runs. Default 5,000. */
   readonly maxRuns?: number;
   /** The virtual time that the test may take. A run with faults may take this much longer. Default 60,000. */
@@ -57,7 +59,7 @@ export interface SpawnOptions {
 export interface WorldOf<Client> {
   /**
    * Starts one process of the application, with a client of its own. Faults hit only such programs. Resolves with the result of
-   * `main`, or with undefined if an error of the store or a crash without a restart has ended the program.
+   * `main`, or with undefined if a fault has ended the program, through an error of the store or a crash without a restart.
    */
   spawn<T>(name: string, main: (client: Client) => T | Promise<T>, options?: SpawnOptions): Promise<T | undefined>;
   /** The test's own client, to prepare and check the keys. No fault is aimed at it. */

@@ -3,7 +3,7 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { TransactionRequest, TransactionStep } from '../../client/transaction.ts';
+import type { KeyCondition, TransactionRequest, TransactionStep } from '../../client/transaction.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 
 const MAX_VALUE_LENGTH = 32;
@@ -35,9 +35,23 @@ function describeStep(step: TransactionStep): string {
   return `${verb} ${describeKeys(keys)}`;
 }
 
-function describeTransaction({ compare = [], success = [] }: TransactionRequest): string {
-  const condition = compare.length === 0 ? '' : `if ${list(compare.map(({ key }) => word(key)))}: `;
-  return condition + list(success.map(describeStep));
+const RELATIONS: Readonly<Record<string, string>> = { not: '!=', above: '>', below: '<' };
+
+function describeCondition({ key, exists, ...fields }: KeyCondition & { readonly key: string }): string {
+  const tests = Object.entries(fields).flatMap(([field, expected]) => {
+    if (expected === undefined) return [];
+    if (typeof expected !== 'object' || ArrayBuffer.isView(expected)) return `${field} = ${word(expected)}`;
+    return Object.entries(expected).map(([relation, operand]) => `${field} ${RELATIONS[relation] ?? relation} ${word(operand)}`);
+  });
+  const existence = exists ? 'exists' : 'is missing';
+  const parts = [...(exists === undefined ? [] : [existence]), ...tests.map((test) => `has ${test}`)];
+  return `${word(key)} ${parts.join(' and ')}`;
+}
+
+function describeTransaction({ compare = [], success = [], failure = [] }: TransactionRequest): string {
+  const condition = compare.length === 0 ? '' : `if ${list(compare.map(describeCondition))}: `;
+  const otherwise = failure.length === 0 ? '' : `; else ${list(failure.map(describeStep))}`;
+  return condition + list(success.map(describeStep)) + otherwise;
 }
 
 /** The arguments have not been checked, so they may be anything. */

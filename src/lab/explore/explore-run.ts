@@ -32,6 +32,8 @@ const RECONNECT_MS = 3_000;
 const SETTLE_MS = 100;
 /** Ends a loop of calls that fail at once, in which no virtual time would pass. */
 const MAX_CALLS = 20_000;
+/** A program that still runs this long after the test, or after this many further calls, is taken to run forever. */
+const FOREVER = { ms: 30_000, calls: 200 };
 const MAX_CAUSES = 5;
 const MAX_SAVED_VALUE_LENGTH = 200;
 export const TEST = 'test';
@@ -48,11 +50,17 @@ export interface RunSetting {
 export type RunFailure =
   | { readonly type: 'error'; readonly error: unknown; readonly program: string }
   /** `waits` has a sentence for each program that has not finished. */
-  | { readonly type: 'stuck' | 'real-io'; readonly reason: string; readonly waits: readonly string[] };
+  | { readonly type: 'stuck' | 'real-io' | 'not-awaited'; readonly reason: string; readonly waits: readonly string[] };
 
 export interface RunResult extends Journal {
   readonly failure: RunFailure | null;
   readonly elapsedMs: number;
+  /** The programs whose `main` had not returned when the run ended. */
+  readonly unfinished: readonly string[];
+  /** A sentence for each program that has started real I/O, in a run that looks for it. */
+  readonly realIo: readonly string[];
+  /** A virtual timer or clock that the test has replaced. */
+  readonly overriddenGlobal: string | null;
 }
 
 /**
@@ -67,6 +75,7 @@ export class ExploreRun {
   readonly #journal: Journal = { rows: [], commands: [], openings: [], hits: [] };
   /** The newest process of each name. */
   readonly #programs = new Map<string, Program>();
+  readonly #crashed: Program[] = [];
   readonly #callCounts = new Map<string, number>();
   #calls = 0;
   #startedAt = 0;
@@ -95,16 +104,19 @@ export class ExploreRun {
     this.#injector = new FaultInjector({ cluster: this.#cluster, faults, outageMs, journal: this.#journal, record });
   }
 
-  /** Rejects only if the store itself violates an invariant. */
-  async run(looksForRealIo: boolean): Promise<RunResult> {
+  /**
+   * Rejects only if the store itself violates an invariant. `checksTest` also looks for mistakes in the test: real I/O and, in a
+   * run without faults, a program that it has not awaited.
+   */
+  async run(checksTest: boolean): Promise<RunResult> {
     const cluster = this.#cluster;
     const { queue } = cluster;
     cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: true });
     await cluster.until(() => cluster.hasLeader() && cluster.isFilled(), START_TIMEOUT_MS);
     this.#startedAt = queue.now;
-    const restoreGlobals = replaceGlobals();
+    const globals = replaceGlobals();
     const rejections = new RejectionCatcher();
-    const stopWatching = looksForRealIo ? watchRealIo() : () => {};
+    const stopWatching = checksTest ? watchRealIo() : () => {};
     try {
       this.#startTest();
       await queue.advance(Number.POSITIVE_INFINITY, () => {
@@ -113,14 +125,48 @@ export class ExploreRun {
         if (queue.now > Math.max(this.#startedAt, this.#injector.quietAt) + timeoutMs) this.#giveUp(timeoutMs);
         return this.#isOver;
       });
-      const failure = this.#failure ?? this.#findRealIo();
-      return { ...this.#journal, failure, elapsedMs: queue.now - this.#startedAt };
+      const unfinished = this.#running().filter(({ name }) => name !== TEST);
+      const result = {
+        ...this.#journal,
+        failure: this.#failure ?? this.#findRealIo(),
+        elapsedMs: queue.now - this.#startedAt,
+        unfinished: unfinished.map(({ name }) => name),
+        realIo: [...new Set([...this.#crashed, ...this.#programs.values()].flatMap(describeRealIo))],
+        overriddenGlobal: globals.findOverridden(),
+      };
+      if (!checksTest || result.failure !== null || this.#hasMetFault()) return result;
+      return { ...result, failure: await this.#findNotAwaited(unfinished, rejections) };
     } finally {
       for (const program of this.#programs.values()) program.exit();
       stopWatching();
       rejections.stop();
-      restoreGlobals();
+      globals.restore();
     }
+  }
+
+  /** Lets the programs continue after the test, since only time tells a forgotten `await` from a program that runs forever. */
+  async #findNotAwaited(unfinished: readonly Program[], rejections: RejectionCatcher): Promise<RunFailure | null> {
+    if (unfinished.length === 0) return null;
+    const { queue } = this.#cluster;
+    const lastCall = this.#calls + FOREVER.calls;
+    const findEnded = (): Program | undefined => unfinished.find((program) => !isRunning(program));
+    this.#injector.isDisarmed = true;
+    await queue.advance(queue.now + FOREVER.ms, () => {
+      rejections.adopt();
+      return this.#calls > lastCall || findEnded() !== undefined;
+    });
+    const name = this.#calls > lastCall ? undefined : findEnded()?.name;
+    if (name === undefined) return null;
+    const reason = `The test has returned before the program ${name} has finished. Await world.spawn('${name}', …).`;
+    return { type: 'not-awaited', reason, waits: [] };
+  }
+
+  #running(): readonly Program[] {
+    return [...this.#programs.values()].filter(isRunning);
+  }
+
+  #hasMetFault(): boolean {
+    return this.#journal.hits.length > 0;
   }
 
   #startTest(): void {
@@ -164,10 +210,11 @@ export class ExploreRun {
         onError: (error) => {
           this.#record({ program: name, text: `exits with an uncaught ${describeError(error)}` });
           program.exit();
-          if (isErrorOfStore(error)) resolve(undefined);
+          if (this.#hasMetFault() && isErrorOfStore(error)) resolve(undefined);
           else this.#end({ type: 'error', error, program: name });
         },
         onCrash: () => {
+          this.#crashed.push(program);
           if (!restart) return resolve(undefined);
           this.#cluster.queue.after(RESTART_MS, () => {
             this.#record({ program: name, text: 'is started again' });
@@ -250,12 +297,12 @@ export class ExploreRun {
   }
 
   #giveUp(timeoutMs: number): void {
-    const since = this.#journal.hits.length > 0 ? ' after the last fault' : ' (the option timeoutMs)';
+    const since = this.#hasMetFault() ? ' after the last fault' : ' (the option timeoutMs)';
     this.#stuck(`The test has not finished within ${formatDuration(timeoutMs)} of virtual time${since}.`);
   }
 
   #stuck(reason: string): void {
-    const running = [...this.#programs.values()].filter((each) => each.isAlive && each.isMainRunning);
+    const running = this.#running();
     // An idle test most likely waits for one of the programs.
     const isWorthNaming = ({ name, waits }: Program): boolean => name !== TEST || waits.size > 0 || running.length === 1;
     const waits = running.filter(isWorthNaming).flatMap(describeWait);
@@ -267,16 +314,19 @@ export class ExploreRun {
    * In a run that is stuck, so must one that still has timers.
    */
   #findRealIo(isStuck = false): RunFailure | null {
-    const waits = [...this.#programs.values()].flatMap(({ name, realIo, isAlive, isMainRunning, waits: calls, timers }) => {
-      const isIdle = isAlive && isMainRunning && calls.size === 0 && (isStuck || (name !== TEST && !timers.hasPending));
-      return realIo !== null && isIdle
-        ? [`${name} has started ${realIo.what} at ${sourceLineOf(realIo.site) || 'an unknown line'}.`]
-        : [];
-    });
+    const isIdle = ({ name, waits: calls, timers }: Program): boolean =>
+      calls.size === 0 && (isStuck || (name !== TEST && !timers.hasPending));
+    const waits = this.#running().filter(isIdle).flatMap(describeRealIo);
     return waits.length === 0
       ? null
       : { type: 'real-io', reason: 'The test waits for real I/O, which cannot finish in virtual time.', waits };
   }
+}
+
+const isRunning = ({ isAlive, isMainRunning }: Program): boolean => isAlive && isMainRunning;
+
+function describeRealIo({ name, realIo }: Program): readonly string[] {
+  return realIo === null ? [] : [`${name} has started ${realIo.what} at ${sourceLineOf(realIo.site) || 'an unknown line'}.`];
 }
 
 function describeWait({ name, waits, timers }: Program): readonly string[] {

@@ -52,12 +52,19 @@ const abortAfter: Virtual = ({ timers }, [ms]: [number]) => {
   return controller.signal;
 };
 
-/** Returns the function that restores all originals. */
-export function replaceGlobals(): () => void {
+export interface ReplacedGlobals {
+  /** The name of a global that other code has replaced again, as the fake timers of a test runner do. */
+  findOverridden(): string | null;
+  restore(): void;
+}
+
+export function replaceGlobals(): ReplacedGlobals {
+  const ours = new Map<string, unknown>();
   const restorers: (() => void)[] = [];
   const replace = (owner: object, name: string, value: unknown): void => {
     const own = Object.getOwnPropertyDescriptor(owner, name);
     Object.defineProperty(owner, name, { value, writable: true, configurable: true, enumerable: own?.enumerable ?? false });
+    if (owner === globalThis) ours.set(name, value);
     restorers.push(() => (own === undefined ? Reflect.deleteProperty(owner, name) : Object.defineProperty(owner, name, own)));
   };
   const divert = (owner: object, virtuals: Readonly<Record<string, Virtual>>): void => {
@@ -86,7 +93,9 @@ export function replaceGlobals(): () => void {
     restore();
     throw error;
   }
-  return restore;
+  const findOverridden = (): string | null =>
+    [...ours].find(([name, value]) => Reflect.get(globalThis, name) !== value)?.[0] ?? null;
+  return { findOverridden, restore };
 }
 
 /** A proxy keeps the original's other properties, such as those by which a runner recognizes its own fake timers. */

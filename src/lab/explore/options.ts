@@ -23,6 +23,7 @@ const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
   combinations: integerFrom(0),
   seed: integerFrom(0),
   budgetMs: integerFrom(1),
+  signal: ['an AbortSignal', (value) => typeof Object(value).throwIfAborted === 'function'],
   maxRuns: integerFrom(2),
   timeoutMs: integerFrom(1),
   outageMs: integerFrom(1),

@@ -34,6 +34,12 @@ export interface ProgramHost {
   onCrash(): void;
 }
 
+interface Wait {
+  readonly text: string;
+  readonly site: Site;
+  readonly input?: string;
+}
+
 export type RequestTrap = (node: string, method: string, params: object) => void;
 
 /**
@@ -49,7 +55,7 @@ export class Program implements ProgramContext, CallTracer {
   readonly random: RandomSource;
   readonly deadlineMs: number;
   /** The calls that have no result yet. */
-  readonly waits = new Set<{ readonly text: string; readonly site: Site }>();
+  readonly waits = new Set<Wait>();
   realIo: ProgramContext['realIo'] = null;
   isMainRunning = true;
   hasWatch = false;
@@ -133,20 +139,24 @@ export class Program implements ProgramContext, CallTracer {
     return this.#await({ text, site }, arrival, describe, () => this.#host.nextNumber());
   }
 
-  async #await<T>(
-    wait: { readonly text: string; readonly site: Site; readonly input?: string },
-    outcome: Promise<T>,
-    describe: (value: T) => string,
-    numberOf: () => number,
-  ): Promise<T> {
+  deliver(text: string, site: Site, results: readonly string[], callback: () => unknown): Promise<unknown> {
+    for (const result of results) this.#noteResult({ text, site }, result, () => this.#host.nextNumber());
+    const run = async (): Promise<unknown> => callback();
+    return new Promise((resolve) => this.#process.enter(() => this.inContext(() => resolve(run()))));
+  }
+
+  #noteResult({ text, input, site }: Wait, result: string, numberOf: () => number): void {
+    if (!this.isAlive) return;
+    const number = numberOf();
+    this.#host.record({ text, input, site, call: number, result });
+    this.#host.afterResult(number, site);
+  }
+
+  async #await<T>(wait: Wait, outcome: Promise<T>, describe: (value: T) => string, numberOf: () => number): Promise<T> {
     this.waits.add(wait);
     const result = await outcome.then(describe, (error: unknown) => `throws ${describeError(error)}`);
     this.waits.delete(wait);
-    if (this.isAlive) {
-      const number = numberOf();
-      this.#host.record({ text: wait.text, input: wait.input, site: wait.site, call: number, result });
-      this.#host.afterResult(number, wait.site);
-    }
+    this.#noteResult(wait, result, numberOf);
     await new Promise<void>((resolve) => this.#process.enter(resolve));
     return outcome;
   }

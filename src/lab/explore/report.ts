@@ -3,7 +3,7 @@ import { escapeForTerminal } from '../../base/safe.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import { type RunFailure, TEST } from './explore-run.ts';
+import { type RunFailure, type RunResult, TEST } from './explore-run.ts';
 import { FAULT_MARK } from './faults.ts';
 import type { Row } from './journal.ts';
 import { sourceLineOf } from './source-line.ts';
@@ -13,8 +13,8 @@ const MAX_ROWS = 40;
 /** A longer table shows a call this often after each fault, if it keeps having the same result. */
 const MAX_REPEATS = 2;
 const MAX_INPUT_LENGTH = 300;
-/** A longer cell shifts the rest of its own row instead of widening its column. */
-const MAX_COLUMN_WIDTH = 40;
+/** One line of a cell: whole words of up to 48 characters together, or a piece of a longer word. */
+const CELL_LINE = /\S.{0,47}(?= |$)|\S{1,48}/gu;
 const KEPT = { first: 5, aroundFault: 8, last: 15 };
 
 export function describeFailure(failure: RunFailure): readonly string[] {
@@ -27,6 +27,18 @@ export function describeFailure(failure: RunFailure): readonly string[] {
     `${name === undefined ? '' : `${name}: `}${String(message).trimEnd()}`,
     `Thrown by ${thrower}${place && ` at ${place}`}.`,
   ];
+}
+
+/** What the test has done that virtual time does not cover, and that may have decided the outcome. */
+export function describeCaveats({ overriddenGlobal, realIo }: RunResult): readonly string[] {
+  const lines = realIo.map((sentence) => `  ${sentence}`);
+  if (lines.length > 0)
+    lines.unshift('Real I/O never finishes in virtual time, which may have decided this result. Replace it with a fake.');
+  if (overriddenGlobal !== null)
+    lines.push(
+      `The test has replaced ${overriddenGlobal}, as a runner's fake timers and setSystemTime do. Remove that: its time is already virtual.`,
+    );
+  return lines;
 }
 
 export function describeRow({ program, call, text, result }: Row): string {
@@ -49,18 +61,25 @@ export function selectRows(rows: readonly Row[]): readonly Row[] {
   return distinct.filter((_, at) => at < KEPT.first || at >= distinct.length - KEPT.last || isNearFault(at));
 }
 
+/** The cells of each line of a row. A long call or result continues on the next lines. */
+function cellsOf({ atMs, program, call, text, result, site }: Row): readonly (readonly string[])[] {
+  const start = [formatElapsedTime(atMs), `${program}${call === null ? '' : `#${call}`}`];
+  // Sentences do not widen the columns of the calls.
+  if (result === null) return [[...start, '', '', '']];
+  const wrap = (cell: string): readonly string[] => escapeForTerminal(cell).match(CELL_LINE) ?? [''];
+  const [calls, results] = [wrap(text), wrap(result)];
+  return Array.from({ length: Math.max(calls.length, results.length) }, (_, at) => {
+    const middle = [calls[at] ?? '', results[at] ?? ''];
+    return at === 0 ? [...start, ...middle, sourceLineOf(site)] : ['', '', ...middle, ''];
+  });
+}
+
 export function formatRows(rows: readonly Row[]): readonly string[] {
   if (rows.length === 0) return [];
-  const shown = new Set(selectRows(rows));
-  const cellsOf = ({ atMs, program, call, text, result, site }: Row): readonly string[] => {
-    const cells = [formatElapsedTime(atMs), `${program}${call === null ? '' : `#${call}`}`];
-    // Sentences do not widen the columns of the calls.
-    return result === null ? [...cells, '', '', ''] : [...cells, text, result, sourceLineOf(site)];
-  };
+  const shown = new Map(selectRows(rows).map((row) => [row, cellsOf(row)]));
   const [head = '', ...aligned] = alignTextColumns(
-    [['time', 'program', 'call', 'result', 'line'], ...[...shown].map(cellsOf)],
+    [['time', 'program', 'call', 'result', 'line'], ...[...shown.values()].flat()],
     [0],
-    (cell) => Math.min(cell.length, MAX_COLUMN_WIDTH),
   );
   const lines = [`   ${head}`];
   let omitted = 0;
@@ -71,10 +90,13 @@ export function formatRows(rows: readonly Row[]): readonly string[] {
     }
     if (omitted > 0) lines.push(`   ${' '.repeat(head.indexOf('program'))}(${formatCountWithNoun(omitted, 'more row')})`);
     omitted = 0;
-    const cells = aligned.shift() ?? '';
+    const [cells = '', ...continued] = aligned.splice(0, shown.get(row)?.length);
     const place = sourceLineOf(row.site);
     const sentence = `${cells.trimEnd().padEnd(head.indexOf('call'))}${row.text}${place && `  ${place}`}`;
-    lines.push(`${row.isFault ? `${FAULT_MARK} ` : '   '}${row.result === null ? sentence : cells}`);
+    lines.push(
+      `${row.isFault ? `${FAULT_MARK} ` : '   '}${row.result === null ? sentence : cells}`,
+      ...continued.map((line) => `   ${line}`),
+    );
   }
   return lines.map((line) => escapeForTerminal(line.trimEnd()));
 }

@@ -13,7 +13,7 @@ import type { ExploreOptions, ExploreResult } from './api.ts';
 import { ExploreRun, type RunFailure, type RunResult, type RunSetting } from './explore-run.ts';
 import { FAULT_KINDS, formatFaults, type ProgramFault } from './faults.ts';
 import { checkOptions } from './options.ts';
-import { describeDifference, describeFailure, formatRows } from './report.ts';
+import { describeCaveats, describeDifference, describeFailure, formatRows } from './report.ts';
 import { saveScenario, toScenario } from './saved-run.ts';
 
 const DEFAULTS = { seed: 1, combinations: 100, budgetMs: 20_000, maxRuns: 5_000, timeoutMs: 60_000 };
@@ -90,7 +90,9 @@ class Search {
       tried === singles.length ? `every single fault${kinds}` : `${tried} of ${formatWithCommas(singles.length)} single faults`;
     const covered = `${share} at ${formatCountWithNoun(calls, 'call')}, and ${formatCountWithNoun(combinations, 'random combination')}`;
     const cut = isComplete ? '' : ` The search was CUT SHORT by ${this.#findLimit()}.`;
-    const summary = `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
+    const head = `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
+    const unfinished = plain.unfinished.map((name) => `The program ${name} was still running when the test returned.`);
+    const summary = [head, ...unfinished, ...describeCaveats(plain)].join('\n');
     return this.#pass({ calls, singleFaults: { total: singles.length, tried }, combinations, isComplete, summary });
   }
 
@@ -168,13 +170,15 @@ class Search {
     const difference = describeDifference(first.rows, second.rows) ?? outcomes;
     if (difference === null) return;
     const head = `The test is not deterministic. Two runs with ${formatFaults(faults)} first differ here:`;
-    throw new ExploreError([head, ...difference, ...NOT_DETERMINISTIC].join('\n'));
+    const advice = first.overriddenGlobal === null ? NOT_DETERMINISTIC : describeCaveats(first);
+    throw new ExploreError([head, ...difference, ...advice].join('\n'));
   }
 
   #explain(faults: readonly ProgramFault[], result: RunResult, origin: string): Error {
     const failure = result.failure as RunFailure;
     const verdict = describeFailure(failure);
     if (failure.type === 'real-io') return new ExploreError([...verdict, ...REAL_IO].join('\n'));
+    if (failure.type === 'not-awaited') return new ExploreError(failure.reason);
     const replay = formatFaults(faults);
     const { seed, outageMs, timeoutMs } = this.#options;
     const kept = Object.entries({ seed, outageMs, timeoutMs }).flatMap(([name, value]) =>
@@ -183,6 +187,7 @@ class Search {
     const saved = this.#save(result, verdict.join(' '));
     const lines = [
       ...verdict,
+      ...describeCaveats(result),
       origin,
       '',
       ...(result.rows.length === 0 ? [] : [...formatRows(result.rows), '']),
@@ -223,12 +228,13 @@ class Search {
     return this.#options[name] ?? DEFAULTS[name];
   }
 
-  #run(faults: readonly ProgramFault[], looksForRealIo = false): Promise<RunResult> {
+  #run(faults: readonly ProgramFault[], checksTest = false): Promise<RunResult> {
     this.#runs += 1;
     const result = lastRun.then(async () => {
       // The test runner's own timers and messages get their turn between two runs.
       await new Promise((resolve) => setImmediate(resolve));
-      return new ExploreRun(this.#setting, faults).run(looksForRealIo);
+      this.#options.signal?.throwIfAborted();
+      return new ExploreRun(this.#setting, faults).run(checksTest);
     });
     lastRun = result.then(ignore, ignore);
     return result;

@@ -25,6 +25,8 @@ export interface CallTracer {
   call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T>;
   /** Waits for something that the program receives, such as the event of a watch. It gets its number when it arrives. */
   receive<T>(text: string, site: Site, arrival: Promise<T>, describe: (value: T) => string): Promise<T>;
+  /** Counts results that a callback gets, and calls it at once unless a fault at one of them holds the program. */
+  deliver(text: string, site: Site, results: readonly string[], callback: () => unknown): Promise<unknown>;
   noteWatch(coversAllKeys: boolean): void;
 }
 
@@ -74,6 +76,7 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
     if (name === 'watch') return traceWatch(text, site, tracer, method, args);
     if (requests === undefined) return traceStream(text, site, tracer, method(...args));
     const [, work] = args;
+    if (name === 'mirror') args[1] = traceChanges(text, site, tracer, args[1]);
     if (name === 'lead' && typeof work === 'function') {
       args[1] = async (leadership: unknown) =>
         work(await tracer.receive(text, site, Promise.resolve(leadership), describeResult));
@@ -118,6 +121,18 @@ async function traceCall(
     }
     throw error;
   }
+}
+
+/** Returns the options of a mirror, in which each change counts as a result, like the event of a watch. */
+function traceChanges(text: string, site: Site, tracer: CallTracer, options: unknown = {}): unknown {
+  const { onChange } = Object(options);
+  // The client refuses these options.
+  if (typeof options !== 'object' || options === null || !['function', 'undefined'].includes(typeof onChange)) return options;
+  return {
+    ...options,
+    onChange: (changes: readonly unknown[], mirror: unknown) =>
+      tracer.deliver(text, site, changes.map(describeResult), () => onChange?.(changes, mirror)),
+  };
 }
 
 /** The start of a watch counts as a result, so that faults can strike before its first event. */

@@ -6,9 +6,10 @@ import { dirname } from 'node:path';
 import timers, { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type ExploreOptions, explore, type World } from '../../../src/cli/testing/testing-library.ts';
+import { type ExploreFaultKind, type ExploreOptions, explore, type World } from '../../../src/cli/testing/testing-library.ts';
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
+import { RUNS_FULL_SEARCHES } from '../../support/search-size.ts';
 import { PROGRAMS } from './programs.ts';
 
 type Test = (world: World) => unknown;
@@ -26,9 +27,22 @@ const failureOf = (test: Test, options: ExploreOptions = {}): Promise<Failure> =
 
 const putOnce: Test = (world) => world.spawn('app', (client) => client.put('k', 'v'));
 
-describe.each(Object.entries(PROGRAMS))('%s', (_, test) => {
+/** The kind of fault with which a search without hints breaks each program. Only full searches try the other kinds first. */
+const KINDS: Readonly<Record<string, ExploreFaultKind>> = {
+  'a repeated write': 'lose-reply',
+  'a missing fence': 'pause',
+  'two writes that should be one': 'lose-reply',
+  'a gap between list and watch': 'pause-after',
+  'a watch that dies at a compaction': 'compact',
+  'two leaders': 'cut-off',
+  'a lost update': 'delay',
+  'a lock that is never released': 'lose-reply',
+};
+
+describe.each(Object.entries(PROGRAMS))('%s', (name, test) => {
   it('is found and reduced to one fault, which the careful form survives', async () => {
-    const { message, replay } = await failureOf((world) => test(world, false));
+    const faults = [KINDS[name] ?? expect.fail('The program has no kind of fault.')];
+    const { message, replay } = await failureOf((world) => test(world, false), RUNS_FULL_SEARCHES ? {} : { faults });
     expect(message).toMatch(/reduced to 1 fault.*⚡[^\n]+programs\.ts:\d+/s);
     // `npm run bench -- explore` gives each careful form a whole search.
     const kind = replay.split(' ')[0] as 'crash';
@@ -79,7 +93,7 @@ describe('a failure', () => {
     expect(await timeline.run.env.peek(null)('kv.get', { key: 'a key' }, {})).toMatchObject({ kv: { value: 'line 1\n"2"' } });
   });
 
-  it('includes a bug in a task that nothing awaits, but not an error of the store there', async () => {
+  it('includes a bug in a task that nothing awaits, and an error of the store that no fault has caused', async () => {
     const test =
       (task: (world: World) => Promise<unknown>): Test =>
       async (world) => {
@@ -88,16 +102,45 @@ describe('a failure', () => {
       };
     const bug = test((world) => world.sleep(1).then(() => JSON.parse('{')));
     expect((await failureOf(bug, ONCE)).message).toMatch(/SyntaxError.*Thrown by app/s);
-    expect(
-      await explore(
-        test((world) => world.client().leaseTimeToLive(99)),
-        ONCE,
-      ),
-    ).toMatchObject({ runs: 1 });
+    const refused = test((world) => world.client().leaseTimeToLive(99));
+    expect((await failureOf(refused, ONCE)).message).toMatch(/Thrown by app.*uncaught LEASE_NOT_FOUND/s);
+  });
+
+  it('shows the conditions of a transaction, and keeps the columns of a long call', async () => {
+    const compare = [
+      { key: 'claims/1', exists: false },
+      { key: 'owner', value: 'w1', version: { above: 2 } },
+    ];
+    const { message } = await failureOf(async (world) => {
+      await world.client().transaction({ compare, success: [{ delete: 'jobs/1' }], failure: [{ get: 'owner' }] });
+      await world.client().get('k');
+      assert.fail();
+    }, ONCE);
+    const [head = '', ...rows] = message.split('\n\n')[1]?.split('\n') ?? [];
+    const column = (from: string, to: string): string =>
+      rows.map((row) => row.slice(head.indexOf(from), head.indexOf(to)).trim()).join('|');
+    expect(column('call', 'result').replaceAll('|', ' ')).toBe(
+      'transaction if claims/1 is missing, owner has value = w1 and has version > 2: delete jobs/1; else get owner get k',
+    );
+    expect(column('result', 'line')).toBe('the condition failed|||not found');
   });
 });
 
 describe('the faults', () => {
+  it('strike at each change of a mirror, before its callback', async () => {
+    const seen: string[] = [];
+    const test: Test = async (world) => {
+      const onChange = (changes: readonly { key: string }[]): void => void seen.push(...changes.map(({ key }) => key));
+      await world.spawn('app', (client) => client.mirror('', { onChange }));
+      for (const key of ['a', 'b']) await world.client().put(key, '');
+      await world.sleep(100);
+    };
+    expect(await explore(test, ONCE)).toMatchObject({ calls: 3 });
+    expect(seen.splice(0)).toEqual(['a', 'b']);
+    await explore(test, { ...QUIET, replay: 'pause-after at app#3' });
+    expect(seen).toEqual(['a']);
+  });
+
   it('end a program whose call and whose release both fail, without failing the run', async () => {
     const test: Test = (world) =>
       world.spawn('app', async (client) => {
@@ -156,6 +199,42 @@ describe('its limits', () => {
     expect(message).toMatch(/app has started a file operation at .*search\.test\.ts:\d+/);
   });
 
+  it('names real I/O that has lost a race with a timer, whether the test fails or passes', async () => {
+    const load: Test = (world) =>
+      world.spawn('app', (client) => Promise.race([readFile(import.meta.filename), delay(50)]).finally(() => client.get('k')));
+    const named = /Real I\/O never finishes.*app has started a file operation at .*search\.test\.ts:\d+/s;
+    expect((await failureOf(async (world) => assert.ok(await load(world), 'nothing was read'))).message).toMatch(named);
+    expect((await explore(load, { ...QUIET, maxRuns: 2 })).summary).toMatch(named);
+  });
+
+  it("names the runner's fake clock when it makes two runs differ", async () => {
+    onTestFinished(() => void vi.useRealTimers());
+    const { message } = await failureOf((world) => {
+      vi.setSystemTime(0);
+      return world.spawn('app', (client) => client.put('now', String(Date.now())));
+    });
+    expect(message).toMatch(/not deterministic.*has replaced Date, as a runner's fake timers/s);
+    expect(message).not.toContain('node:crypto');
+  });
+
+  it('names a program that runs forever, and passes', async () => {
+    const test: Test = (world) => {
+      void world.spawn('cache', (client) => client.watch({ key: 'k' })[Symbol.asyncIterator]().next());
+      return world.sleep(50);
+    };
+    expect((await explore(test, { ...QUIET, maxRuns: 2 })).summary).toContain('The program cache was still running');
+  });
+
+  it('starts no run after its signal has been aborted', async () => {
+    const controller = new AbortController();
+    const test = vi.fn((world: World) => {
+      controller.abort(new Error('The test has timed out.'));
+      return putOnce(world);
+    });
+    expect(await failureOf(test, { signal: controller.signal })).toBe(controller.signal.reason);
+    expect(test).toHaveBeenCalledOnce();
+  });
+
   it('says what it has covered, and when it was cut short', async () => {
     const whole = await explore(putOnce, { ...QUIET, combinations: 3 });
     expect(whole.summary).toBe('explore found no failure in 14 runs: every single fault at 1 call, and 3 random combinations.');
@@ -168,6 +247,9 @@ describe('its limits', () => {
     [putOnce, { budget: 1 }, 'did you mean budgetMs'],
     [putOnce, { replay: 'crash' }, 'The option replay must be'],
     [putOnce, { replay: 'crash at other#1' }, 'met no call'],
+    [(world) => world.spawn('app', (client) => client.put('k', 'v', { lease: 99 })), {}, 'It fails without any fault'],
+    [(world) => void putOnce(world), {}, "Await world.spawn('app'"],
+    [(world) => void world.spawn('app', (client) => client.get('k').then(() => assert.fail())), {}, "Await world.spawn('app'"],
     [(world) => world.client().put('k', 'v'), {}, 'No program has made a call'],
   ])('refuses a search that would prove nothing: %#', async (test, options, reason) => {
     expect((await failureOf(test, options)).message).toContain(reason);
