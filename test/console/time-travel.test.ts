@@ -269,3 +269,11 @@ describe('the past on the screen', () => {
     }
   }, 30_000);
 });
+
+it('shows a heal with the first status that lacks the fault, also at an event just before the heal', () => {
+  const recording = new ClusterRecording();
+  const healed = fakeEvent(2, 'healed: isolate n1', { kind: 'fault', severity: 'info', fault: 1, time: FAKE_NOW + 150 });
+  recording.append(led('n1', 1), [], 0, FAKE_NOW);
+  recording.append(led('n2', 2), [won(1, 100, 'n2', 2), healed], 200, FAKE_NOW + 200);
+  expect(new RecordingNavigator(recording).go('election-back')?.events.map(({ seq }) => seq)).toEqual([1, 2]);
+});

@@ -154,5 +154,5 @@ function describeQuit({ status, capabilities, lesson, keymap }: State): string {
   const count = status.nodes.length;
   if (!capabilities.has('detach'))
     return lesson === null ? 'the nodes stop' : 'the nodes stop; your place in the lesson is saved';
-  return `the ${count === 1 ? 'node stops' : `${count} nodes stop`}, the data stays on disk; ${keyFor(keymap, 'detach')} quits and keeps ${count === 1 ? 'it' : 'them'} running`;
+  return `${count === 1 ? 'the node stops' : `${count} nodes stop`}, the data stays; ${keyFor(keymap, 'detach')} quits and keeps ${count === 1 ? 'it' : 'them'} running`;
 }

@@ -3,7 +3,7 @@
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge } from '../../base/text/duration.ts';
 import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
-import type { HealthSummary } from '../../ops/explain/diagnosis/summary.ts';
+import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
 import { dim, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
@@ -30,7 +30,7 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
   const { flash, moment, torture } = state;
   // A reason that is too long for the header's band stays here.
   const isStopped = (whyWritesStop(state.status)?.length ?? width) <= width - BAND_CELLS;
-  const health = (isStopped ? describeWayOut(state) : null) ?? healthOf(state, findingsOf(state));
+  const health = chooseHealth(state, isStopped);
   const alarm =
     health.severity === 'error' && !isStopped
       ? textRow(`  ${sanitizeUntrustedText(health.texts.at(-1) ?? '', width)}`, 'bad')
@@ -52,6 +52,12 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
       dim(`  [not yet, as far as the node knows]  [${glyphs.broken} will be replaced]`),
     ];
   return healthRow(state, health, width, glyphs);
+}
+
+function chooseHealth(state: State, isStopped: boolean): HealthSummary {
+  // A lesson says itself what to do next.
+  if (state.lesson !== null) return summarizeHealth(state.status, findingsOf(state));
+  return (isStopped ? describeWayOut(state) : null) ?? healthOf(state, findingsOf(state));
 }
 
 /** The longest form of the cluster's health that fits, and the key that lists the problems if there is room. */

@@ -1,5 +1,7 @@
 /** The cluster's metrics over time, one sample a second, derived from cluster statuses. */
+import { majority } from '../../base/majority.ts';
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { addPhase, type Phase } from './outage.ts';
 import { addCounterChange, type CounterChange, rateOfCounter } from './polled-counter.ts';
@@ -8,6 +10,8 @@ import { addCounterChange, type CounterChange, rateOfCounter } from './polled-co
 const MAX_SAMPLES = 600;
 const SECOND_MS = 1_000;
 const MAX_SKIPPED_SECONDS = 3;
+/** One second has too few statuses for an estimate of the latency. */
+const LATENCY_SECONDS = 5;
 
 export interface MetricsSample {
   /** The second that the metrics sample describes, counted since 1970. */
@@ -78,7 +82,7 @@ export function addMetricsSample(before: MetricsHistory, cluster: ClusterStatus,
   // A node that has restarted counts from 0 again.
   const calls = [...etcdCalls].reduce((sum, [id, count]) => sum + Math.max(0, count - (open.etcdCalls?.get(id) ?? count)), 0);
   const sample = {
-    ...sampleOf(cluster, open, commit, seconds),
+    ...sampleOf(cluster, open, commit, seconds, before.samples),
     writesPerSecond: open.commit === 0 ? 0 : Math.max(0, revision - open.revision) / seconds,
     ...(polled && {
       commitsPerSecond: rateOfCounter(polled.commit, wall),
@@ -104,6 +108,7 @@ function sampleOf(
   open: NonNullable<MetricsHistory['open']>,
   commit: number,
   seconds: number,
+  earlier: readonly MetricsSample[],
 ): Omit<MetricsSample, 'writesPerSecond'> {
   const up = cluster.nodes.flatMap(({ state, status }) => (state === 'up' && status !== null ? [status] : []));
   // 0 means that no node had reported.
@@ -111,15 +116,33 @@ function sampleOf(
   const waiting = open.waiting / open.looks;
   // The entries that waited at the old leader are not those that the new one commits.
   const hasNewLeader = open.leader !== cluster.leader;
+  const recent = earlier
+    .slice(-LATENCY_SECONDS)
+    .filter(({ second, commitMs }) => commitMs !== null && open.second - second < LATENCY_SECONDS);
   return {
     second: open.second,
     commitsPerSecond,
     waiting,
-    commitMs: commitsPerSecond > 0 && !hasNewLeader ? (waiting / commitsPerSecond) * 1_000 : null,
+    commitMs:
+      commitsPerSecond > 0 && !hasNewLeader ? estimateCommitMs(cluster, [...recent, { waiting, commitsPerSecond }]) : null,
     fsyncMs: Math.max(0, ...up.map(({ sync }) => sync.p99Ms)),
     loopMs: doesClusterReportLogEntries(cluster) ? Math.max(0, ...up.map(({ loopDelay }) => loopDelay.p99Ms)) : null,
     memoryBytes: Math.max(0, ...up.map(({ memoryBytes }) => memoryBytes)),
   };
+}
+
+/** Statuses often miss an entry that waits only briefly, but a commit takes at least the syncs of a majority. */
+function estimateCommitMs(
+  cluster: ClusterStatus,
+  seconds: readonly Pick<MetricsSample, 'waiting' | 'commitsPerSecond'>[],
+): number {
+  const total = (field: 'waiting' | 'commitsPerSecond'): number => seconds.reduce((sum, each) => sum + each[field], 0);
+  const voters = listVoters(cluster);
+  const syncs = cluster.nodes.flatMap(({ id, state, status }) =>
+    state === 'up' && status !== null && voters.includes(id) ? [status.sync.p50Ms] : [],
+  );
+  const leastMs = syncs.sort((a, b) => a - b)[majority(voters.length) - 1] ?? 0;
+  return Math.max(leastMs, (total('waiting') / total('commitsPerSecond')) * SECOND_MS);
 }
 
 /** Returns one metric for each of the last `count` seconds before `wall`; null for seconds without a sample. */

@@ -118,10 +118,11 @@ function stoppedSince({ prediction, grown, waits, waitsSince, end }: Observation
 
 function verdictOf(seen: Observation, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
   if (wrong.length > 0) return 'broken';
-  const { prediction, end, elected, grown, waits } = seen;
+  const { prediction, end, elected, grown, steady, waits } = seen;
   const { fault, forecast } = prediction;
   const [first] = elected;
-  const goesOn = first !== undefined && (!waits || grown.some((at) => at > first.at));
+  // Under steady writes, the gap ends only with the first commit of the new leader.
+  const goesOn = first !== undefined && (!(waits || steady) || grown.some((at) => at > first.at));
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
   const settled = (stops || !isInGap(seen)) && (forecast.election === true ? goesOn : end - fault.since >= SETTLED_MS);
   if (settled) return 'kept';
@@ -146,7 +147,7 @@ function electedText({ prediction, elected, end }: Observation): string {
 }
 
 function commitsText(seen: Observation): string {
-  const { prediction, grown, end, steady, written } = seen;
+  const { prediction, elected, grown, end, steady, written } = seen;
   const { since } = prediction.fault;
   const after = grown.filter((at) => at > since + GRACE_MS);
   const stopped = stoppedSince(seen);
@@ -160,7 +161,9 @@ function commitsText(seen: Observation): string {
     return steady ? 'no more commits' : 'no writes meanwhile';
   }
   if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
-  const gap = longestGap(grown, since);
+  // A late report of the old leader's commits can split the gap, but nothing is committed until the election.
+  const leaderlessMs = prediction.forecast.writes === 'pause' ? (elected[0]?.at ?? since) - since : 0;
+  const gap = Math.max(longestGap(grown, since), leaderlessMs);
   return gap < STEADY_GAP_MS ? 'no gap in commits' : `longest gap in commits ${formatTimeBetween(0, gap)}`;
 }
 

@@ -3,7 +3,7 @@
 import { clamp } from '../../base/numbers.ts';
 import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
-import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
+import { isHealEvent, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { withoutDuplicateFaults } from './event-runs.ts';
 
 export type TimeStep = 'here' | 'event-back' | 'event-on' | 'election-back' | 'election-on' | 'time-back' | 'time-on' | 'end';
@@ -87,11 +87,13 @@ export class RecordingNavigator {
     const last = events[count - 1];
     // A selected event is shown with the cluster status that was recorded just after it.
     const frame = at.seq !== null && last !== undefined ? last.frame : this.#recording.frameAt(at.time);
+    // That status may already lack a fault whose end is reported a moment later.
+    const heals = events.slice(count).filter((each) => each.frame <= frame && isHealEvent(each.event));
     return {
       wall: at.time,
       status: this.#recording.statusAt(frame),
       checks: this.#recording.checksAt(frame),
-      events: withoutDuplicateFaults(events.slice(0, count).map(({ event }) => event)),
+      events: withoutDuplicateFaults([...events.slice(0, count), ...heals].map(({ event }) => event)),
       place: { count, of: events.length },
     };
   }

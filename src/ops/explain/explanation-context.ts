@@ -68,3 +68,6 @@ export interface LastFailure {
   readonly kind: ErrorKind;
   readonly message: string;
 }
+
+export const isHealEvent = ({ action, kind, text }: ClusterEvent): boolean =>
+  kind === 'fault' ? text.startsWith('healed: ') : action === 'heal' || action === 'undo';

@@ -3,6 +3,8 @@
  * injected faults only name the cause of a finding, and shorten its remedy to `heal`.
  */
 
+import { joinWithConjunction } from '../../base/text/wording.ts';
+import { MAX_SILENT_MS } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
 import { findOutage } from './diagnosis/availability.ts';
@@ -16,6 +18,7 @@ import { findReportedByPeers } from './diagnosis/peer-reports.ts';
 import { findUnreachableNodes } from './diagnosis/reachability.ts';
 import { findStorageProblems } from './diagnosis/storage.ts';
 import { type DiagnosisContext, findUpkeep } from './diagnosis/upkeep.ts';
+import { isHealEvent } from './explanation-context.ts';
 import { type Finding, type FindingKind, rankFindings, runCommand } from './finding.ts';
 
 export type { DiagnosisContext };
@@ -42,10 +45,11 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   const isExplained = (id: string): boolean =>
     known.some(({ kind, nodes }) => kind !== 'old-disk' && nodes.includes(id)) &&
     status.nodes.some((node) => node.id === id && node.state === 'up');
+  const unreachable = findUnreachableNodes(status, [...refused, ...status.nodes.map(({ id }) => id).filter(isExplained)]);
   const observed = [
     ...credentials,
     ...known,
-    ...findUnreachableNodes(status, [...refused, ...status.nodes.map(({ id }) => id).filter(isExplained)]),
+    ...unreachable.map((finding) => excuseAfterHeal(finding, context)),
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
     ...findClientLimits(status),
@@ -56,6 +60,15 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   const causes = rankFindings(observed.map((finding) => attributeToFaults(finding, status)));
   const outage = findOutage(status, causes);
   return outage === null ? causes : rankFindings([outage, ...causes]);
+}
+
+/** After a heal, nodes report the silence of the fault until their next pings arrive. That is no evidence about the network. */
+function excuseAfterHeal(finding: Finding, { events, wall }: DiagnosisContext): Finding {
+  if ((finding.kind !== 'cut-off' && finding.kind !== 'link') || finding.faults?.length) return finding;
+  const heal = events.findLast(isHealEvent);
+  if (heal === undefined || wall - heal.time > MAX_SILENT_MS) return finding;
+  const text = `The links of ${joinWithConjunction(finding.nodes)} are recovering from a fault.`;
+  return { ...finding, severity: 'info', text, remedy: [] };
 }
 
 function attributeToFaults(finding: Finding, { faults: active }: ClusterStatus): Finding {

@@ -88,7 +88,13 @@ export function explainPendingCommit(
   if (term < leader.status.term)
     return `It is from an older term, T${term}: it commits together with the first entry of T${leader.status.term}.`;
   if (enough) return `It is committed as soon as ${leader.id} has the replies.`;
-  const missing = leader.status.peers.filter(({ matchIndex }) => matchIndex < index).map(({ id }) => String(id));
+  // A node can have the entry on its disk before the leader has its reply.
+  const { disks } = findNodesWithLogEntry(status, index, (node) => at(node).term === term);
+  const lacking = listVoters(status).filter((id) => !disks.includes(id));
+  const missing = leader.status.peers
+    .filter(({ id, matchIndex }) => matchIndex < index && lacking.includes(id))
+    .map(({ id }) => id);
+  if (missing.length === 0) return `Waiting for ${leader.id}.`;
   const stopped = status.nodes.filter(({ id, state }) => missing.includes(id) && state !== 'up');
   const awaited = missing.filter((id) => !stopped.some((node) => node.id === id));
   const down = stopped.map(({ id, state }) => `${id} (${state})`);

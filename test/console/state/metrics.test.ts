@@ -28,6 +28,13 @@ describe('metrics', () => {
     expect(samples[0]).toMatchObject({ fsyncMs: 2.4, loopMs: 1.1, memoryBytes: 61_000_000 });
   });
 
+  it('estimate the latency from several seconds, and never below the sync time of a majority', () => {
+    const latencies = (...waiting: number[]) =>
+      fold(waiting.map((count, i) => [i * 1_000, at(100 * (i + 1), count)])).samples.map(({ commitMs }) => commitMs);
+    expect(latencies(4, 0, 0)).toEqual([40, 20]);
+    expect(latencies(0, 0)).toEqual([fakeClusterStatus(3).nodes[0]?.status?.sync.p50Ms]);
+  });
+
   it('spread what came in one look over the seconds without one, and show the gap', () => {
     const metrics = fold([
       [0, at(100, 0)],

@@ -98,6 +98,15 @@ describe('the forecast of a fault', () => {
     });
   });
 
+  it('waits for the first commit of the new leader, and counts the whole election as a gap', () => {
+    const frames: readonly Frame[] = [...BUSY, [200, at(115, killed, null)], [490, at(115, killed, 'n3'), won(476, 'n3')]];
+    expect(judged(frames, 500).verdict).toBe('open');
+    expect(judged([...frames, [550, at(116, killed, 'n3')]], 560)).toMatchObject({
+      verdict: 'kept',
+      observed: 'n3 leads term 2 after 476 ms, longest gap in commits 476 ms',
+    });
+  });
+
   it('does not take the first entry of a new leader for a write', () => {
     const quiet = (commit: number, leader: string | null): ClusterStatus => {
       const status = at(commit, killed, leader);

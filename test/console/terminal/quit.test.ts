@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
+import { consoleState, press, screenText } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus, fakeFault } from '../../support/fake-picture.ts';
 
@@ -15,4 +16,10 @@ it('names the faults that end with the console, and not those of others', async 
   await bench.type(':isolate n2\r', has('2 faults', '> isolate n2', 'isolated n2'));
   bench.input.write('q');
   expect(await bench.ended).toEqual({ exitCode: 0, reason: 'The faults of this console end with it: isolate n2.' });
+});
+
+it('says in the question at 80 columns that the nodes stop, and takes the key that keeps them running', () => {
+  const state = consoleState({ columns: 80, rows: 24 });
+  expect(screenText(press(state, ['q']).state)).toMatch(/quit: 5 nodes stop.*; d quits and keeps them running +y\/N/);
+  expect(press(state, ['q', 'd']).effects).toEqual([{ type: 'quit', detach: true }]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 
 const won = (ageMs: number, node: string, term: number): ClusterEvent => ({
@@ -143,4 +143,26 @@ describe('the doctor', () => {
     const status = withNode(withNode(fakeClusterStatus(5), 'n4', down, null), 'n3', {}, { fullDisk: { dir: '/data' } });
     expect(examine(status).map(({ kind }) => kind)).toEqual(['disk-full', 'node-down']);
   });
+});
+
+it('does not blame the network for the silence during a fault that has just been healed', () => {
+  const links = fakeClusterStatus(3).nodes[2]?.status?.links.map((link) => ({ ...link, silentMs: 4_000 })) ?? [];
+  const status = withNode(fakeClusterStatus(3), 'n3', {}, { links });
+  const afterHeal = (ageMs: number) =>
+    examine(status, [fakeEvent(1, 'healed: isolate n3', { kind: 'fault', severity: 'info', fault: 1, time: FAKE_NOW - ageMs })]);
+  expect(afterHeal(100)).toMatchObject([{ severity: 'info', text: 'The links of n3 are recovering from a fault.', fix: '' }]);
+  expect(afterHeal(3_000)).toMatchObject([{ severity: 'warn', fix: expect.stringContaining('check the network path') }]);
+});
+
+it('blames a slow disk for a missing leader only if its usual sync can delay an election', () => {
+  const leaderless = { ...withNode(fakeClusterStatus(3), 'n1', down, null), leader: null };
+  const fixWith = (p50Ms: number) =>
+    examine(withNode(leaderless, 'n2', {}, { sync: { p50Ms, p99Ms: 600, maxMs: 600, count: 90 } }))[0]?.fix;
+  expect(fixWith(3)).toBe('why leader');
+  expect(fixWith(500)).toContain('faster or dedicated disk');
+});
+
+it('says that links are cut when enough nodes run for a quorum', () => {
+  const faults = [fakeFault(1, 'isolate n1'), fakeFault(2, 'isolate n2')];
+  expect(examine({ ...fakeClusterStatus(3), faults })[0]?.clause).toBe('3 of 3 nodes run, but links are cut');
 });

@@ -4,6 +4,7 @@ import { escapeForTerminal } from '../../../base/safe.ts';
 import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
 import { ask, cancelEntry, changeEntry, showPending } from '../../actions/commands.ts';
+import { bindingOfKey, perform } from '../../actions/keys.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { type Row, span, spread, styledRow, textRow } from '../../drawing/rows.ts';
@@ -43,6 +44,8 @@ export const confirmation: Overlay<Confirmation> = {
     if (state.now - own.since < QUESTION_DEAD_MS) return state;
     if (own.expected === null ? name === 'y' || name === 'Y' : name === 'enter' && own.typed === own.expected)
       return accept(state, own);
+    if (own.yes.type === 'quit' && state.capabilities.has('detach') && bindingOfKey(state, name)?.action === 'detach')
+      return perform(closed(state), 'detach');
     if (name === 'escape' || name === 'enter') return decline(state, own);
     if (own.expected === null) return ['n', 'N', 'q'].includes(name) ? decline(state, own) : state;
     const typed = name === 'backspace' ? own.typed.slice(0, -1) : own.typed + (key.type === 'text' ? key.text : '');

@@ -29,7 +29,7 @@ const level = slot<Level>({ ...NOT_LOADED, prefix: '', report: null, problem: nu
 
 export const keyTree: Overlay = {
   type: 'tree',
-  kind: 'menu',
+  kind: 'page',
   isFull: true,
   opens: { usage: (state, { prefix }) => openLevel(state, prefix) },
   render: (state, _, area, glyphs) => renderKeyTree(level.get(state), area, glyphs),

@@ -61,8 +61,8 @@ const LOST: LessonPart = {
       type: 'do',
       scene: 'log',
       text: bilingual(
-        '(b) n1 crashes. n5 wins the next term, appends x=2 and crashes too.',
-        '(b) n1 崩溃。n5 赢得下一个任期，追加 x=2，然后也崩溃。',
+        '(b) We cut all links of n2 and the link between n3 and n4, so only n5 can win. n1 crashes. n5 is elected, appends x=2 and crashes too.',
+        '(b) 我们隔离 n2，并切断 n3 与 n4 之间的链路，这样只有 n5 能当选。n1 崩溃。n5 赢得下一个任期，追加 x=2，然后也崩溃。',
       ),
       statements: STEP_B,
     },
@@ -272,7 +272,7 @@ const SAFE: LessonPart = {
     },
     {
       type: 'do',
-      scene: 'events',
+      scene: 'log',
       text: bilingual('We restart n5 and repair the links.', '启动 n5，并解除断链。'),
       statements: [
         'restart n5',
@@ -288,7 +288,7 @@ const SAFE: LessonPart = {
     {
       type: 'compare',
       of: 'wins',
-      scene: 'events',
+      scene: 'log',
       text: bilingual('The winner', '谁当选了'),
       outcome: (facts) => {
         const elected = facts.leaderAfter('restart n5');

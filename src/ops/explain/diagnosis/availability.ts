@@ -1,5 +1,6 @@
 /** Finds out whether the cluster takes writes. These are symptoms: they count whether or not a cause is known. */
 
+import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -99,7 +100,11 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
   }
   const reach = maxVotersReachableByLeader(links);
   if (reach + unknown.length < quorum) {
-    const wording = writesAre('stopped', `${reach} of ${voters.length} nodes connected, ${quorum} needed`);
+    const running = reporting.filter(({ id }) => voters.includes(id) && links.running.has(id)).length;
+    const wording =
+      running >= quorum
+        ? writesAre('stopped', `${running} of ${voters.length} nodes run, but links are cut`)
+        : writesAre('stopped', `${reach} of ${voters.length} nodes connected, ${quorum} needed`);
     const mayBeBack = nodes.filter(({ id, state }) => voters.includes(id) && state !== 'down').length + unknown.length;
     const recover = mayBeBack < quorum ? recoverFromLostDisks(cluster) : [];
     const lastResort = recover.map((step) => ({ ...step, when: 'if their disks are lost for good' }));
@@ -164,5 +169,7 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
     candidates.length === 0
       ? { text: 'No leader: an election starts at the next election timeout.', clause: 'no leader, election starts soon' }
       : { text: `No leader. Election in progress: ${list(candidates)}.`, clause: 'no leader, election in progress' };
-  return { kind, ...wording, ignores: ['node-down'] };
+  // A vote needs one sync. Occasional slow ones do not explain why there is no leader.
+  const delaysVotes = reporting.some(({ status }) => status.sync.p50Ms > (status.election?.timeoutMs ?? LIMITS.electionMs) / 2);
+  return { kind, ...wording, ignores: delaysVotes ? ['node-down'] : ['node-down', 'slow-disk'] };
 }

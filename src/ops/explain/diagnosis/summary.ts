@@ -36,10 +36,16 @@ export function describeNextStep({ remedy }: Finding, formatRemedy: RemedyFormat
   return `Next: ${formatRemedy(remedy.filter(({ when }) => when === undefined))}`;
 }
 
-export function summarizeHealth(cluster: ClusterStatus, findings: readonly Finding[], formatRemedy: RemedyFormat): HealthSummary {
+/** Without `formatRemedy`, the line gives no advice. */
+export function summarizeHealth(
+  cluster: ClusterStatus,
+  findings: readonly Finding[],
+  formatRemedy?: RemedyFormat,
+): HealthSummary {
   if (cluster.nodes.length === 0) return { severity: 'warn', texts: ['No node is known yet.'] };
   const [first, second] = findings.filter((finding) => !isAdvice(finding));
   if (first?.severity === 'error') {
+    if (formatRemedy === undefined) return { severity: 'error', texts: [describeFinding(first), first.text] };
     const next = describeNextStep(first, formatRemedy);
     return {
       severity: 'error',

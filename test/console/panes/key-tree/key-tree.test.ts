@@ -38,6 +38,10 @@ describe('the tree of keys', () => {
     ]);
   });
 
+  it('lets the keys of other views through', () => {
+    expect(press(consoleState(), ['4', 't', '1']).state).toMatchObject({ view: 'overview', overlay: null });
+  });
+
   it('forgets an answer that comes too late', () => {
     const asked = press(consoleState(), ['4', 't']);
     const closed = press(asked.state, ['escape']).state;

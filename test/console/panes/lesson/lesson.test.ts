@@ -13,7 +13,8 @@ import { LESSONS } from '../../../../src/lab/lesson/lessons.ts';
 import type { LessonPage } from '../../../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../../../src/lab/lesson/text.ts';
 import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environment.ts';
-import { consoleState, press, send } from '../../../support/console-state.ts';
+import { consoleState, press, screenText, send } from '../../../support/console-state.ts';
+import { fakeClusterStatus, fakeFault } from '../../../support/fake-picture.ts';
 import { expectScreen } from '../../../support/golden.ts';
 import { choosing, learn } from '../../../support/learner.ts';
 import { loadScene, playScene } from '../../../support/recorded-scenes.ts';
@@ -237,4 +238,16 @@ it.each([
   expect(press(own, [letter]).state.view).toBe('events');
   expect(lessonAfter(own, letter)).toEqual([own.lesson, []]);
   expect(lessonAfter(own, `alt-${letter.toLowerCase()}`)).toEqual(lessonAfter(usual, letter));
+});
+
+it('gives no advice against the faults of a lesson', () => {
+  const faults = [fakeFault(1, 'isolate n1'), fakeFault(2, 'isolate n2')];
+  const state = consoleState({ columns: 120, rows: 40 }, { ...fakeClusterStatus(3), faults });
+  expect(screenText(state)).toContain('Next: heal');
+  expect(screenText(shownIn(state))).not.toContain('Next:');
+});
+
+it('shows the logs on every page of figure 8', () => {
+  const steps = LESSONS.find(({ name }) => name === 'figure-8')?.parts.flatMap((part) => part.steps) ?? [];
+  expect([...new Set(steps.map(({ scene }) => scene))]).toEqual(['log']);
 });

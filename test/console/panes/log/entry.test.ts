@@ -106,6 +106,15 @@ describe('an entry in words', () => {
     ]);
   });
 
+  it('does not wait for a node that has the entry on its disk', () => {
+    const peers = ['n2', 'n3', 'n4', 'n5'].map((id) => fakePeer(id, 1));
+    let status = withNode(fakeClusterStatus(5, [1, 1], 1), 'n1', {}, { peers, durableIndex: asLogIndex(1) });
+    for (const id of ['n2', 'n3', 'n5']) status = withNode(status, id, {}, fakeLog([1], 1));
+    expect(describeStatus(consoleState(undefined, status), 2)).toEqual([
+      'Not committed yet: on n4, 1 of 3 needed; n1 is writing it. Waiting for n2, n3 or n5.',
+    ]);
+  });
+
   it('counts disks, and not what is on its way to them', () => {
     const terms = Array.from({ length: 10 }, () => 1);
     const peers = [fakePeer('n2', 10), fakePeer('n3', 5), fakePeer('n4', 9), fakePeer('n5', 9)];
