@@ -33,6 +33,8 @@ export interface ClusterLifeOptions {
 export class ClusterLife {
   readonly #options: ClusterLifeOptions;
   readonly #waitingClients = new Set<Pick<NotificationChannel, 'notify'>>();
+  /** The lives that peers have reported while this node had none. */
+  readonly #reported = new Map<NodeId, string>();
   #id: string | undefined;
   #isSaved: boolean;
 
@@ -61,7 +63,12 @@ export class ClusterLife {
     return this.#isSaved && life !== undefined && life !== this.#id;
   }
 
-  /** Called regularly, and after each report of a peer. */
+  onReport(peer: NodeId, life: string | undefined): void {
+    if (!this.#isSaved && life !== undefined) this.#reported.set(peer, life);
+    this.update();
+  }
+
+  /** Called regularly. */
   update(): void {
     if (this.#isSaved && this.#waitingClients.size === 0) return;
     const status = this.#options.servingStatus();
@@ -99,7 +106,9 @@ export class ClusterLife {
     const offered = sources.map(reportOf).find((report) => report?.term === term && report.life !== undefined)?.life;
     const hasNone = (member: NodeId): boolean => reportOf(member) !== null && reportOf(member)?.life === undefined;
     const mustDraw = this.#id === undefined && members[0] === self && others.every(hasNone);
-    const chosen = mustDraw ? createId() : (offered ?? this.#id);
+    // The members that have filled this node may have left before it took their life. Its data continue that life all the same.
+    const inherited = [...this.#reported].find(([peer]) => !members.includes(peer))?.[1];
+    const chosen = mustDraw ? (inherited ?? createId()) : (offered ?? this.#id);
     if (chosen === this.#id) return;
     this.#id = chosen;
     save();

@@ -239,7 +239,7 @@ export class DiskGuard implements DiskGate {
     if (report === null) return;
     // The connection was opened while one of the two disks had no life yet.
     if (this.life.isOther(report.life)) this.#options.transport().disconnect(peer);
-    else this.life.update();
+    else this.life.onReport(peer, report.life);
   }
 
   #suspend(reason: Halt | null): void {

@@ -16,8 +16,17 @@ function refilledNode() {
   });
   const read = (expected: string) =>
     life.guard(new Map([['kv.get', () => 'value' as never]]), expected).get('kv.get')?.({}, {} as never);
-  return { node, read };
+  return { life, node, read };
 }
+
+// The bug: a refilled node that became the only voter at once drew a new life, and refused all earlier clients for good.
+it('continues the life of the member that has filled it and left', () => {
+  const { life, node } = refilledNode();
+  life.onReport('n1' as never, 'first');
+  node.status = { ...FOLLOWER, leader: 'n2', configuration: { voters: ['n2'], outgoing: [], learners: [] } } as never;
+  life.update();
+  expect(life.id).toBe('first');
+});
 
 // The bug: for a moment after `refill` had succeeded, the node refused the clients that had used the cluster before.
 it("serves the clients of its leader's life as soon as it has been filled", () => {
