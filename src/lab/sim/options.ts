@@ -278,12 +278,19 @@ function drawAims({
 }
 
 const MANY_CLIENTS = 32;
+const MIN_WRITES_FOR_MANY = 8;
 
-/** Drops the replication limits for dozens of clients: one or two entries per round trip could never keep up. */
+/** Drops the limits that allow one or two writes per round trip, since the cluster could never keep up with dozens of clients. */
 function fitLogToClients(options: SimOptions): SimOptions {
   if (options.clients < MANY_CLIENTS) return options;
   const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
-  return { ...options, limits };
+  const { sessionLimits, queueLimits } = options.memberLimits;
+  const memberLimits = {
+    ...options.memberLimits,
+    sessionLimits: { ...sessionLimits, sessionReplies: Math.max(sessionLimits.sessionReplies, MIN_WRITES_FOR_MANY) },
+    queueLimits: { ...queueLimits, proposalQueue: Math.max(queueLimits.proposalQueue, MIN_WRITES_FOR_MANY) },
+  };
+  return { ...options, limits, memberLimits };
 }
 
 /** Draws how the nodes' settings differ, how the cluster starts, and which nodes lose their disks. */
