@@ -27,11 +27,11 @@ describe('the background of a terminal', () => {
     const bench = new ConsoleBench(new FakeDriver(fakeClusterStatus(3)), 80, 24, { theme: 'auto' });
     await bench.output.until(has('3/3 up'));
     expect(bench.output.written).toContain('\x1b]11;?\x1b\\');
-    const before = bench.output.styled;
+    const isLight = (): boolean => bench.output.styled.includes('⟦b 23:');
+    expect(isLight()).toBe(false);
     bench.input.write('\x1b]11;rgb:ffff/ffff/ffff\x1b\\');
-    await bench.output.until(() => bench.output.styled !== before);
+    await bench.output.until(isLight);
     expect(bench.output.text).toContain('3/3 up');
-    expect(bench.output.styled).toContain('⟦b 23:');
     bench.input.write('d');
     await bench.ended;
   });

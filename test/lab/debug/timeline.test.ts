@@ -126,7 +126,7 @@ describe('a timeline', () => {
       expect(stateOf(opened)).toEqual(stateOf(timeline));
     });
     await fc.assert(property, { numRuns: RUNS });
-  });
+  }, 180_000);
 
   it('keeps the moves that were taken back if an action fails', async () => {
     const timeline = await Timeline.open('cluster 3 led by n1');

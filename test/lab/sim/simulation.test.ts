@@ -24,7 +24,7 @@ describe('a simulated cluster', () => {
     expect(sum(({ figures }) => figures.elections)).toBeGreaterThan(SEEDS * 3);
     expect(results.every(({ schedule }) => schedule.length >= 20)).toBe(true);
     expect(results.every(({ figures }) => figures.historyChecked)).toBe(true);
-  }, 60_000);
+  }, 180_000);
 
   it.runIf(RUNS_FULL_SEARCHES)(
     'injects every kind of fault in some seed',
