@@ -1,6 +1,7 @@
 /** Every frame of a console on simulated nodes under traffic, whose statuses have different ages as those of real nodes do. */
 
 import { expect, it } from 'vitest';
+import { computeConnectivity } from '../../src/ops/explain/connectivity.ts';
 import { observeConnectivity } from '../../src/ops/explain/diagnosis/reports.ts';
 import { countSpareNodes } from '../../src/ops/explain/diagnosis/summary.ts';
 import { alignStatuses } from '../../src/ops/explain/one-moment.ts';
@@ -28,7 +29,7 @@ it('draws only states that Raft can reach and that the faults allow', async () =
   expect(await cluster.pass(4_000)).not.toContain('all 5');
   // A console on another machine has no ledger, and relies on what the nodes hear.
   const heard = observeConnectivity({ ...driver.status(), faults: [] });
-  expect([...heard.cuts].sort()).toEqual([...observeConnectivity(driver.status()).cuts].sort());
+  expect([...heard.cuts].sort()).toEqual([...computeConnectivity(driver.status()).cuts].sort());
   for (const command of ['heal', 'kill leader', 'heal', 'pause leader', 'heal']) {
     await cluster.type(command);
     await cluster.pass(1_200);
