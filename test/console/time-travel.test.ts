@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, asTerm, asWallClockTime } from '../../src/base/brand.ts';
 import { keyList } from '../../src/console/panes/keys/pages.ts';
+import { logsOf } from '../../src/console/state/logs.ts';
 import { NO_METRICS } from '../../src/console/state/metrics.ts';
 import { NO_PREDICTIONS } from '../../src/console/state/predictions.ts';
 import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
@@ -14,10 +15,10 @@ import { recordedDriver } from '../../src/ops/cluster/recording/past-driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { loadClusterRecording } from '../../src/ops/cluster/recording/recording-file.ts';
 import { ConsoleBench, has } from '../support/console-bench.ts';
-import { consoleState, press, send } from '../support/console-state.ts';
+import { consoleState, finish, lastTask, press, send } from '../support/console-state.ts';
 import { fakeChecks } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeEvent, withNode } from '../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeRows, withNode } from '../support/fake-picture.ts';
 import { expectScreen } from '../support/golden.ts';
 import { driverOfScene, loadScene } from '../support/recorded-scenes.ts';
 
@@ -276,4 +277,13 @@ it('shows a heal with the first status that lacks the fault, also at an event ju
   recording.append(led('n1', 1), [], 0, FAKE_NOW);
   recording.append(led('n2', 2), [won(1, 100, 'n2', 2), healed], 200, FAKE_NOW + 200);
   expect(new RecordingNavigator(recording).go('election-back')?.events.map(({ seq }) => seq)).toEqual([1, 2]);
+});
+
+it('reads the commands of a past log from the nodes, but not those of entries that have replaced them', () => {
+  const status = fakeClusterStatus(3, [1, 1, 1], 2);
+  const moment = { wall: FAKE_NOW, status, events: [], checks: null, place: { count: 0, of: 0 } };
+  const { effects, state } = send(consoleState(), { type: 'moment', moment, move: 'here' });
+  const loaded = new Map([[asNodeId('n1'), fakeRows([1, 1, 2, 2])]]);
+  const rows = logsOf(finish(state, lastTask(effects, 'logs'), loaded).state).loaded.get(asNodeId('n1'));
+  expect(rows?.map(({ index }) => index)).toEqual([1, 2]);
 });

@@ -82,11 +82,12 @@ export function newestRanges(state: State): readonly LogRange[] {
 
 /** Loads the `wanted` entries, those at which logs conflict, and the beginnings of the newest terms. */
 export function loadLogs(before: State, wanted: readonly LogRange[] = [], isBackground = false): State {
-  if (before.moment !== null || !doesClusterReportLogEntries(before.status)) return before;
-  const state = loadHistory(before);
+  const isPast = before.moment !== null;
+  if ((isPast && before.replay) || !doesClusterReportLogEntries(before.status)) return before;
+  const state = isPast ? before : loadHistory(before);
   const { status } = state;
   if (logEntries.get(state).loading !== null) return state;
-  const all = [...wanted, ...conflictRanges(status)];
+  const all = isPast ? wanted : [...wanted, ...conflictRanges(status)];
   // Uncommitted entries are replaced when a node turns to a new leader.
   const ranges = all.map(({ node, first, count }) => `${node} ${first} ${count} ${lastTermOf(status, node)}`).join();
   if (logEntries.get(state).ranges === ranges) return state;
@@ -96,8 +97,21 @@ export function loadLogs(before: State, wanted: readonly LogRange[] = [], isBack
     name: 'logs',
     isBackground,
     run: ({ driver }) => readRanges(driver, all),
-    done: (later, loaded) => logEntries.set(later, { loaded: new Map([...retained, ...loaded]), lastTerms, ranges }),
+    done: (later, read) => {
+      const loaded = new Map([...retained, ...(isPast ? keepReportedRows(read, status) : read)]);
+      return logEntries.set(later, { loaded, lastTerms, ranges });
+    },
   });
+}
+
+/** Nodes answer from their present logs. An entry is the one of a past status if its index and term match (Raft §5.3). */
+function keepReportedRows(loaded: LogEntries['loaded'], { nodes }: ClusterStatus): LogEntries['loaded'] {
+  return new Map(
+    nodes.flatMap(({ id, status }) => {
+      const rows = loaded.get(id)?.filter(({ index, term }) => status?.tail.terms[index - status.tail.first] === term) ?? [];
+      return rows.length === 0 ? [] : [[id, rows] as const];
+    }),
+  );
 }
 
 /** Searches once for each term, as soon as the statuses do not contain the whole log. */
