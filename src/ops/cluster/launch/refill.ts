@@ -107,7 +107,8 @@ async function waitUntilEqual({ dir, file, client }: RefillOptions, node: NodeId
 }
 
 function hasSameState(own: MemberStatus, leader: MemberStatus): boolean {
-  if (own.repairing) return false;
+  // Until the node has taken the leader's life, it refuses the clients that have used the cluster.
+  if (own.repairing || (leader.life !== undefined && own.life !== leader.life)) return false;
   return own.checkpoints.some(({ index, hash }) =>
     leader.checkpoints.some((other) => other.index === index && other.hash === hash),
   );
