@@ -284,6 +284,8 @@ const MIN_WRITES_FOR_MANY = 8;
 function fitLogToClients(options: SimOptions): SimOptions {
   if (options.clients < MANY_CLIENTS) return options;
   const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
+  if (limits.uncommittedEntries !== undefined)
+    limits.uncommittedEntries = Math.max(limits.uncommittedEntries, options.clients >> 2);
   const { sessionLimits, queueLimits } = options.memberLimits;
   const memberLimits = {
     ...options.memberLimits,
