@@ -9,7 +9,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     title: 'retryUnknown() repeats the newest write, whichever its caller means',
     source: 'release 0.4.0',
     edits: [{ file: 'client/write/exactly-once-writer.ts', find: '{ takesNewest = false,', replace: '{ takesNewest = true,' }],
-    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: 16, programs: 'none' },
+    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: 17, programs: 'none' },
   },
   {
     name: 'read-without-a-relay',
@@ -44,7 +44,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'await grant();',
       },
     ],
-    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: 1, programs: 'outage' },
+    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: 3, programs: 'outage' },
   },
   {
     name: 'lease-lost-at-its-grant',

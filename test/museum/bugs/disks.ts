@@ -29,7 +29,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "'current'",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 12 },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 201 },
   },
   {
     name: 'older-disk-admitted',
@@ -42,7 +42,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "return 'current';",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: null },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 70 },
   },
   {
     name: 'verdict-never-ends',
@@ -59,7 +59,7 @@ export const DISK_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /once the wrong nodes are gone|healed nodes become equal|healed cluster makes progress/,
       folders: true,
-      seed: 115,
+      seed: 55,
     },
   },
   {
@@ -92,7 +92,7 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'A leader whose snapshot is damaged sends it again and again, although it has the data in memory',
     source: 'release 0.4.0',
     edits: [{ file: 'store/replica/snapshot-sender.ts', find: 'this.#damaged = snapshot.last;', replace: '' }],
-    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 3 },
+    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 11 },
   },
   {
     name: 'elections-faster-than-disks',
@@ -123,6 +123,6 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'if (false) {\n      state.timer.restart(state.now);',
       },
     ],
-    caught: { by: 'simulation', breaks: /only nodes that may vote campaign/, changeMembers: true, seed: 32 },
+    caught: { by: 'simulation', breaks: /only nodes that may vote campaign/, changeMembers: true, seed: 8 },
   },
 ];

@@ -13,7 +13,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/, seed: 7 },
+    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/, seed: 16 },
   },
   {
     name: 'candidacy-before-durable',
@@ -29,7 +29,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
-      seed: null,
+      seed: 37,
       scenario: 'storage-stall',
     },
   },
@@ -52,7 +52,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
-      seed: null,
+      seed: 37,
       scenario: 'storage-stall',
     },
   },

@@ -13,7 +13,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'asLogIndex(majorityValue(configuration.voters, match))',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters commits/, seed: 11 },
+    caught: { by: 'simulation', breaks: /new voters commits/, seed: 5 },
   },
   {
     name: 'elected-by-new-voters-alone',
@@ -52,7 +52,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (this.#isUnderWay && this.#state.now < 0)',
       },
     ],
-    caught: { by: 'simulation', breaks: /one step at a time/, seed: 5 },
+    caught: { by: 'simulation', breaks: /one step at a time/, seed: 6 },
   },
   {
     name: 'configuration-not-rolled-back',
@@ -65,7 +65,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 5 },
+    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 45 },
   },
   {
     name: 'joint-left-half-done',
@@ -118,7 +118,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (current.removed?.includes(id) === null)',
       },
     ],
-    caught: { by: 'simulation', breaks: /name of a former member/, seed: 6 },
+    caught: { by: 'simulation', breaks: /name of a former member/, seed: 11 },
   },
   {
     name: 'repairing-voter-takes-any-log',
@@ -131,6 +131,6 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'answer.lastIndex + last.index >= 0',
       },
     ],
-    caught: { by: 'simulation', breaks: /holds everything committed/, seed: 15 },
+    caught: { by: 'simulation', breaks: /holds everything committed/, seed: 62 },
   },
 ];

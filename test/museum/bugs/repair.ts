@@ -37,6 +37,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'PAR (FAST 2018)',
     edits: [
       { file: 'store/raft/eligibility.ts', find: '    !state.lacksVote &&\n', replace: '' },
+      { file: 'store/raft/core.ts', find: 'mayBeNeededAsLeader || state.lacksVote)', replace: 'mayBeNeededAsLeader)' },
       {
         file: 'store/raft/roles/candidate.ts',
         find: 'state.mayBeNeededAsLeader && !state.lacksVote',
@@ -113,7 +114,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'repairFrom: null,',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a repair begins in a new term|^term and vote are there/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^a repair begins in a new term|^term and vote are there/, seed: 4 },
   },
   {
     name: 'empty-disk-votes',
@@ -126,7 +127,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'incarnation !== -1;',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 57 },
+    caught: { by: 'simulation', breaks: LOST, seed: 55 },
   },
   {
     name: 'empty-disk-asks-one',
@@ -166,7 +167,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return asLogIndex(0);',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 16 },
+    caught: { by: 'simulation', breaks: LOST, seed: 4 },
   },
   {
     name: 'one-witness-of-three',

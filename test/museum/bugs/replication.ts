@@ -34,7 +34,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|^a leader of a later term|holds everything committed|agrees with what is committed/,
-      seed: 32,
+      seed: 3,
     },
   },
   {
@@ -104,7 +104,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^the same index and term|holds everything committed|^all commit the same|^terms/,
-      seed: 2,
+      seed: 16,
     },
   },
   {
@@ -212,7 +212,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|holds everything committed|^what is acknowledged|^what was ever committed/,
-      seed: 2,
+      seed: 46,
       nodes: 1,
     },
   },
@@ -400,7 +400,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'this.answered({ from: to, index: this.#state.commitIndex, read } as ReadIndexReply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 21 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 6 },
   },
   {
     name: 'follower-read-before-applied',
@@ -413,7 +413,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'if (read.index >= 0 || appliedIndex > 0) read.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 24 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 4 },
   },
   {
     name: 'question-asked-twice',

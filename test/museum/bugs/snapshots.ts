@@ -25,7 +25,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
-      seed: 163,
+      seed: 31,
     },
   },
   {
@@ -125,7 +125,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a snapshot|the state does not match the snapshot|^the same applied/,
-      seed: 3,
+      seed: 55,
     },
   },
   {
@@ -151,7 +151,11 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
       },
       { file: 'store/raft/log/log.ts', find: '(entry) => !this.agreesWith(entry)', replace: '(entry) => !this.holds(entry)' },
     ],
-    caught: { by: 'simulation', breaks: /^the leader agrees with what is committed/, seed: 16 },
+    caught: {
+      by: 'test',
+      file: 'store/raft/snapshots.test.ts',
+      name: 'skips the entries of a late append that it has compacted',
+    },
   },
   {
     name: 'log-removed-too-early',
@@ -235,7 +239,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'runInSequence(steps, (error) => {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/, seed: 12 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/, seed: 51 },
   },
   {
     name: 'interrupted-snapshot-waits',
@@ -296,6 +300,6 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'const ids = [...this.#sessions.keys()].sort((a, b) => a - b);',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 23 },
+    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 57 },
   },
 ];

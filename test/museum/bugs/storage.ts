@@ -75,7 +75,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'runInSequence(this.#files.filter((_, i) => i === this.#sequence % 2).map(copy), done);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^\/data/, seed: 98 },
+    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^\/data/, seed: 3 },
   },
   {
     name: 'directory-not-synced',
@@ -127,7 +127,11 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: '.tmp`, path, () => done(null));',
       },
     ],
-    caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/, seed: 4 },
+    caught: {
+      by: 'simulation',
+      breaks: /^only rot damages a log|^\/data|^what the disk acknowledged|^a node with an intact disk does not halt/,
+      seed: 4,
+    },
   },
   {
     name: 'log-line-ends-the-node',

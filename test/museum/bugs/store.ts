@@ -66,7 +66,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'this.#reads.delete(ticket);\n    read.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 13 },
   },
   {
     name: 'read-before-applied',
@@ -170,7 +170,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: "this.#pendingReplies.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
       },
     ],
-    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 1 },
+    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 43 },
   },
   {
     name: 'timeout-is-refused',
@@ -183,7 +183,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'NO_QUORUM' });",
       },
     ],
-    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 70 },
+    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 56 },
   },
   {
     name: 'newest-sequence-alone',

@@ -382,3 +382,11 @@ it('keeps an installed snapshot when an older one of its own is finished later, 
   expect(() => taken(21, 22)).toThrow('only what is in a snapshot');
   expect(() => taken(23, 21)).toThrow('only what is in a snapshot');
 });
+
+it('skips the entries of a late append that it has compacted, and stores the others', () => {
+  const member = new Member({ term: 5, snapshot: snapshotAt(20, 1), entries: run(21, 25, 1), commit: 22 });
+  member.append(at(10, 1), run(11, 15, 1), 15);
+  expect(member.status).toMatchObject({ lastIndex: 25, commitIndex: 22 });
+  member.append(at(10, 1), run(11, 27, 1), 26);
+  expect(member.status).toMatchObject({ lastIndex: 27, commitIndex: 26 });
+});
