@@ -64,6 +64,6 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'else if (after.length > 0 || after.every(isInLog)) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /in the order of its calls/, seed: 12, programs: 'none' },
+    caught: { by: 'simulation', breaks: /in the order of its calls/, seed: 20, programs: 'none' },
   },
 ];
