@@ -65,7 +65,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 45 },
+    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 82 },
   },
   {
     name: 'joint-left-half-done',
