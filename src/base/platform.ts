@@ -40,6 +40,15 @@ export function readProcFile(name: string): Buffer {
   }
 }
 
+/** Whether an open file is on a read-only mount. Always false without /proc. */
+export function isOnReadOnlyMount(descriptor: number): boolean {
+  // A test for write access does not tell: Linux reports the file's mode before it looks at the mount.
+  const mountId = /^mnt_id:\s*(\d+)$/m.exec(readProcFile(`self/fdinfo/${descriptor}`).toString())?.[1];
+  return (
+    mountId !== undefined && new RegExp(`^${mountId} (?:\\S+ ){4}ro\\b`, 'm').test(readProcFile('self/mountinfo').toString())
+  );
+}
+
 /** How many files this process may have open. Node has raised the soft limit to the hard one at its start. */
 export function openFileLimit(): number {
   // The diagnostic report has the limit on every system, but takes milliseconds.

@@ -1,14 +1,17 @@
 /** The entry point of the program. Exits with the command's exit code after all output was written. */
+import { openCodeCache } from './code-cache.ts';
 import { LOADERS } from './loaders.ts';
 import { runFromBundle } from './one-shot-bundle.ts';
 
 // An import statement would read every export of these modules, which loads further ones.
 const { enableCompileCache } = process.getBuiltinModule('node:module');
 const { homedir } = process.getBuiltinModule('node:os');
-const { join } = process.getBuiltinModule('node:path');
+const { isAbsolute } = process.getBuiltinModule('node:path');
 
-// Compiled code is kept in a folder of the user: in the shared temporary folder, other users could plant code.
-const CACHE_DIR = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'raftkv-tui', 'code');
+// The user of a container or service may have no home folder. `homedir()` then throws, also in packages that call it as they load.
+if (!hasHome()) process.env['HOME'] = '/nonexistent';
+
+const CACHE_DIR = findCacheDir();
 
 await exit(await run(process.argv.slice(2)));
 
@@ -19,11 +22,11 @@ async function run(argv: readonly string[]): Promise<number> {
   const isNewCluster = last === '--new-cluster';
   // Fast path for the command line with which `start` launches each node: it skips building the table of all commands.
   if (command === 'node' && flag === '--config' && file !== undefined && argv.length === (isNewCluster ? 4 : 3)) {
-    enableCompileCache(CACHE_DIR);
+    enableCache();
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
   if (command === 'etcd-proxy' && flag === '--dir' && file !== undefined) {
-    enableCompileCache(CACHE_DIR);
+    enableCache();
     return (await import('../ops/cluster/proxy/proxy-process.ts')).runProxyProcess(file, last === '--standby');
   }
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -33,12 +36,31 @@ async function run(argv: readonly string[]): Promise<number> {
     process.exit(1);
   });
   const runWholeProgram = async (): Promise<never> => {
-    enableCompileCache(CACHE_DIR);
+    enableCache();
     return exit(await (await import('./run-process.ts')).runProcess(argv));
   };
   const isSource = import.meta.url.endsWith('.ts');
   if (isSource || Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
-  return runFromBundle(argv, process.env['NODE_DISABLE_COMPILE_CACHE'] ? null : CACHE_DIR, runWholeProgram);
+  return runFromBundle(argv, CACHE_DIR, runWholeProgram);
+}
+
+function hasHome(): boolean {
+  try {
+    return isAbsolute(homedir());
+  } catch {
+    return false;
+  }
+}
+
+function findCacheDir(): string | null {
+  const { NODE_DISABLE_COMPILE_CACHE, XDG_CACHE_HOME = '' } = process.env;
+  if (NODE_DISABLE_COMPILE_CACHE) return null;
+  const names = ['raftkv-tui', 'compiled'];
+  return isAbsolute(XDG_CACHE_HOME) ? openCodeCache(XDG_CACHE_HOME, names) : openCodeCache(homedir(), ['.cache', ...names]);
+}
+
+function enableCache(): void {
+  if (CACHE_DIR !== null) enableCompileCache(CACHE_DIR);
 }
 
 function exit(code: number): Promise<never> {

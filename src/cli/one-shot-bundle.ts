@@ -5,8 +5,8 @@
  */
 import type { Script } from 'node:vm';
 
-const { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } = process.getBuiltinModule('node:fs');
-const { dirname, join } = process.getBuiltinModule('node:path');
+const { readFileSync, renameSync, rmSync, statSync, writeFileSync } = process.getBuiltinModule('node:fs');
+const { join } = process.getBuiltinModule('node:path');
 const { fileURLToPath } = process.getBuiltinModule('node:url');
 const vm = process.getBuiltinModule('node:vm');
 
@@ -91,7 +91,6 @@ function readOrEmpty(file: string): Buffer {
 function writeIfPossible(file: string, createBytes: () => Buffer): void {
   const temporary = `${file}.${process.pid}`;
   try {
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
     try {
       writeFileSync(temporary, createBytes(), { mode: 0o600 });
       renameSync(temporary, file);

@@ -61,7 +61,7 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
     expect((await run(process.execPath, ['bin/raftkv-tui.js', 'get', '--help'], { cwd: ROOT, env })).stdout).toContain('Usage:');
   };
   await help(cache);
-  const folder = join(cache, 'raftkv-tui/code');
+  const folder = join(cache, 'raftkv-tui/compiled');
   const file = join(folder, (await readdir(folder))[0] ?? '');
   const { ino, size } = await stat(file);
   await help(cache);

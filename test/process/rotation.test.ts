@@ -55,10 +55,9 @@ it('without a failed call', async () => {
     }
   })();
   const reload = async (replace: (node: (typeof nodes)[number]) => Promise<void>) => {
-    for (const node of nodes) {
-      await replace(node);
-      node.process.kill('SIGHUP');
-    }
+    for (const node of nodes) await replace(node);
+    // The other nodes notice the new files by themselves.
+    nodes[0]?.process.kill('SIGHUP');
   };
   const authority = { certificate: ca, key: await readFile(join(dir, 'ca.key'), 'utf8') };
   const before = await Promise.all(ports.map((port) => servedSerial(port, ca)));

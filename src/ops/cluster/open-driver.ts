@@ -13,7 +13,6 @@ import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import { withOneLife } from '../../client/life.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
-import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import {
   type ClusterCleanupGuard,
@@ -25,7 +24,7 @@ import { localFaults } from './faults/local-faults.ts';
 import { findCluster } from './files/find-cluster.ts';
 import { rememberLife } from './files/life-file.ts';
 import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
-import { readPrivateFile } from './files/private-files.ts';
+import { readTokenFile } from './files/token-file.ts';
 import { loadClientOptions } from './local-client.ts';
 import { NativeDriver } from './native-driver.ts';
 
@@ -100,19 +99,19 @@ export async function connectByFolder(
 }
 
 /**
- * Opens a cluster by the urls of some or all of its nodes; those that do not answer are left out. `tokenFile` must be
- * readable by its owner alone. Rejects with a ClusterError when no node answers.
+ * Opens a cluster by the urls of some or all of its nodes; those that do not answer are left out. `tokenFile` must not
+ * be open to all users. Rejects with a ClusterError when no node answers.
  */
 export async function connectByUrls(
   urls: readonly string[],
   tokenFile: string,
   options: ConnectByUrlsOptions = {},
 ): Promise<NativeDriver> {
-  const token = await readTokenFile(tokenFile);
+  const token = readTokenFile(tokenFile);
   const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
-  const adminToken = options.adminTokenFile === undefined ? token : await readTokenFile(options.adminTokenFile);
+  const adminToken = options.adminTokenFile === undefined ? token : readTokenFile(options.adminTokenFile);
   const dial = withAdminFallback(asOperator(dialNode, adminToken), adminToken);
   const responses = await Promise.all(urls.map((url) => identify(dial, { url, token, ca, timeoutMs })));
   const found = responses.filter((answer) => 'id' in answer);
@@ -169,12 +168,6 @@ function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | und
       ? 'give only the URLs of the right one.'
       : `update the folder from a NODE of the right one: raftkv-tui sync NODE --cluster ${operatorDir}`;
   throw new ClusterError(`Nothing was done. ${mix}\nStop the nodes of the abandoned cluster, and ${next}`);
-}
-
-async function readTokenFile(path: string): Promise<string> {
-  const token = parseFirstAccessToken((await readPrivateFile(path, MAX_TOKEN_FILE_BYTES)) ?? '');
-  if (token === '') throw new ClusterError(`There is no token in ${path}.`);
-  return token;
 }
 
 interface NodeIdentity {

@@ -2,9 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { editedText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../store/node/access-tokens.ts';
 import { type ConnectionCheckResult, diagnoseConnection } from '../cluster/connection-steps.ts';
-import { readPrivateFile } from '../cluster/files/private-files.ts';
+import { readTokenFile } from '../cluster/files/token-file.ts';
 import { isEtcdUrl, readEtcdCredentials } from '../terminal/etcd-target.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -19,7 +18,7 @@ export async function runConnectionDiagnosis({ globals, io }: CliCommandInvocati
     const next = 'attach wss://HOST:PORT --token-file FILE --ca FILE --diagnose';
     throw new UsageError('--diagnose needs the URL of a node and a token', { next });
   }
-  const token = parseFirstAccessToken((await readPrivateFile(tokenFile, MAX_TOKEN_FILE_BYTES)) ?? '');
+  const token = readTokenFile(tokenFile);
   const ca = caFile === null ? null : editedText(await readFile(caFile));
   return report({ globals, io }, urls, (url) => diagnoseConnection({ url, token, ca, timeoutMs: STEP_TIMEOUT_MS }));
 }

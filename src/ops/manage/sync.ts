@@ -33,7 +33,7 @@ export async function runRenew({ io, globals }: CliCommandInvocation): Promise<n
   await write();
   const lines = [
     `renewed the certificates of the authority and of ${access.members.map(({ id }) => id).join(', ')} in ${dir}`,
-    "Copy ca.crt, node.crt and node.key from each node's folder to its machine, and send SIGHUP to the node.",
+    "Copy ca.crt, node.crt and node.key from each node's folder to its machine. The node loads them by itself.",
     'If addresses have changed, copy node.json too, and restart the node.',
     'Give ca.crt to the clients before their copy expires.',
   ];

@@ -88,7 +88,9 @@ export const NodeConfig = z.strictObject({
       admin: z.string().describe('Tokens that may also administer the cluster.'),
       peer: z.string().describe('Tokens of the members.'),
     })
-    .describe('A file for each role, with mode 0600. The node does not start if all users can read one.'),
+    .describe(
+      'A file for each role, with mode 0600. The node does not start if all users can read one, unless it is on a read-only mount.',
+    ),
   faults: z
     .strictObject({
       enabled: z.boolean().describe('Whether an admin may inject faults into this node.'),

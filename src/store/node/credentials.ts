@@ -65,7 +65,7 @@ export class NodeCredentials {
     const days = Math.floor((endsAt - this.#clock.wallTime()) / DAY_MS);
     if (days >= EXPIRY_WARNING_DAYS) return;
     const text = days < 0 ? 'the certificate has expired' : `the certificate expires in ${days} days`;
-    this.#log(days < 0 ? 'error' : 'warn', `${text}; replace its file, then send SIGHUP`, {
+    this.#log(days < 0 ? 'error' : 'warn', `${text}; renew it, and replace its file`, {
       endsAt: new Date(endsAt).toISOString(),
     });
   }

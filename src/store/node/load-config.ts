@@ -8,8 +8,9 @@ import type { AccessToken } from '../net/handshake-authenticator.ts';
 import { parseAccessTokens } from './access-tokens.ts';
 import { NodeConfig } from './config.ts';
 import { describeNodeConfigErrors } from './config-errors.ts';
+import { expandVariables } from './config-variables.ts';
 import { chooseInitialMembers, describeManualEdit, readMembersFile } from './members-file.ts';
-import { readSecretFile } from './secret-file.ts';
+import { readSecretFile, versionOfFile } from './secret-file.ts';
 
 export class NodeConfigError extends Error {
   override readonly name = 'ConfigError';
@@ -30,6 +31,8 @@ export interface LoadedNodeConfig {
   readonly folder?: string;
   /** `members` as written in the file. `config.members` has those with which the node starts, which may be newer. */
   readonly configuredMembers?: NodeConfig['members'];
+  /** The paths of the tokens and certificates, each with its version from just before it was read. */
+  readonly credentialFiles?: ReadonlyMap<string, string>;
   /** Warnings about a valid but unsafe configuration, such as a secret file that a group can read. */
   readonly warnings?: readonly string[];
 }
@@ -39,10 +42,11 @@ export interface LoadedNodeConfig {
  * errors. It reads synchronously, because nothing else runs yet, and loading Node's promise-based file system API
  * would take longer than all these reads.
  */
-export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
+export async function loadNodeConfig(file: string, env: NodeJS.ProcessEnv = process.env): Promise<LoadedNodeConfig> {
   const folder = dirname(resolve(file));
   const at = (path: string): string => resolve(folder, path);
-  const value = parseJson(file, readText(file));
+  const { value, problem } = expandVariables(parseJson(file, readText(file)), env);
+  if (problem !== null) throw new NodeConfigError(`${file}: ${problem}`);
   // Checks the node's configuration. `jitless` stops Zod from generating code for the schema, which pays off only from about the
   // hundredth value on.
   const checked = NodeConfig.safeParse(value, { jitless: true });
@@ -71,12 +75,14 @@ export async function loadNodeConfig(file: string): Promise<LoadedNodeConfig> {
     ...(etcdTls !== null && { etcdTls }),
     ...(isLocal ? {} : { folder }),
     configuredMembers: checked.data.members,
+    credentialFiles: files.versions,
     warnings: files.warnings,
   };
 }
 
 class ConfigFileReader {
   readonly warnings: string[] = [];
+  readonly versions = new Map<string, string>();
   readonly #problems: string[] = [];
   readonly #openToOthers: string[] = [];
 
@@ -93,6 +99,7 @@ class ConfigFileReader {
 
   /** Reads a text file that the configuration names. If it is unreadable, records the error and returns an empty text. */
   text(path: string): string {
+    this.versions.set(path, versionOfFile(path));
     try {
       return editedText(readFileSync(path));
     } catch (error) {
@@ -103,6 +110,7 @@ class ConfigFileReader {
 
   /** Reads a file with an access token or a private key; null if it is unusable. */
   secret(path: string): string | null {
+    this.versions.set(path, versionOfFile(path));
     const found = readSecretFile(path);
     if (found.warning !== null) this.warnings.push(found.warning);
     if (found.problem === 'open-to-others') this.#openToOthers.push(path);

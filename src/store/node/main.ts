@@ -1,5 +1,6 @@
 import { InvariantViolation } from '../../base/assert.ts';
 import { toError } from '../../base/cluster-error.ts';
+import { CredentialWatch } from './credential-watch.ts';
 import { loadNodeConfig, NodeConfigError } from './load-config.ts';
 import { createNodeLogger, ignoreStreamErrors } from './node-log.ts';
 import type { NodeStartConfirmations } from './node-parts.ts';
@@ -14,7 +15,7 @@ const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;
 export async function runNodeUntilSignal(configFile: string, confirmed: NodeStartConfirmations = {}): Promise<number> {
   ignoreStreamErrors(process.stdout);
   const stopped = Promise.withResolvers<number>();
-  const running = Promise.withResolvers<RunningNode>();
+  const credentials = Promise.withResolvers<CredentialWatch>();
   let node: RunningNode | null = null;
   let isStopping = false;
   // Until its configuration is read, the node is known only by that file.
@@ -40,21 +41,17 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   }
   // Commands send no faults to a paused node, and do not learn when a signal from outside resumes it.
   process.on('SIGCONT', () => node?.readFaultPlan());
-  process.on('SIGHUP', () => {
-    const keep = (error: Error): void => {
-      node?.noteReloadFailure(error);
-      log('error', 'cannot reload tokens and certificates: the old ones stay in use', { error: error.message });
-    };
-    // A node that is still reading its store has read the old tokens.
-    running.promise.then(async (started) => started.replaceCredentials(await loadNodeConfig(configFile))).catch(keep);
-  });
+  // A node that is still reading its store has read the old tokens, so the reload waits for it.
+  process.on('SIGHUP', () => void credentials.promise.then((watch) => watch.reload()));
   try {
     const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
     log = createNodeLogger(config.config.id);
     const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }).then((started) => {
       node = started;
-      running.resolve(started);
+      const watch = new CredentialWatch(configFile, config, started, log);
+      watch.start();
+      credentials.resolve(watch);
       notifySystemd('ready', log);
     });
     await Promise.race([starting, stopped.promise]);

@@ -11,7 +11,7 @@ export type NodeLogger = (level: 'info' | 'warn' | 'error', message: string, det
 /** Prefix of log messages about reading the store at startup. The launcher shows these messages to the user. */
 export const STARTUP_LOG_PREFIX = 'starting';
 
-/** The line that confirms a SIGHUP. Operators wait for it, so it is never left out as a repetition. */
+/** The line that confirms a reload. Operators wait for it, so it is never left out as a repetition. */
 export const RELOADED_MESSAGE = 'reloaded tokens and certificates';
 
 /** A line that cannot be written is lost and counted: neither a full disk nor a closed pipe ends the node. */

@@ -6,6 +6,7 @@ import { loadNodeConfig, NodeConfigError } from '../../../src/store/node/load-co
 
 let folder = '';
 const tokenOf = (role: string): string => role.padEnd(40, '-');
+const variable = (name: string): string => `\${${name}}`;
 
 const config = {
   id: 'n1',
@@ -36,6 +37,21 @@ describe('loadConfig', () => {
     const loaded = await loadNodeConfig(write(config));
     expect(loaded.dataDir).toBe(join(folder, 'data'));
     expect(loaded.tokens).toEqual({ client: tokenOf('client'), admin: tokenOf('admin'), peer: tokenOf('peer') });
+  });
+
+  it('takes names, addresses and paths from the environment', async () => {
+    const file = write({
+      ...config,
+      id: variable('NAME'),
+      listen: { host: '127.0.0.1', port: variable('PORT') },
+      members: [{ id: variable('NAME'), url: `ws://127.0.0.1:${variable('PORT')}/` }],
+      dataDir: `${variable('STATE')}/data`,
+    });
+    expect(await loadNodeConfig(file, { NAME: '7', PORT: '7005', STATE: '/var/lib/a"b' })).toMatchObject({
+      config: { id: '7', listen: { port: 7005 }, members: [{ id: '7', url: 'ws://127.0.0.1:7005/' }] },
+      dataDir: '/var/lib/a"b/data',
+    });
+    await expect(loadNodeConfig(file, { PORT: '7005', STATE: '' })).rejects.toThrow(/not set or empty: NAME, STATE$/);
   });
 
   it.each([

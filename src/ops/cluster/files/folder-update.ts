@@ -117,7 +117,7 @@ async function describeChangedTokens(dir: string, members: readonly Member[]): P
     const source = await readTokens(dir, role);
     const copies = await Promise.all(members.map(({ id }) => read(paths.token(paths.node(dir, id), role)).catch(() => null)));
     if (copies.some((copy) => copy !== null && copy !== source))
-      notes.push(`${role}.token has changed: copy it to each machine, and send SIGHUP to the node.`);
+      notes.push(`${role}.token has changed: copy it to each machine. The nodes load it by themselves.`);
   }
   return notes;
 }

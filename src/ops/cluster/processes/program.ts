@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { isLibrary, packageFileUrl, threadModuleUrl } from '../../../base/package-files.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/ready-descriptor.ts';
+import { withoutProjectLoaders } from './node-options.ts';
 
 const LOG_FLAGS = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;
 /** A larger log file is renamed to `.1` at the next start, replacing the previous one. */
@@ -90,7 +91,8 @@ function childEnvironment(): NodeJS.ProcessEnv {
   const dropped = isLibrary() ? Object.keys(process.env).filter((name) => HOST_VARIABLE.test(name)) : [];
   // The new process does not get this program's readiness descriptor either. Node would add NODE_V8_COVERAGE if it were absent.
   const unset = [...dropped, NODE_READY_FD_ENV_VARIABLE].map((name) => [name, undefined]);
-  return { ...process.env, ...Object.fromEntries(unset), NODE_ENV: 'production' };
+  const NODE_OPTIONS = withoutProjectLoaders(process.env['NODE_OPTIONS'] ?? '') || undefined;
+  return { ...process.env, NODE_OPTIONS, ...Object.fromEntries(unset), NODE_ENV: 'production' };
 }
 
 async function openLog(path: string): Promise<FileHandle> {

@@ -5,9 +5,11 @@ import { randomBytes } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
 import { access, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { z } from 'zod';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
+import { expandVariables } from '../../../store/node/config-variables.ts';
 import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
 import { clearLedger } from '../faults/ledger.ts';
@@ -94,7 +96,10 @@ export async function readNodeConfigFromFolder(path: string): Promise<NodeConfig
     throw error;
   });
   const text = editedText(bytes);
-  const config = parseJsonFileOrThrow(NodeConfig, text, file, 'Correct it first.');
+  const advice = 'Correct it first.';
+  const { value, problem } = expandVariables(parseJsonFileOrThrow(z.unknown(), text, file, advice));
+  if (problem !== null) throw new ClusterError(`${file}: ${problem}`);
+  const config = parseJsonFileOrThrow(NodeConfig, JSON.stringify(value), file, advice);
   return { path: file, text, config, dataDir: resolve(dirname(file), config.dataDir) };
 }
 
@@ -135,8 +140,9 @@ export async function recoverNode(
       const members = join(dirname(path), MEMBERS_FILE_NAME);
       if (existsSync(members)) await rename(members, `${members}-${stamp}`);
       await replacePrivateFile(kept, text, options);
-      const { dataClusterId: _, joins: _joins, ...others } = config;
-      const renewed: NodeConfig = { ...others, clusterId, members: config.members.filter(({ id }) => id === config.id) };
+      // The other settings stay as they are written, with their environment variables.
+      const { dataClusterId: _, joins: _joins, ...others }: Record<string, unknown> = JSON.parse(text);
+      const renewed = { ...others, clusterId, members: config.members.filter(({ id }) => id === config.id) };
       await replacePrivateFile(file, `${JSON.stringify(renewed, null, 2)}\n`, options);
       return [kept];
     },

@@ -1,0 +1,34 @@
+/** Chooses the folder for compiled code. That code runs with this user's rights, so no other user may be able to change it. */
+const { mkdirSync, realpathSync, statSync } = process.getBuiltinModule('node:fs');
+const { dirname, join } = process.getBuiltinModule('node:path');
+
+const GROUP_OR_OTHERS = 0o077;
+const WRITABLE_BY_OTHERS = 0o022;
+/** In a folder with this bit, such as /tmp, only the owner of an entry can rename or remove it. */
+const STICKY = 0o1000;
+const ROOT_UID = 0;
+
+/** Creates the folder `names` below `base`, and returns its real path. Null if `base` is missing or the folder is not private. */
+export function openCodeCache(base: string, names: readonly string[]): string | null {
+  try {
+    let dir = realpathSync.native(base);
+    for (const name of names) {
+      if (!isProtected(dir)) return null;
+      mkdirSync(join(dir, name), { recursive: true, mode: 0o700 });
+      dir = realpathSync.native(join(dir, name));
+    }
+    // No other user can enter the folder, so the modes of its files do not matter.
+    return isProtected(dir) && (statSync(dir).mode & GROUP_OR_OTHERS) === 0 ? dir : null;
+  } catch {
+    // Without a cache, the program only starts more slowly.
+    return null;
+  }
+}
+
+/** Whether only this user and root can replace entries of `dir` and of the folders above it. */
+function isProtected(dir: string): boolean {
+  const { mode, uid } = statSync(dir);
+  const hasTrustedOwner = uid === process.getuid?.() || uid === ROOT_UID;
+  const isClosed = (mode & WRITABLE_BY_OTHERS) === 0 || (mode & STICKY) !== 0;
+  return hasTrustedOwner && isClosed && (dirname(dir) === dir || isProtected(dirname(dir)));
+}

@@ -1,0 +1,40 @@
+import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { openCodeCache } from '../../src/cli/code-cache.ts';
+
+let home = '';
+const open = (): string | null => openCodeCache(home, ['cache', 'code']);
+
+beforeEach(() => {
+  home = realpathSync(mkdtempSync(join(tmpdir(), 'raftkv-cache-')));
+});
+afterEach(() => rmSync(home, { recursive: true }));
+
+it.each([
+  ['', 0o777],
+  ['cache', 0o770],
+  ['cache/code', 0o755],
+  ['cache/code', 0o1777],
+])('stops using the cache when the folder "%s" is opened to others', (folder, mode) => {
+  expect(open()).toBe(join(home, 'cache/code'));
+  chmodSync(join(home, folder), mode);
+  expect(open()).toBeNull();
+});
+
+it('does not follow a link into a folder that others can write', () => {
+  mkdirSync(join(home, 'shared/mine'), { recursive: true, mode: 0o700 });
+  chmodSync(join(home, 'shared'), 0o777);
+  symlinkSync('shared/mine', join(home, 'cache'));
+  expect(open()).toBeNull();
+});
+
+it.runIf(process.getuid?.() === 0)("creates nothing in another user's home, which sudo may leave in HOME", () => {
+  chownSync(home, 54_321, 54_321);
+  expect([open(), existsSync(join(home, 'cache'))]).toEqual([null, false]);
+});
+
+it('does not create a home that is missing', () => {
+  expect([openCodeCache(join(home, 'missing'), ['code']), existsSync(join(home, 'missing'))]).toEqual([null, false]);
+});
