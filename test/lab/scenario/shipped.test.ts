@@ -1,8 +1,9 @@
-/** Every story that is shipped goes, in virtual time, as it is written. UPDATE_GOLDENS=1 writes what was printed. */
+/** Each bundled scenario prints in virtual time what its file expects. UPDATE_GOLDENS=1 writes what was printed. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
+import type { ScenarioEnvironment } from '../../../src/lab/scenario/environment.ts';
+import { runScenarioScript, type ScenarioCallbacks } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, replaceExpectedOutputs, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { searchSample } from '../../support/search-size.ts';
@@ -11,12 +12,24 @@ const FOLDER = resolve(import.meta.dirname, '../../../scenarios');
 const FILES = readdirSync(FOLDER).filter((file) => file.endsWith('.txt'));
 const RESEEDED = searchSample(FILES, 10);
 const OTHER_SEED = 2;
+/** Longer than any election timeout. */
+const PAUSE_MS = 1_500;
 const update = process.env['UPDATE_GOLDENS'] === '1';
 
-/** With other delays and other winners: what a scenario prints may not depend on them, or it would fail on real nodes. */
+/**
+ * Runs the scenario with other delays, other winners and a pause before each statement, as on a busy machine. Its output must not
+ * depend on any of them, or it would fail on real nodes.
+ */
 async function expectTheSame(script: ScenarioScript): Promise<void> {
-  const { failure } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape, OTHER_SEED));
-  expect(failure?.message, `seed ${OTHER_SEED}`).toBeUndefined();
+  let env: ScenarioEnvironment | undefined;
+  const audience: ScenarioCallbacks = {
+    onEnv: (opened) => {
+      env = opened;
+    },
+    onSentence: () => env?.pass(PAUSE_MS),
+  };
+  const { failure } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape, OTHER_SEED), { audience });
+  expect(failure?.message, `seed ${OTHER_SEED}, with pauses`).toBeUndefined();
 }
 
 describe('a bundled scenario', () => {
