@@ -1,132 +1,65 @@
-/** Prints the completion scripts for bash, zsh and fish, built from the same tables as the commands themselves. */
+/**
+ * Prints the completion scripts for bash, zsh and fish. A script knows no commands: at each Tab it passes the line to the hidden
+ * command `complete-line`, so it stays correct after an upgrade.
+ *
+ * That command prints one candidate on each line, with a tab before its summary. If it prints `:files`, the shell completes a path.
+ */
 
-import { UsageError } from '../base/usage-error.ts';
-import { argvName } from '../ops/commands/command.ts';
-import { type Flags, listFlags } from '../ops/commands/flag.ts';
-import { listAvailableCommands } from '../ops/commands/registry.ts';
+import { parseChoice } from '../ops/commands/flag.ts';
+import { COMPLETION_SHELLS } from '../ops/commands/program-commands.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
-import { GLOBAL_FLAGS } from './global-flags.ts';
 
-interface Entry {
-  readonly path: string;
-  readonly summary: string;
-  readonly flags: readonly string[];
+const SCRIPTS = {
+  // Bash replaces only the part of a word after = or :, which it passes as $2.
+  bash: `# raftkv-tui completion for bash
+_raftkv_tui() {
+  local line="\${COMP_LINE:0:COMP_POINT}" word summary
+  local kept="\${line##* }"
+  kept="\${kept%"$2"}"
+  COMPREPLY=()
+  while IFS=$'\\t' read -r word summary; do
+    if [[ $word == :files ]]; then compopt -o default; else COMPREPLY+=("\${word#"$kept"}"); fi
+  done < <(raftkv-tui complete-line -- "$line" 2>/dev/null)
+  if [[ \${#COMPREPLY[@]} == 1 && $COMPREPLY == *[:.] ]]; then compopt -o nospace; fi
 }
-
-const namesOf = (flags: Flags): readonly string[] =>
-  listFlags(flags).flatMap(({ name, isPromptOnly }) => (isPromptOnly === true ? [] : `--${name}`));
-
-const GLOBALS = [...namesOf(GLOBAL_FLAGS), '--help'];
-const VALUE_FLAGS = listFlags(GLOBAL_FLAGS)
-  .filter(({ kind }) => kind !== null)
-  .flatMap(({ name, short }) => (short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]));
-
-const PRINTERS: Readonly<Record<string, (entries: readonly Entry[]) => string>> = {
-  bash: bashScript,
-  zsh: zshScript,
-  fish: fishScript,
+complete -F _raftkv_tui raftkv-tui
+`,
+  zsh: `#compdef raftkv-tui
+_raftkv_tui() {
+  local -a lines
+  lines=(\${(f)"$(raftkv-tui complete-line -- "\${words[1,CURRENT-1]} $PREFIX" 2>/dev/null)"})
+  if [[ $lines[1] == :files ]]; then
+    compset -P '--[^=]#='
+    _files
+  else
+    lines=(\${\${lines//:/\\\\:}/$'\\t'/:})
+    _describe raftkv-tui lines
+  fi
+}
+if [[ $funcstack[1] == _raftkv-tui ]]; then
+  _raftkv_tui
+else
+  (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }
+  compdef _raftkv_tui raftkv-tui
+fi
+`,
+  fish: `# raftkv-tui completion for fish
+function __raftkv_tui_complete
+  set -l lines (raftkv-tui complete-line -- (commandline --current-process --cut-at-cursor | string join ' ') 2>/dev/null)
+  if test "$lines[1]" = :files
+    set -l parts (commandline --current-token | string match --regex -- '^(--[^=]*=|)(.*)')
+    for path in (__fish_complete_path "$parts[3]")
+      printf '%s%s\\n' "$parts[2]" $path
+    end
+  else
+    string join \\n -- $lines
+  end
+end
+complete --command raftkv-tui --no-files --arguments '(__raftkv_tui_complete)'
+`,
 };
 
 export async function runCompletionCommand({ io, args }: CliCommandInvocation): Promise<number> {
-  const shell = args[0] ?? '';
-  const printer = Object.hasOwn(PRINTERS, shell) ? PRINTERS[shell] : undefined;
-  if (printer === undefined) throw new UsageError(`there is no completion for "${shell}"`, { next: 'bash, zsh or fish' });
-  await writeWithBackpressure(io.out, printer(completionEntries()));
+  await writeWithBackpressure(io.out, SCRIPTS[parseChoice(args[0] ?? '', 'the shell', COMPLETION_SHELLS)]);
   return 0;
-}
-
-export function completionEntries(): readonly Entry[] {
-  const visible = listAvailableCommands('argv', null).filter(({ isHidden }) => isHidden !== true);
-  return [
-    { path: 'fault', summary: 'Inject faults, list them, heal them.', flags: [] },
-    ...visible.map((spec) => ({ path: argvName(spec), summary: spec.summary, flags: namesOf(spec.flags) })),
-  ];
-}
-
-function bashScript(entries: readonly Entry[]): string {
-  const cases = entries.map(({ path, flags }) => `    ${JSON.stringify(path)}) flags="${[...flags, ...GLOBALS].join(' ')}" ;;`);
-  return `# raftkv-tui completion for bash
-_raftkv_tui() {
-  local cur="\${COMP_WORDS[COMP_CWORD]}" words=() word flags="" path skip=""
-  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-    case "$word" in
-    ${VALUE_FLAGS.join('|')}|=|:) skip=1 ;;
-    -*) ;;
-    *) [[ -n $skip ]] || words+=("$word"); skip="" ;;
-    esac
-  done
-  path="\${words[0]:-}"
-  [[ $path == fault && \${#words[@]} -gt 1 ]] && path="fault \${words[1]}"
-  if [[ \${#words[@]} -eq 0 && -z $skip && $cur != -* ]]; then
-    COMPREPLY=($(compgen -W "${commandNames(entries).join(' ')}" -- "$cur"))
-  elif [[ $path == fault && $cur != -* ]]; then
-    COMPREPLY=($(compgen -W "${faultNames(entries).join(' ')}" -- "$cur"))
-  elif [[ $cur == -* ]]; then
-    case "$path" in
-${cases.join('\n')}
-    *) flags="${GLOBALS.join(' ')}" ;;
-    esac
-    COMPREPLY=($(compgen -W "$flags" -- "$cur"))
-  else
-    COMPREPLY=($(compgen -f -- "$cur"))
-  fi
-}
-complete -F _raftkv_tui raftkv-tui
-`;
-}
-
-function zshScript(entries: readonly Entry[]): string {
-  const describe = (entry: Entry): string =>
-    `    ${quoted(`${entry.path.replace(/^fault /, '')}:${entry.summary.replace(/:/g, ' -')}`)}`;
-  const top = entries.filter((entry) => !entry.path.includes(' '));
-  const nested = entries.filter((entry) => entry.path.includes(' '));
-  const cases = entries.map(({ path, flags }) => `    ${quoted(path)}) flags=(${[...flags, ...GLOBALS].join(' ')}) ;;`);
-  return `#compdef raftkv-tui
-_raftkv_tui() {
-  local -a commands faults flags words_only
-  commands=(
-${top.map(describe).join('\n')}
-  )
-  faults=(
-${nested.map(describe).join('\n')}
-  )
-  words_only=(\${\${words[2,CURRENT-1]}:#-*})
-  local place="\${words_only[1]}"
-  [[ $place == fault && \${#words_only} -gt 1 ]] && place="fault \${words_only[2]}"
-  if [[ \${#words_only} -eq 0 && $PREFIX != -* ]]; then _describe command commands; return; fi
-  if [[ $place == fault && $PREFIX != -* ]]; then _describe fault faults; return; fi
-  case "$place" in
-${cases.join('\n')}
-    *) flags=(${GLOBALS.join(' ')}) ;;
-  esac
-  if [[ $PREFIX == -* ]]; then compadd -a flags; else _files; fi
-}
-compdef _raftkv_tui raftkv-tui
-`;
-}
-
-function fishScript(entries: readonly Entry[]): string {
-  const lines = entries.flatMap(({ path, summary, flags }) => {
-    const [first = '', second] = path.split(' ');
-    const where = second === undefined ? '__fish_use_subcommand' : `__fish_seen_subcommand_from ${first}`;
-    const within = `__fish_seen_subcommand_from ${second ?? first}`;
-    return [
-      `complete -c raftkv-tui -n ${quoted(where)} -f -a ${second ?? first} -d ${quoted(summary)}`,
-      ...flags.map((flag) => `complete -c raftkv-tui -n ${quoted(within)} -l ${flag.slice(2)}`),
-    ];
-  });
-  const globals = GLOBALS.map((flag) => `complete -c raftkv-tui -l ${flag.slice(2)}`);
-  return `# raftkv-tui completion for fish\n${[...lines, ...globals].join('\n')}\n`;
-}
-
-function commandNames(entries: readonly Entry[]): readonly string[] {
-  return entries.map((entry) => entry.path).filter((path) => !path.includes(' '));
-}
-
-function faultNames(entries: readonly Entry[]): readonly string[] {
-  return entries.flatMap(({ path }) => (path.startsWith('fault ') ? [path.slice(6)] : []));
-}
-
-function quoted(text: string): string {
-  return `'${text.replace(/'/g, "'\\''")}'`;
 }

@@ -27,6 +27,8 @@ import {
 type Name = keyof typeof USER_SETTING_SCHEMAS;
 type Values = Record<string, unknown>;
 
+export const CONFIG_ACTIONS = ['get', 'set', 'unset', 'path', 'keys'] as const;
+
 export async function runConfigCommand(invocation: CliCommandInvocation): Promise<number> {
   const { io, globals, args } = invocation;
   const [action = 'show', name, value] = withVerb(args);
@@ -57,7 +59,7 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
       return 0;
     default:
       throw new UsageError(`unknown action "${action}" for config`, {
-        next: didYouMean(action, ['get', 'set', 'unset', 'path', 'keys']) ?? 'get, set, unset, path or keys',
+        next: didYouMean(action, [...CONFIG_ACTIONS, ...Object.keys(USER_SETTING_SCHEMAS)]) ?? 'get, set, unset, path or keys',
       });
   }
 }
@@ -163,7 +165,9 @@ function set(store: Conf<Values>, name: Name, value: string | undefined): void {
   try {
     store.set(name, wantsSwitch ? value === 'true' : value);
   } catch {
-    throw new UsageError(`${name} cannot be "${value}"`, { next: USER_SETTING_SCHEMAS[name].summary });
+    const schema = USER_SETTING_SCHEMAS[name];
+    const near = 'enum' in schema ? didYouMean(value, schema.enum) : null;
+    throw new UsageError(`${name} cannot be "${value}"`, { next: near ?? schema.summary });
   }
 }
 

@@ -1,5 +1,7 @@
 /** The help of the program as a whole: one screen to begin with, and the lists behind `help TOPIC` and `help --all`. */
 
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Help } from 'commander';
 import { packageFileUrl } from '../base/package-files.ts';
@@ -43,6 +45,12 @@ export const HELP_TOPICS: ReadonlyMap<string, Topic> = new Map([
   ],
 ]);
 
+export const FAULT_SUMMARY = 'Inject faults, list them, heal them.';
+export const HELP_SUMMARY = 'Explain a command, list the commands on a topic, or find a page of the manual.';
+
+/** The folders of the manual that are written for users, in the order of its index. */
+const MANUAL_FOLDERS = ['start', 'guides', 'operate', 'etcd', 'reference'];
+
 const LINE_CELLS = 80;
 const LAST_LINE = 'Run "raftkv-tui help COMMAND" for the options and examples of a command.';
 
@@ -80,6 +88,18 @@ export function formatTopics(topics: Iterable<Topic>, specs: readonly CommandSpe
     return [formatSection(title, commands), ...flags];
   });
   return `${[...sections, LAST_LINE].join('\n\n')}\n`;
+}
+
+/** The paths of the manual's pages by name. A guide and its reference often have the same name. */
+export function listManualPages(): ReadonlyMap<string, readonly string[]> {
+  const folders = MANUAL_FOLDERS.map((name) => fileURLToPath(packageFileUrl(`docs/${name}`))).filter((path) => existsSync(path));
+  const pages = folders.flatMap((folder) => readdirSync(folder).map((file) => join(folder, file)));
+  return Map.groupBy(pages, (path) => basename(path, '.md'));
+}
+
+export function formatManualPages(name: string): string {
+  const paths = listManualPages().get(name) ?? [];
+  return `The manual covers this topic in:\n${paths.map((path) => `  ${path}\n`).join('')}`;
 }
 
 export function flagHelp({ name, short, kind, placeholder, choices, summary }: NamedFlag): HelpRow {

@@ -39,5 +39,6 @@ export const LOADERS: Loaders = {
   replay: async () => (await import('../console/launch/replay.ts')).runReplayRecordingCommand,
   config: async () => (await import('./config.ts')).runConfigCommand,
   completion: async () => (await import('./completion.ts')).runCompletionCommand,
+  'complete-line': async () => (await import('./complete-line.ts')).runCompleteLineCommand,
   reset: async () => (await import('./reset.ts')).runResetTerminalCommand,
 };

@@ -3,17 +3,27 @@
 import { Command, CommanderError, Help, Option } from 'commander';
 import { escapeForTerminal } from '../base/safe.ts';
 import { readProgramVersion } from '../base/text/program-version.ts';
-import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { CommandParamSpec, CommandSpec } from '../ops/commands/command.ts';
 import { argvName } from '../ops/commands/command.ts';
 import { type Flags, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
-import { findCommand, listAvailableCommands, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
+import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import type { CliIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
+import { explainArgvMistake, unknownFaultError, unknownHelpError } from './argv-mistake.ts';
 import type { ParsedArgv } from './dispatch.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
-import { flagHelp, formatOverview, formatTopics, HELP_TOPICS, type HelpRow } from './help.ts';
+import {
+  FAULT_SUMMARY,
+  flagHelp,
+  formatManualPages,
+  formatOverview,
+  formatTopics,
+  HELP_SUMMARY,
+  HELP_TOPICS,
+  type HelpRow,
+  listManualPages,
+} from './help.ts';
 
 const SPECS = listAvailableCommands('argv', null);
 const GLOBALS = listFlags(GLOBAL_FLAGS);
@@ -34,12 +44,10 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
     try {
       const own = isTranslated ? null : await translate(argv);
       if (own !== null) return await runCli(own, io, true);
-      const unknown = /unknown command '(.*?)'/.exec(error.message)?.[1];
-      if (unknown !== undefined && findCommand(unknown, SPECS) === null) rejectCliOnlyCommand(unknown, unknown);
+      return printCommandError(io, { json, color: false }, explainArgvMistake(error.message.replace(/^error: /, ''), argv));
     } catch (refusal) {
       return printCommandError(io, { json, color: false }, refusal);
     }
-    return printCommandError(io, { json, color: false }, usageError(error, argv));
   }
 }
 
@@ -79,6 +87,7 @@ function parseArgv(argv: readonly string[], io: CliIo): ParsedArgv | null {
     .version(readProgramVersion(), '--version', 'print the version')
     .enablePositionalOptions()
     .exitOverride()
+    .showSuggestionAfterError(false)
     .configureOutput({ writeOut: (text) => io.out.write(text), writeErr: () => {}, outputError: () => {} })
     .configureHelp({ formatHelp });
   addFlags(program, {}, given);
@@ -93,7 +102,7 @@ function parseArgv(argv: readonly string[], io: CliIo): ParsedArgv | null {
   const named = findCommand(argv[0] ?? '', others);
   for (const spec of named === null ? others : [named]) add(program, spec);
   if (named === null) {
-    const fault = program.command('fault').description('Inject faults, list them, heal them.');
+    const fault = program.command('fault').description(FAULT_SUMMARY);
     fault.addHelpText('after', examplesText(['fault kill leader --for 10s', 'fault partition n1,n2 / n3,n4,n5', 'fault heal']));
     fault.action(() => fault.outputHelp());
     addFlags(fault, {}, given);
@@ -112,10 +121,10 @@ function formatHelp(command: Command, help: Help): string {
 function addHelpCommand(program: Command, io: CliIo): Command {
   return program
     .command('help')
-    .description('Explain a command, or list the commands on a topic.')
-    .argument('[name...]', `a command, or a topic: ${[...HELP_TOPICS.keys()].join(', ')}`)
+    .description(HELP_SUMMARY)
+    .argument('[name...]', `a command, a page of the manual, or a topic: ${[...HELP_TOPICS.keys()].join(', ')}`)
     .option('--all', 'list all commands and global options')
-    .addHelpText('after', examplesText(['help put', 'help fault kill', 'help recovery', 'help --all']))
+    .addHelpText('after', examplesText(['help put', 'help fault kill', 'help recovery', 'help troubleshooting', 'help --all']))
     .action(([name, subcommand]: readonly string[], { all }: { readonly all?: true }) => {
       if (all) io.out.write(formatTopics(HELP_TOPICS.values(), SPECS));
       else if (name === undefined) program.outputHelp();
@@ -129,12 +138,11 @@ function printHelpOn(program: Command, name: string, subcommand: string | undefi
   const topic = HELP_TOPICS.get(name);
   const command = find(program, name) ?? find(find(program, 'fault'), name);
   if (topic !== undefined) io.out.write(formatTopics([topic], SPECS));
+  else if (name === 'fault' && subcommand !== undefined && find(command, subcommand) === undefined)
+    throw unknownFaultError(subcommand);
   else if (command !== undefined) (find(command, subcommand) ?? command).outputHelp();
-  else {
-    rejectCliOnlyCommand(name, `help ${name}`);
-    const known = [...HELP_TOPICS.keys(), ...SPECS.filter(({ isHidden }) => isHidden !== true).map((spec) => spec.name)];
-    throw new UsageError(`unknown command or topic "${name}"`, { next: didYouMean(name, known) ?? 'see raftkv-tui help --all' });
-  }
+  else if (listManualPages().has(name)) io.out.write(formatManualPages(name));
+  else throw unknownHelpError(name);
 }
 
 function addCommand(parent: Command, spec: CommandSpec): Command {
@@ -172,18 +180,6 @@ function addFlags(command: Command, own: Flags, given: GivenFlag[], examples: re
     command.addOption(option.hideHelp(command.parent !== null && !(key in own) && !shown.includes(`--${name}`)));
     command.on(`option:${name}`, (text = '') => given.push({ key, text }));
   }
-}
-
-function usageError(error: CommanderError, argv: readonly string[]): UsageError {
-  const message = error.message.replace(/^error: /, '').replace(/\n\(Did you mean (.*)\?\)/s, ' (did you mean $1?)');
-  const name = argv.find((word) => SPECS.some((spec) => spec.name === word));
-  const isFault = SPECS.some((spec) => spec.name === name && spec.group === 'faults');
-  // Removes commander's "did you mean": the user typed a valid fault command, only without the word `fault`.
-  if (isFault && !argv.includes('fault'))
-    return new UsageError(message.replace(/ \(did you mean .*\)$/, ''), { next: `raftkv-tui fault ${argv.join(' ')}` });
-  const help = name === undefined ? 'raftkv-tui --help' : `raftkv-tui ${isFault ? 'fault ' : ''}${name} --help`;
-  const dashes = /^unknown option '-/.test(message) ? '; put -- before a value that begins with -' : '';
-  return new UsageError(message, { next: `see ${help}${dashes}` });
 }
 
 /** A command's examples as a Unix shell needs them: a JSON argument at the end gets single quotes. */

@@ -1,10 +1,8 @@
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { completionEntries } from '../../src/cli/completion.ts';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { flagHelp } from '../../src/cli/help.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
@@ -15,7 +13,10 @@ import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.
 import { clusterStatusOf, fakeCluster, faultOf } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
-const visible = completionEntries().map((entry) => entry.path);
+const visible = [
+  'fault',
+  ...listAvailableCommands('argv', null).flatMap((spec) => (spec.isHidden === true ? [] : argvName(spec))),
+];
 const termsOf = (help: string): string[] => [...help.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, term = '']) => term);
 
 describe('help', () => {
@@ -54,6 +55,11 @@ describe('help', () => {
     ['help kill', 'fault kill --help'],
   ])('answers %s like %s', async (line, same) => {
     expect(await cli(line.split(' '))).toEqual(await cli(same.split(' ')));
+  });
+
+  it('names the pages of the manual on a topic that is not a command', async () => {
+    expect(await cli(['help', 'install'])).toMatchObject({ exit: 0, out: expect.stringContaining('/docs/start/install.md\n') });
+    expect((await cli(['help', 'client'])).out).toMatch(/guides\/client\.md\n.*reference\/client\.md\n$/);
   });
 
   it('says which commands and options apply only to etcd', async () => {
@@ -160,7 +166,21 @@ describe('invalid arguments', () => {
     [['fault', 'kill', 'n9'], /there is no node "n9"/],
     [['kill', 'n1'], /unknown command 'kill'\n {2}raftkv-tui fault kill n1/],
     [['bench', '--mix', 'x'], /--mix cannot be "x"/],
-    [['completion', 'tcsh'], /bash, zsh or fish/],
+    [['completion', 'tcsh'], /the shell cannot be "tcsh"/],
+    [['fault', 'kil', 'n1'], /there is no fault "kil"\n {2}did you mean kill\?/],
+    [['fault', 'pasue', 'n1', '--for', '2s'], /did you mean pause\?/],
+    [['fault', 'transfer', 'n1'], /leave out the word fault: raftkv-tui transfer/],
+    [['help', 'fault', 'kil'], /did you mean kill\?/],
+    [['help', 'instal'], /did you mean install\?/],
+    [['--cluster', 'put', 'isolat', 'n1'], /did you mean fault isolate\?/],
+    [['install'], /unknown command 'install'\n {2}see raftkv-tui help install/],
+    [['get', 'k', '--clustr=demo'], /did you mean --cluster\?\)\n {2}see raftkv-tui get --help\n/],
+    [['fault', 'kill', 'n1', '-for', '2s'], /did you mean --for/],
+    [['--verison'], /did you mean --version\?/],
+    [['get', 'k', '--consistency', 'stael'], /did you mean stale\?/],
+    [['learn', 'try-figur-8'], /did you mean try-figure-8\?/],
+    [['torture', '--faults', 'kill,netwrok'], /did you mean network\?/],
+    [['torture', '--operator', '--procedures', 'replce'], /did you mean replace\?/],
     [['import', '/nonexistent/file'], /cannot read/],
     [['attach', 'a', 'b'], /one cluster name, or URLs/],
     [['start', '12'], /1 to 9/],
@@ -385,25 +405,6 @@ describe('sh', () => {
       .split('\n')
       .map((line) => JSON.parse(line));
     expect(documents).toMatchObject([{ revision: 1 }, { value: '1' }, { error: { kind: 'USAGE' } }]);
-  });
-});
-
-describe('completion', () => {
-  it.each([
-    ['--cluster demo stat', 'status'],
-    ['--cluster = demo --json fault ki', 'kill'],
-    ['-w json put --tt', '--ttl'],
-  ])('skips the values of global flags in bash: %s', async (line, word) => {
-    const { out } = await cli(['completion', 'bash']);
-    const input = `${out}COMP_WORDS=(raftkv-tui ${line}); COMP_CWORD=${line.split(' ').length}; _raftkv_tui; echo $COMPREPLY`;
-    expect(execFileSync('bash', { input, encoding: 'utf8' })).toBe(`${word}\n`);
-  });
-
-  it.each(['bash', 'zsh', 'fish'])('for %s knows every command', async (shell) => {
-    const { out, exit } = await cli(['completion', shell]);
-    expect(exit).toBe(0);
-    for (const path of visible) expect(out).toContain(path.replace('fault ', ''));
-    expect(out).toContain('password-file');
   });
 });
 

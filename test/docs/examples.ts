@@ -53,7 +53,7 @@ export function parseTours(page: string): readonly (readonly TourStep[])[] {
 
 const squeeze = (line: string): string => line.trim().replace(/\s+/g, ' ');
 
-function linePattern(shown: string, numbersVary: boolean): string {
+export function linePattern(shown: string, numbersVary: boolean): string {
   const tokens = new RegExp(`${NUMBER}|.`, 'gu');
   return squeeze(shown).replace(tokens, (token) => {
     if (token === '…') return '.*';

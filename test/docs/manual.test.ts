@@ -40,6 +40,22 @@ it('links only to pages and headings that exist', () => {
   expect(broken).toEqual([]);
 });
 
+it('links only to files of the package from the pages that it installs', () => {
+  const files: readonly string[] = [...JSON.parse(read('package.json')).files, 'README.md', 'LICENSE'];
+  const isPacked = (path: string): boolean => files.some((file) => `${path}/`.startsWith(`${file}/`));
+  const pages = globSync(
+    files.map((file) => (file.endsWith('.md') ? file : `${file}/**/*.md`)),
+    { cwd: ROOT },
+  );
+  expect(pages).toEqual(expect.arrayContaining(['CHANGELOG.md', 'docs/start/install.md']));
+  const dead = pages.flatMap((page) =>
+    found(prose(page), /\]\((?![a-z]+:)([^)#\s]+)/g)
+      .filter((link) => !isPacked(join(dirname(page), link)) || isBroken(page, link))
+      .map((link) => `${page}: ${link}`),
+  );
+  expect(dead).toEqual([]);
+});
+
 it('names only source files and folders that exist', () => {
   const missing = PAGES.flatMap((page) =>
     found(read(page), /`([\w.*-]+\/[\w.*/-]*(?:\.tsx?|\.m?js|\.txt|\/))`/g)

@@ -41,8 +41,7 @@ it('installs from the tarball, with the manual and without a warning', async () 
   expect(stderr).not.toContain('install-scripts');
   const [, manual = ''] = /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];
   expect(manual).toContain(prefix());
-  const internals = ['architecture.md', 'decisions', 'internals'];
-  expect(await readdir(manual)).toEqual((await readdir(join(ROOT, 'docs'))).filter((name) => !internals.includes(name)));
+  expect(await readdir(manual)).toEqual(await readdir(join(ROOT, 'docs')));
   // readme.test.ts runs them on the program of the checkout.
   if (RUNS_FULL_SEARCHES) await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
 });

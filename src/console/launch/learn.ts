@@ -11,6 +11,7 @@ import {
   suggestNextLesson,
 } from '../../lab/commands/lesson-list.ts';
 import { LessonProgressStore } from '../../lab/commands/lesson-progress-store.ts';
+import { EXERCISES } from '../../lab/commands/scenario-files.ts';
 import type { Lesson } from '../../lab/lesson/lesson.ts';
 import { findLesson } from '../../lab/lesson/lessons.ts';
 import { bilingual, type LessonLanguage } from '../../lab/lesson/text.ts';
@@ -39,7 +40,7 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
   if (word === null) return 0;
   let exercise: string | undefined = findExercise(word);
   if (exercise === undefined) {
-    const exit = await runLesson(invocation, findLesson(word), progress, language, (name) => {
+    const exit = await runLesson(invocation, findLesson(word, EXERCISES), progress, language, (name) => {
       exercise = name;
     });
     if (exercise === undefined || exit !== 0) return exit;

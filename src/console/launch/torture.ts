@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { RecordedOperation } from '../../check/history.ts';
@@ -13,6 +14,7 @@ import {
   ETCD_TORTURE_KINDS,
   parseTortureFaultKinds,
   TORTURE_FAULT_KINDS,
+  TORTURE_FAULT_NAMES,
   type TortureFaultKind,
 } from '../../lab/torture/kinds.ts';
 import { runOperatorCommand } from '../../lab/torture/operator/command.ts';
@@ -130,7 +132,9 @@ function parseKinds(text: string | null): readonly TortureFaultKind[] {
   const found = parseTortureFaultKinds(text);
   if ('kinds' in found) return found.kinds;
   throw new UsageError(`there is no kind of fault "${found.unknown}"`, {
-    next: `process, network, disk, power, clock, clients, people, members, or one of ${TORTURE_FAULT_KINDS.join(', ')}`,
+    next:
+      didYouMean(found.unknown, TORTURE_FAULT_NAMES) ??
+      `process, network, disk, power, clock, clients, people, members, or one of ${TORTURE_FAULT_KINDS.join(', ')}`,
   });
 }
 

@@ -30,7 +30,7 @@ export function loadBundledScenarios(): readonly ScenarioScript[] {
 /** The exercises for `debug`, from the easiest to the hardest. */
 export const EXERCISES = ['try-split-vote', 'try-log-repair', 'try-figure-8'] as const;
 
-function shippedNames(): readonly string[] {
+export function shippedNames(): readonly string[] {
   const files = readdirSync(SHIPPED).filter((file) => file.endsWith('.txt'));
   return files.map(scenarioNameFromPath).sort();
 }

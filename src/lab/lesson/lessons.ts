@@ -26,7 +26,8 @@ export const LESSONS: readonly Lesson[] = [
   SKIP_LIST_LESSON,
 ];
 
-export function findLesson(word: string): Lesson {
+/** `others` are further valid words to suggest. */
+export function findLesson(word: string, others: readonly string[] = []): Lesson {
   const wanted = word.toLowerCase();
   const found = LESSONS.find(({ name }, i) => name === wanted || String(i + 1) === wanted);
   if (found !== undefined) return found;
@@ -34,6 +35,6 @@ export function findLesson(word: string): Lesson {
   const [topic] = findLessonFaqEntries(word);
   const hint = topic === undefined ? null : `the lesson ${topic.lesson} answers: ${topic.question.en}`;
   throw new UsageError(`there is no lesson "${word}"`, {
-    next: didYouMean(word, names) ?? hint ?? `one of ${names.join(', ')}`,
+    next: didYouMean(word, [...names, ...others]) ?? hint ?? `one of ${names.join(', ')}`,
   });
 }

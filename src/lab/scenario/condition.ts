@@ -53,7 +53,7 @@ export function parseScenarioCondition(text: string): ScenarioCondition {
   const condition = parseLeaders(words) ?? parseStores(words) ?? parseLogs(words) ?? parseNodes(words);
   if (condition !== null) return condition;
   throw new UsageError(`"${words}" is not a condition`, {
-    next: `try ${EXAMPLES.map((each) => `"${each}"`).join(', ')}; docs/guides/scenarios.md lists all`,
+    next: `try ${EXAMPLES.map((each) => `"${each}"`).join(', ')}; docs/reference/scenarios.md lists all`,
   });
 }
 

@@ -227,7 +227,7 @@ function parseCommand(text: string): ScenarioCommand {
       ...SCENARIO_VERBS.map(({ name }) => name),
       ...commandNamesAndAliases(listAvailableCommands('shell', null)),
     ]);
-    throw new UsageError(`there is no verb "${first.text}"`, { next: near ?? 'docs/guides/scenarios.md lists them' });
+    throw new UsageError(`there is no verb "${first.text}"`, { next: near ?? 'docs/reference/scenarios.md lists them' });
   }
   if (at !== null && spec.group !== 'keys and values')
     throw new UsageError(`${spec.name} cannot be sent to one node`, { next: `write ${line}` });

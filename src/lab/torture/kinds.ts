@@ -27,6 +27,11 @@ export type TortureFaultKind = (typeof TORTURE_FAULT_GROUPS)[Group][number];
 
 export const TORTURE_FAULT_KINDS: readonly TortureFaultKind[] = Object.values(TORTURE_FAULT_GROUPS).flat();
 
+/** The words that `--faults` accepts. */
+export const TORTURE_FAULT_NAMES: readonly string[] = [
+  ...new Set([...Object.keys(TORTURE_FAULT_GROUPS), ...TORTURE_FAULT_KINDS]),
+];
+
 /** The kinds that work on etcd. Its proxy cannot lose or duplicate single messages, and new members must be started by hand. */
 export const ETCD_TORTURE_KINDS: readonly TortureFaultKind[] = [
   ...tortureKindsOf('kill'),

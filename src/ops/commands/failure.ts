@@ -30,7 +30,7 @@ const ADVICE: Partial<Record<ErrorKind, string>> = {
 
 /** Advice by the reason of a failure, which takes precedence over that by its kind; null: no advice. */
 const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
-  'over-limit': 'delete keys, raise quotaBytes in node.json, or give the nodes more memory',
+  'over-limit': 'delete keys, or raise the quota or the memory of the nodes; doctor says how',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
   'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
   'etcd-permission':

@@ -1,6 +1,7 @@
 /** Typed flags. A command lists them by camel-cased name: `inFlight` is `--in-flight`. */
 import { parseByteSize } from '../../base/text/byte-size.ts';
 import { parseDuration } from '../../base/text/duration.ts';
+import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 /** Names a value in help texts, and selects its completion. */
@@ -111,7 +112,9 @@ export function atColumn<T>(column: number | null, parse: () => T): T {
 export function parseChoice<T extends string>(text: string, label: string, choices: readonly T[]): T {
   const choice = choices.find((each) => each === text);
   if (choice !== undefined) return choice;
-  throw new UsageError(`${label} cannot be "${text}"`, { next: `choose ${choices.join(choices.length > 2 ? ', ' : ' or ')}` });
+  throw new UsageError(`${label} cannot be "${text}"`, {
+    next: didYouMean(text, choices) ?? `choose ${choices.join(choices.length > 2 ? ', ' : ' or ')}`,
+  });
 }
 
 export function parseIntegerInRange(text: string, label: string, min: number, max: number): number {

@@ -93,7 +93,7 @@ export function bindArguments<F extends Flags>(
   return { values, rest, flags: parseFlags(spec.flags, given) };
 }
 
-function paramAt({ params }: CommandSyntax, position: number): CommandParamSpec | undefined {
+export function paramAt({ params }: CommandSyntax, position: number): CommandParamSpec | undefined {
   return params[position] ?? params.find(({ rest, isPhrase }) => rest === true || isPhrase === true);
 }
 

@@ -17,6 +17,7 @@ import { type Flags, type FlagValues, flag } from './flag.ts';
 
 export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul', 'backup'] as const;
 export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'spreadsheet'] as const;
+export const COMPLETION_SHELLS = ['bash', 'zsh', 'fish'] as const;
 export const BENCH_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
 
 const SCREEN_FLAGS = { ascii: flag.switch('draw with ASCII characters only'), theme: flag.choice('colours', THEME_NAMES) };
@@ -314,7 +315,7 @@ export const PROGRAM_COMMANDS = [
   }),
   program('snapshot', {
     cluster: 'any',
-    params: [param('<action>', 'save'), param('<file>', 'the file to write; - is standard output')],
+    params: [{ ...param('<action>', 'save'), choices: ['save'] }, param('<file>', 'the file to write; - is standard output')],
     group: 'backup and recovery',
     summary: 'Save and verify a snapshot with leases, users and history (etcd only). Restore it with etcdutl.',
     examples: ['snapshot save etcd.db --endpoints host1:2379'],
@@ -542,10 +543,22 @@ export const PROGRAM_COMMANDS = [
     effect: 'reads',
   }),
   program('completion', {
-    params: [param('<shell>', 'bash, zsh or fish')],
+    params: [{ ...param('<shell>', 'bash, zsh or fish'), choices: COMPLETION_SHELLS }],
     group: 'this program',
-    summary: 'Print a script that completes commands in your shell.',
-    examples: ['completion bash >> ~/.bashrc', 'completion fish > ~/.config/fish/completions/raftkv-tui.fish'],
+    summary: 'Print a script that completes commands, flags, clusters, nodes and lessons in your shell.',
+    examples: [
+      'completion bash >> ~/.bashrc',
+      'completion zsh >> ~/.zshrc',
+      'completion fish > ~/.config/fish/completions/raftkv-tui.fish',
+    ],
+    effect: 'reads',
+  }),
+  program('complete-line', {
+    params: [param('<line>', 'the command line up to the cursor')],
+    group: 'this program',
+    summary: 'Print the words that complete a command line. The scripts of `completion` call it.',
+    examples: ["complete-line -- 'raftkv-tui fault k'"],
+    isHidden: true,
     effect: 'reads',
   }),
   program('reset', {
@@ -568,9 +581,11 @@ function program<Name extends string, F extends Flags = Record<never, never>>(
   return defineCommand<F>({ name, surfaces: ['argv'], cluster: 'none', ...definition }) as Typed<Name, F>;
 }
 
-/** `usage` is `<required>`, `[optional]` or `[several...]`. */
+/** `usage` is `<required>`, `[optional]` or `[several...]`. A parameter called `file` or `folder` is completed as a path. */
 function param(usage: string, summary: string): CommandParamSpec {
-  return { name: usage.replace(/\W/g, ''), kind: 'text', summary, required: usage.startsWith('<'), rest: usage.includes('...') };
+  const name = usage.replace(/\W/g, '');
+  const kind = name === 'file' || name === 'folder' ? 'file' : 'text';
+  return { name, kind, summary, required: usage.startsWith('<'), rest: usage.includes('...') };
 }
 
 function parseSpeed(text: string): number {

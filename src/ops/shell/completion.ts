@@ -132,7 +132,7 @@ function startsWithCount(words: readonly CommandLineWord[]): boolean {
 }
 
 /** Splits an unfinished command line into words. An open quote counts as closed at the end of the line. */
-function splitUnfinished(before: string): readonly CommandLineWord[] | null {
+export function splitUnfinished(before: string): readonly CommandLineWord[] | null {
   for (const closing of ['', '"', "'"]) {
     try {
       return splitCommandLine(before + closing).map((word) => ({ ...word, end: Math.min(word.end, before.length) }));

@@ -4,6 +4,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { didYouMean } from '../../../base/text/suggest.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { installInterruptHandler } from '../../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../../ops/terminal/io.ts';
@@ -41,6 +42,7 @@ export async function runOperatorCommand({ io, globals, flags }: CliCommandInvoc
 
 function parseProcedure(text: string): ProcedureName {
   const name = NAMES.find((each) => each === text);
-  if (name === undefined) throw new UsageError(`there is no procedure "${text}"`, { next: NAMES.join(', ') });
+  if (name === undefined)
+    throw new UsageError(`there is no procedure "${text}"`, { next: didYouMean(text, NAMES) ?? NAMES.join(', ') });
   return name;
 }

@@ -1,5 +1,6 @@
 /** Finds a cluster of this machine by its name. */
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { suggestSimilarWords } from '../../../base/text/suggest.ts';
 import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
 import { listClusterNames, listNodeFolders, readClusterConfig } from './directory.ts';
 import type { ClusterConfig } from './file-schemas.ts';
@@ -49,7 +50,8 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
   const name = which.name ?? DEFAULT_CLUSTER_NAME;
   const hint = name === DEFAULT_CLUSTER_NAME ? '' : folderHint(name);
   // The error message for an unknown cluster lists other names. It lists none if the folder with all clusters cannot be read.
-  const others = await listClusterNames(resolveClustersHome(which)).catch(() => []);
+  const names = await listClusterNames(resolveClustersHome(which)).catch(() => []);
+  const others = [...new Set([...suggestSimilarWords(name, names), ...names])];
   const more = others.length > MAX_NAMED ? ', …' : '';
   const here = others.length === 0 ? '' : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
   const start = hint === '' ? ' Start one' : `${hint} Or start a new cluster`;

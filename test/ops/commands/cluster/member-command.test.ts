@@ -58,7 +58,7 @@ describe('member', () => {
   });
 
   it.each([
-    ['member remve n2', 'choose ls, add, remove'],
+    ['member remve n2', 'did you mean remove?'],
     ['member remove', 'member remove n2'],
     ['member remove n9', 'did you mean n1'],
     ['member promote n3=host3:7000', 'member promote n3'],

@@ -1,0 +1,62 @@
+/** Reads a command line that is unfinished or wrong, which commander cannot do. Completion and suggestions use it. */
+
+import type { CommandSpec } from '../ops/commands/command.ts';
+import { type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
+import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
+import { GLOBAL_FLAGS } from './global-flags.ts';
+
+export interface ArgvPosition {
+  /** Null if the words name no command. */
+  readonly spec: CommandSpec | null;
+  /** The words that are neither flags nor their values, the command's name included. */
+  readonly words: readonly string[];
+  /** The words after the command's name. */
+  readonly positional: readonly string[];
+  readonly given: readonly GivenFlag[];
+  /** The flag whose value comes next. */
+  readonly openFlag: NamedFlag | null;
+  /** Whether `--` has ended the flags. */
+  readonly flagsEnded: boolean;
+}
+
+const SPECS = listAvailableCommands('argv', null).filter(({ isHidden }) => isHidden !== true);
+export const FAULT_SPECS = SPECS.filter(({ group }) => group === 'faults');
+export const TOP_LEVEL_SPECS = SPECS.filter(({ group }) => group !== 'faults');
+
+export function readArgvPosition(argv: readonly string[]): ArgvPosition {
+  const words: string[] = [];
+  const given: GivenFlag[] = [];
+  let openFlag: NamedFlag | null = null;
+  let flagsEnded = false;
+  for (const word of argv) {
+    if (openFlag !== null) {
+      given.push({ key: openFlag.key, text: word });
+      openFlag = null;
+    } else if (flagsEnded || !/^-./.test(word)) words.push(word);
+    else if (word === '--') flagsEnded = true;
+    else {
+      const [name = '', value] = word.split(/=(.*)/s);
+      const flag = findFlag(commandOf(words), name);
+      if (flag === null) continue;
+      if (flag.kind !== null && value === undefined) openFlag = flag;
+      else given.push({ key: flag.key, text: value ?? '' });
+    }
+  }
+  return { spec: commandOf(words), words, positional: words.slice(words[0] === 'fault' ? 2 : 1), given, openFlag, flagsEnded };
+}
+
+/** The flags of a command, followed by the global ones. */
+export function flagsOf(spec: CommandSpec | null): readonly NamedFlag[] {
+  const own = spec?.flags ?? {};
+  const globals = listFlags(GLOBAL_FLAGS).filter(({ key }) => !(key in own));
+  return [...listFlags(own), ...globals].filter(({ isPromptOnly }) => isPromptOnly !== true);
+}
+
+/** `typed` includes the dashes. */
+export function findFlag(spec: CommandSpec | null, typed: string): NamedFlag | null {
+  return flagsOf(spec).find(({ name, short }) => typed === `--${name}` || (short !== undefined && typed === `-${short}`)) ?? null;
+}
+
+function commandOf([first = '', second = '']: readonly string[]): CommandSpec | null {
+  return first === 'fault' ? findCommand(second, FAULT_SPECS) : findCommand(first, TOP_LEVEL_SPECS);
+}
