@@ -8,27 +8,38 @@ import { DEFAULT_KEYMAP, VIEWS } from '../../src/console/panes/all.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
-import { commandIndex, commandSections, globalFlagTable } from './command-reference.ts';
+import { commandSections, globalFlagList } from './command-reference.ts';
 import { code, table } from './markdown.ts';
 import { MANUAL_PAGES, readPage } from './pages.ts';
 import { renderProtocolMarkdown } from './protocol-markdown.ts';
 import { goldenScreen } from './screens.ts';
 import { settingsTable } from './settings-reference.ts';
 
-function keyTable(): string {
-  const titles = new Map(VIEWS.map(({ id, title }) => [id, title]));
-  const keys = DEFAULT_KEYMAP.filter(({ action }) => !VIEWS.some(({ id }) => action === `view-${id}`)).map(
-    ({ action, keys: names, summary, views }) => [
-      names.map((name) => code(keyLabel(name))).join(' '),
-      summary,
-      views === null ? 'everywhere' : views.map((id) => titles.get(id) ?? id).join(', '),
-      FIXED_ACTIONS.includes(action) ? '-' : code(action),
-    ],
-  );
-  return table(
-    ['key', 'does', 'in', '`config keys.…`'],
-    [['`1` to `9`', 'Go to a view.', 'everywhere', '`view-overview` and so on'], ...keys],
-  );
+/** One table for each place, so that a row need not repeat its views. */
+function keyTables(): string {
+  const bindings = DEFAULT_KEYMAP.filter(({ action }) => !VIEWS.some(({ id }) => action === `view-${id}`));
+  return [...Map.groupBy(bindings, ({ views }) => placeOf(views))]
+    .flatMap(([place, group]) => {
+      const rows = group.map(({ action, keys, summary, views }) => {
+        const where = place === SOME_VIEWS ? `${titlesOf(views ?? [])}: ` : '';
+        const name = FIXED_ACTIONS.includes(action) ? '' : ` (${code(action)})`;
+        return [keys.map((key) => code(keyLabel(key))).join(' '), where + summary + name];
+      });
+      return [`## ${place}`, table(['key', 'does'], rows)];
+    })
+    .join('\n\n');
+}
+
+const SOME_VIEWS = 'In some views';
+
+function placeOf(views: readonly string[] | null): string {
+  if (views === null) return 'Everywhere';
+  if (views.length === 1) return `In the ${titlesOf(views)} view`;
+  return views.length > VIEWS.length / 2 ? 'In most views' : SOME_VIEWS;
+}
+
+function titlesOf(views: readonly string[]): string {
+  return VIEWS.flatMap(({ id, title }) => (views.includes(id) ? title : [])).join(', ');
 }
 
 const lessonTable = (): string =>
@@ -66,10 +77,9 @@ const screensOf = (page: string): readonly Part[] =>
 
 const PARTS: readonly Part[] = [
   ...MANUAL_PAGES.flatMap(screensOf),
-  ['reference/commands.md', 'index', commandIndex],
-  ['reference/commands.md', 'flags', globalFlagTable],
+  ['reference/commands.md', 'flags', globalFlagList],
   ['reference/commands.md', 'commands', commandSections],
-  ['reference/keyboard.md', 'keys', keyTable],
+  ['reference/keyboard.md', 'keys', keyTables],
   ['guides/lessons.md', 'lessons', lessonTable],
   ['reference/node-json.md', 'settings', settingsTable],
   ['reference/protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
