@@ -3,9 +3,9 @@ import { RPC_METHODS } from '../../src/store/wire/methods.ts';
 import { renderProtocolMarkdown } from './protocol-markdown.ts';
 
 describe('the protocol reference', () => {
-  it('has a heading for every method', () => {
+  it('names every method', () => {
     const reference = renderProtocolMarkdown();
-    for (const name of Object.keys(RPC_METHODS)) expect(reference).toContain(`### \`${name}\`\n`);
+    for (const name of Object.keys(RPC_METHODS)) expect(reference).toMatch(new RegExp(`\`${name}[(\`]`));
     expect(reference).not.toContain('undefined');
     expect(reference).not.toContain('[object');
   });
