@@ -5,6 +5,8 @@ export interface NodeConnection {
   readonly open: boolean;
   /** The node's cluster. Release 0.1.0 reports none. */
   readonly clusterId?: string | undefined;
+  /** The node that relays the connection, if it is not a direct one. */
+  readonly relayedBy?: string | undefined;
   /**
    * Sends one request to the connected node. Rejects with the node's RpcError, or with UNKNOWN_OUTCOME if the connection closed
    * or `timeoutMs` passed before a response: the request may have been executed.

@@ -22,11 +22,11 @@ async function openConnection({ clock, dial }: DialHost, request: NodeDialOption
   const { url, token, ca, timeoutMs, headers = {}, pollMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isAnnounced } = await dial({ url, token, tls, timeoutMs, headers }, (open) => ({
+  const { socket, clusterId, isAnnounced, relayedBy } = await dial({ url, token, tls, timeoutMs, headers }, (open) => ({
     ...connectionFeatures(open),
     socket: new RpcSocket(open, { role: 'server', clock, handlers, pollMs, log: SILENT, onClose: () => onClose() }),
   }));
-  return new OpenConnection(socket, clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined));
+  return new OpenConnection(socket, clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined), relayedBy);
 }
 
 function withHeader(dial: NodeDialer, name: string, value: string): NodeDialer {
@@ -65,8 +65,10 @@ const SILENT: NetworkLogger = () => {};
 class OpenConnection implements NodeConnection {
   readonly #socket: RpcSocket;
   readonly clusterId: string | undefined;
+  readonly relayedBy: string | undefined;
 
-  constructor(socket: RpcSocket, clusterId: string | undefined) {
+  constructor(socket: RpcSocket, clusterId: string | undefined, relayedBy: string | null) {
+    this.relayedBy = relayedBy ?? undefined;
     this.clusterId = clusterId;
     this.#socket = socket;
   }

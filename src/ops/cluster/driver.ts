@@ -68,6 +68,16 @@ export interface StatusPollingLoad {
   readonly isSlowedDown: boolean;
 }
 
+/** How this program reaches a node to which it has no direct connection. */
+export interface NodeRoute {
+  /** The node that relays the connection, or that has reported why it failed. */
+  readonly via: string;
+  /** That node runs a release that does not relay. */
+  readonly isUnsupported?: boolean | undefined;
+  /** Why the node's own address does not work from here, although the user has named it. */
+  readonly directFailure?: string | undefined;
+}
+
 /** A node as this program sees it. `status` is its latest response, which is kept when the node is gone. */
 export interface ObservedNode {
   readonly id: NodeId;
@@ -90,6 +100,8 @@ export interface ObservedNode {
   readonly unknown?: string | undefined;
   /** The error with which the process of a node on this machine ended, from its log. */
   readonly exitReason?: string | undefined;
+  /** Absent if the node is asked directly. */
+  readonly route?: NodeRoute | undefined;
 }
 
 export interface ClusterAudit {

@@ -23,6 +23,7 @@ import type {
   DriverChecks,
   KeyStorageUsageByPrefix,
   MessageFeed,
+  NodeRoute,
   ObservedNode,
   RepairAction,
 } from './driver.ts';
@@ -57,6 +58,7 @@ export interface RemoteDriverOptions {
   readonly admin: ClusterClient;
   /** The operator's folder, which `init` has written; null if only the URLs of the nodes are known. */
   readonly operatorDir: string | null;
+  readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
 }
 
 export interface NativeDriverOptions {
@@ -112,7 +114,7 @@ export class NativeDriver implements ClusterDriver {
     const clients = admin === undefined ? [client] : [client, admin];
     this.#members = new MemberTracker({ clients, statuses: this.#statuses, local });
     const options = { client, statuses: this.#statuses, members: this.#members, dir: start.dir, checks: this.#checks };
-    this.#watch = new ClusterWatch({ ...options, onPoll: () => void this.#endDueFaults() });
+    this.#watch = new ClusterWatch({ ...options, routeOf: remote?.routeOf, onPoll: () => void this.#endDueFaults() });
     if (watch) this.#watch.start();
   }
 

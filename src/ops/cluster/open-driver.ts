@@ -1,15 +1,17 @@
 /** Opens a cluster: by the name of a local cluster, by the operator's folder, or by the URLs of its nodes. */
 
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { defined } from '../../base/defined.ts';
+import { sameUrl } from '../../base/same-url.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import { ClusterClient } from '../../client/cluster-client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { asOperator, dialNode, withAdminFallback } from '../../client/dial.ts';
-import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import { withOneLife } from '../../client/life.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
@@ -23,9 +25,11 @@ import {
 import { localFaults } from './faults/local-faults.ts';
 import { findCluster } from './files/find-cluster.ts';
 import { rememberLife } from './files/life-file.ts';
+import type { ClusterAccess } from './files/node-folder.ts';
 import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
 import { readTokenFile } from './files/token-file.ts';
 import { loadClientOptions } from './local-client.ts';
+import { MemberRoutes } from './member-routes.ts';
 import { NativeDriver } from './native-driver.ts';
 
 export interface OpenLocalClusterOptions {
@@ -80,10 +84,16 @@ export interface ConnectByUrlsOptions {
   readonly ifSilent?: { readonly name: string; readonly nodes: readonly MemberAddress[] } | undefined;
 }
 
+/** Opens a cluster by the operator's folder, or by the folder of one of its nodes. */
 export async function connectByFolder(
   dir: string,
   { mayBeSilent = false, ...options }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined },
 ): Promise<NativeDriver> {
+  if (!existsSync(operatorFolderPaths.access(dir)) && existsSync(join(dir, 'node.json'))) {
+    const { readNodeFolderAccess } = await import('./files/node-folder.ts');
+    const { cluster, ...access } = await readNodeFolderAccess(dir);
+    return connect(access, { ...options, ifSilent: mayBeSilent ? cluster : undefined });
+  }
   const { clusterName, members } = await readConnectionConfig(dir);
   return connectByUrls(
     members.map(({ url }) => url),
@@ -109,21 +119,21 @@ export async function connectByUrls(
 ): Promise<NativeDriver> {
   const token = readTokenFile(tokenFile);
   const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
+  const adminToken = options.adminTokenFile === undefined ? token : readTokenFile(options.adminTokenFile);
+  return connect({ urls, token, adminToken, ca, dial: dialNode }, options);
+}
+
+async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Promise<NativeDriver> {
+  const { adminToken, ca, token, urls } = access;
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
-  const adminToken = options.adminTokenFile === undefined ? token : readTokenFile(options.adminTokenFile);
-  const dial = withAdminFallback(asOperator(dialNode, adminToken), adminToken);
-  const responses = await Promise.all(urls.map((url) => identify(dial, { url, token, ca, timeoutMs })));
+  const direct = withAdminFallback(asOperator(access.dial, adminToken), adminToken);
+  const responses = await Promise.all(urls.map((url) => identify(direct, { url, token, ca, timeoutMs })));
   const found = responses.filter((answer) => 'id' in answer);
+  const failures = responses.filter((answer) => 'reason' in answer);
   const [first] = found;
   const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
-  if (start === undefined)
-    throw new NoAnswerError(
-      describeFailures(
-        responses.filter((answer) => 'reason' in answer),
-        options.caFile,
-      ),
-    );
+  if (start === undefined) throw new NoAnswerError(describeFailures(failures, options.caFile));
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
   const { operatorDir } = options;
@@ -132,6 +142,14 @@ export async function connectByUrls(
     operatorDir === undefined || clusterId === undefined
       ? undefined
       : await rememberLife(operatorDir, clusterId, lives, nodes.length);
+  let driver: NativeDriver | undefined;
+  const routes = new MemberRoutes({
+    dial: direct,
+    entries: found.map((node) => ({ id: node.id, url: node.url, isAlias: isAlias(node) })),
+    failures: new Map(failures.map(({ reason, url }) => [url, reason])),
+    members: () => driver?.status().nodes ?? nodes,
+  });
+  const { dial } = routes;
   const shared = {
     endpoints: nodes,
     clusterId,
@@ -140,14 +158,15 @@ export async function connectByUrls(
   };
   const client = new ClusterClient({ ...shared, token });
   const admin = new ClusterClient({ ...shared, token: adminToken });
-  return new NativeDriver({
+  driver = new NativeDriver({
     start: { ...start, dir: null, operatorDir, ...defined({ expectedLife }) },
     client,
     local: null,
-    remote: { admin, operatorDir: options.operatorDir ?? null },
+    remote: { admin, operatorDir: options.operatorDir ?? null, routeOf: (id) => routes.routeOf(id) },
     watch: options.watch ?? true,
     ownsNodes: false,
   });
+  return driver;
 }
 
 /** States each reason once, with all URLs to which it applies. */
@@ -180,11 +199,14 @@ interface NodeIdentity {
   readonly members: readonly MemberAddress[];
 }
 
-/** Adds the members that the nodes reported, unless their URLs are not a safe destination for the token. */
+const isAlias = ({ id, members, url }: NodeIdentity): boolean =>
+  members.some((member) => member.id === id && !sameUrl(member.url, url));
+
+/** Adds the members that the nodes reported. `MemberRoutes` decides whether the token is sent to their URLs. */
 function withOthers(found: readonly NodeIdentity[]): readonly MemberAddress[] {
   const queried = found.map(({ id, url }) => ({ id, url }));
   const others = found
-    .flatMap(({ url, members }) => members.filter((member) => isSafeTokenDestination(member.url, url)))
+    .flatMap(({ members }) => members)
     .filter(({ id }, index, all) => queried.every((each) => each.id !== id) && all.findIndex((each) => each.id === id) === index);
   return [...queried, ...others].sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 }

@@ -6,6 +6,7 @@ import { cliCommandForCluster } from '../cluster/files/home.ts';
 import { isServing } from '../explain/connectivity.ts';
 import { foreignEngineOf } from '../explain/diagnosis/foreign-engine.ts';
 import { findNamedLeader, isReporting } from '../explain/diagnosis/reports.ts';
+import { describeSecondHand } from '../explain/diagnosis/second-hand.ts';
 import { isAdvice } from '../explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../explain/finding.ts';
 import { listFindings } from '../explain/findings.ts';
@@ -25,6 +26,7 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
       pid: node.pid,
       state: node.state,
       unknown: describeUnknown(node),
+      ...(node.route !== undefined && !node.route.isUnsupported && { via: node.route.via }),
       ...nodeCounters(node),
     })),
     faults: status.faults.map(({ id, command, since, until, owner }) => ({ id, command, since, until, owner })),
@@ -143,6 +145,7 @@ export function formatClusterStatus(cluster: ClusterStatus): readonly string[] {
       [2, 3, 4, 5, 6, 7],
     ),
     ...versions.lines,
+    ...describeSecondHand(cluster).map((sentence) => `second hand: ${sentence}`),
     ...faults,
     // Only rows of the table begin with a node's name.
     ...problems.map((problem) => `! ${describeFinding(problem)}`),

@@ -36,6 +36,11 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
     now.quorums.length > 1
       ? 'the change of members needs a majority of both the old and the new voters'
       : `the quorum is ${quorum} of ${now.voters.length}`;
+  const unasked = others.filter(isOnlyHeard).map(({ id }) => id);
+  if (!hasQuorum(after) && unasked.length > 0 && remaining.length + unasked.length >= quorum) {
+    const text = `Do not stop ${list(ids)}: it is unknown whether ${list(unasked)} could take writes, and ${needed}.`;
+    return { ...verdict, canStop: false, text };
+  }
   if (!hasQuorum(after)) {
     const left = remaining.length === 0 ? 'no other voter' : `only ${list(remaining)}`;
     const isCut = now.quorums.length === 1 && remaining.length >= quorum;
@@ -47,8 +52,12 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
   return { ...verdict, canStop: true, text: `${list(ids)} can stop: ${stay}.${election}` };
 }
 
+const isOnlyHeard = ({ route, silence, state }: ObservedNode): boolean =>
+  state === 'up' && silence !== undefined && route?.isUnsupported === true;
+
 function describeUnfit(node: ObservedNode, leader: NodeId | null): string {
   if (node.state !== 'up' && node.unknown === undefined) return `is ${node.state}`;
+  if (isOnlyHeard(node)) return 'cannot be asked from here';
   if (!isReporting(node)) return 'does not answer';
   if (!isServing(node)) return 'does not serve';
   if (node.status.repairing) return 'cannot vote until the leader has restored its log';

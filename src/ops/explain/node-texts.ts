@@ -7,11 +7,6 @@ import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 
-const NO_RESPONSE = /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
-
-/** Whether a connection failed because nothing came back, as opposed to a response that ended it. */
-export const isSilentFailure = (failure: string): boolean => NO_RESPONSE.test(failure);
-
 /** Whether a peer rejected the handshake. */
 export const isRefusedFailure = (failure: string): boolean => failure.includes('HTTP 403');
 

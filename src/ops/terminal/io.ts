@@ -20,6 +20,8 @@ export interface ClusterTarget {
   readonly tokenFile: string | null;
   readonly caFile: string | null;
   readonly etcd?: EtcdLoginOptions;
+  /** `--cluster` and `--home` as they were typed, without preferences and defaults. */
+  readonly named?: { readonly cluster: string | null; readonly home: string | null };
 }
 
 export interface CliDriverOptions {
@@ -45,8 +47,6 @@ export interface GlobalCliOptions extends ClusterTarget {
   readonly color: boolean;
   readonly quiet: boolean;
   readonly yes: boolean;
-  /** `--cluster` and `--home` as they were typed, without preferences and defaults. */
-  readonly named?: { readonly cluster: string | null; readonly home: string | null };
   /** The error of a preferences file that may select a cluster but cannot be read; null if there is none. */
   readonly unclear?: string | null;
 }
@@ -98,6 +98,9 @@ async function openUnprotected(target: ClusterTarget, options: CliDriverOptions)
   }
   if (isPath(target.cluster)) return connectByFolder(target.cluster, { watch: options.watch, mayBeSilent: options.mayBeSilent });
   const home = target.home === null ? {} : { home: target.home };
+  const { isInNodeFolder } = await import('../cluster/files/find-cluster.ts');
+  if (options.ownsNodes !== true && target.named?.cluster === null && isInNodeFolder({ ...home, name: target.cluster }))
+    return connectByFolder('.', { watch: options.watch, mayBeSilent: options.mayBeSilent });
   const { openAnyLocalCluster } = await import('./open-local.ts');
   return openAnyLocalCluster(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });
 }

@@ -59,6 +59,11 @@ export function classifyConnectFailure(text: string): ConnectFailureCause {
   return (Object.keys(CAUSES) as (keyof typeof CAUSES)[]).find((cause) => CAUSES[cause].test(text)) ?? 'other';
 }
 
+const NO_RESPONSE = /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
+
+/** Whether a connection failed because nothing came back, as opposed to a response that ended it. */
+export const isSilentFailure = (failure: string): boolean => NO_RESPONSE.test(failure);
+
 /** Describes why a call to the node at `url` failed, as a clause without the URL. */
 export function describeDialFailure(url: string, error: unknown): string {
   const detail = (error instanceof RpcError ? error.data.detail : undefined) ?? errorMessageOf(error);

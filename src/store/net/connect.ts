@@ -7,6 +7,7 @@ import { type Clock, realClock } from '../../base/clock.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
+import { NO_RELAY, parseRelayPath, RELAY_FAILED, RELAY_FAILURE_HEADER } from './relay-protocol.ts';
 import { CLIENT_FEATURE_HEADERS, LIMIT_HEADER, rememberConnectionFeatures } from './rpc/connection-features.ts';
 import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
 import { RpcSocket } from './rpc/rpc-socket.ts';
@@ -15,6 +16,7 @@ import { webSocketLimitOptions, webSocketMaskOptions } from './ws-limits.ts';
 
 const MAX_REASON_LENGTH = 1_024;
 const FORBIDDEN = 403;
+const NOT_FOUND = 404;
 
 export interface WebSocketDialOptions {
   /** URL of the node to connect to: `ws://HOST:PORT/` or `wss://HOST:PORT/`. */
@@ -91,7 +93,7 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
       const end = (): void => {
         request.destroy();
         settled();
-        reject(refusalError(url, status, response.headers[LIMIT_HEADER]?.toString()));
+        reject(relayError(url, response) ?? refusalError(url, status, response.headers[LIMIT_HEADER]?.toString()));
       };
       if (onRefused === undefined || status !== FORBIDDEN) end();
       else
@@ -129,6 +131,15 @@ function readReason(response: IncomingMessage, done: (reason: string) => void): 
 
 export function unreachableNode(url: string, problem: string): RpcError {
   return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${problem}` });
+}
+
+/** The error for a handshake that a node was asked to relay, and could not; null for any other refusal. */
+function relayError(url: string, { headers, statusCode }: IncomingMessage): RpcError | null {
+  if (parseRelayPath(/\/members\/[^/]*$/.exec(url)?.[0]) === null) return null;
+  const failure = headers[RELAY_FAILURE_HEADER]?.toString().slice(0, MAX_REASON_LENGTH);
+  if (failure !== undefined)
+    return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${failure}`, reason: RELAY_FAILED });
+  return statusCode === NOT_FOUND ? new RpcError('NO_QUORUM', { detail: `${url} is not relayed`, reason: NO_RELAY }) : null;
 }
 
 const KIND_BY_STATUS: ReadonlyMap<number, ErrorKind> = new Map([

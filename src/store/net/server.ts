@@ -8,7 +8,7 @@ import type { Server as HttpsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { NodeId } from '../../base/brand.ts';
+import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { ConnectionGate, type ConnectionGateOptions } from './connection-gate.ts';
@@ -16,6 +16,8 @@ import { ConnectionTable } from './connection-table.ts';
 import type { AccessToken, AuthenticatedCaller, HandshakeAuthenticator } from './handshake-authenticator.ts';
 import { createTextHttpPage, type HttpPageHandler, sendHttpPage } from './http-pages.ts';
 import { noteClientWork } from './long-turn.ts';
+import { MemberRelay } from './member-relay.ts';
+import { parseRelayPath } from './relay-protocol.ts';
 import { rememberConnectionFeatures } from './rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from './rpc/frame-writer.ts';
 import { isLoopbackHost, webSocketLimitOptions } from './ws-limits.ts';
@@ -42,6 +44,8 @@ export interface NodeWebSocketServerOptions extends Omit<ConnectionGateOptions, 
   readonly onAccept?: () => void;
   /** Answers plain HTTP requests to this node. Without it, the port serves no pages. */
   readonly pages?: HttpPageHandler;
+  /** Returns the URL of a member, to which clients may be relayed; null for any other name. Without it, nothing is relayed. */
+  readonly memberUrl?: (member: NodeId) => string | null;
   /** Must add its listeners to the socket before it returns, because frames may arrive immediately. */
   readonly onConnection: (socket: WebSocket, identity: AuthenticatedCaller, isInternal: boolean) => void;
 }
@@ -83,6 +87,8 @@ export class NodeWebSocketServer {
   readonly #open = new Map<WebSocket, { readonly identity: AuthenticatedCaller; readonly authorization: string | undefined }>();
   /** Sockets in their handshake, by remote address and port: under TLS, a request has another socket than the accepted one. */
   readonly #pending = new Map<string, Socket>();
+  readonly #relay: MemberRelay;
+  #authority: string | null;
   #port = 0;
   #closing = false;
 
@@ -94,6 +100,8 @@ export class NodeWebSocketServer {
     const hostNames = [...options.hostNames, this.#listenName];
     this.#gate = new ConnectionGate({ ...options, hostNames, peerCertificates: tls !== null }, realClock);
     this.#handshake = this.#gate.authenticator;
+    this.#relay = new MemberRelay(options.self, this.#connections);
+    this.#authority = tls?.ca ?? null;
     this.#http = this.#createHttp(tls);
     this.#clients.on('headers', (headers) => headers.push(...headerLinesOf(this.#gate.clientHeaders)));
   }
@@ -140,6 +148,8 @@ export class NodeWebSocketServer {
       // During a closing handshake, the other end could still send calls.
       socket.terminate();
     }
+    this.#relay.close((authorization, role) => this.#handshake.roleOf(authorization) !== role);
+    this.#authority = tls?.ca ?? this.#authority;
     if (tls !== null && 'setSecureContext' in this.#http)
       (this.#http as HttpsServer).setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
   }
@@ -149,6 +159,7 @@ export class NodeWebSocketServer {
     this.#closing = true;
     const closed = new Promise<void>((resolve) => this.#http.close(() => resolve()));
     for (const socket of this.#pending.values()) socket.destroy();
+    this.#relay.close();
     flushQueuedWebSocketFrames();
     for (const socket of this.#open.keys()) socket.close(GOING_AWAY, 'the node is shutting down');
     const cut = setTimeout(() => {
@@ -222,6 +233,8 @@ export class NodeWebSocketServer {
     noteClientWork();
     const address = addressOf(request.socket);
     const accepted = this.#pending.get(address);
+    const member = this.#relayTargetOf(request);
+    if (member !== null) request.url = '/';
     const verdict = this.#gate.judge(request, {
       isClosing: this.#closing || accepted === undefined,
       takePlace: (role) => (accepted === undefined ? null : this.#connections.admit(accepted, role)),
@@ -231,12 +244,25 @@ export class NodeWebSocketServer {
       return;
     }
     const { role } = verdict.identity;
+    if (member !== null && member !== this.#options.self && role !== 'peer') {
+      this.#pending.delete(address);
+      const refuse = refuseHttp.bind(null, socket);
+      const url = this.#options.memberUrl?.(member) ?? null;
+      this.#relay.open({ member, url, ca: this.#authority, role, headers: request.headers, socket, head, refuse });
+      return;
+    }
     (role === 'peer' ? this.#peers : this.#clients).handleUpgrade(request, socket, head, (webSocket) => {
       this.#pending.delete(address);
       if (role !== 'peer') socket.on('data', noteClientWork).on('end', noteClientWork);
       rememberConnectionFeatures(webSocket, socket, request.headers);
       this.#admit(webSocket, verdict.identity, request.headers.authorization, verdict.isInternal);
     });
+  }
+
+  /** The member that a client asks to be connected with, which may be this node; null for an ordinary handshake. */
+  #relayTargetOf({ headers, url }: IncomingMessage): NodeId | null {
+    const member = this.#options.memberUrl === undefined ? null : parseRelayPath(url);
+    return member === null || this.#handshake.roleOf(headers.authorization) === 'peer' ? null : asNodeId(member);
   }
 
   #admit(webSocket: WebSocket, identity: AuthenticatedCaller, authorization: string | undefined, isInternal: boolean): void {

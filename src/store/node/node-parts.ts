@@ -212,6 +212,7 @@ export class NodeParts {
       leases: config.leaseReads === true,
       tokens: accessTokens,
       connections: this.#limits.connections,
+      memberUrl: (member) => this.#memberUrl(member),
       onAccept: () => admission.accepted(),
       log: this.#wireLog,
       pages,
@@ -228,6 +229,12 @@ export class NodeParts {
     // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
     // opening it.
     this.#reportServing();
+  }
+
+  /** During a move, the recorded address is not yet the one at which the member listens. */
+  #memberUrl(member: NodeId): string | null {
+    const recorded = this.#replica.members.addresses.get(member);
+    return recorded === undefined ? null : (this.#peers.urlOf(member) ?? recorded);
   }
 
   #serveClient(socket: FrameSocket, identity: ClientIdentity, isInternal: boolean, admission: CallAdmission): void {

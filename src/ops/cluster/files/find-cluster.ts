@@ -1,4 +1,5 @@
 /** Finds a cluster of this machine by its name. */
+import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { suggestSimilarWords } from '../../../base/text/suggest.ts';
 import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
@@ -21,6 +22,17 @@ export function resolveClustersHome(which: ClusterSelector): string {
 
 export function resolveClusterDir(which: ClusterSelector): string {
   return clusterDirPath(resolveClustersHome(which), which.name ?? DEFAULT_CLUSTER_NAME);
+}
+
+/** Whether the working directory is the folder of a node, and there is no default cluster that a command could mean instead. */
+export function isInNodeFolder(which: ClusterSelector): boolean {
+  if (which.name !== DEFAULT_CLUSTER_NAME || !existsSync('node.json')) return false;
+  try {
+    return !existsSync(resolveClusterDir(which));
+  } catch {
+    // The user of a container may have no home directory.
+    return true;
+  }
 }
 
 /** Passes `written` to `readClusterConfig`. Throws a ClusterError that says how to create the cluster. */

@@ -58,6 +58,7 @@ export class FrameEncoder {
         ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
         ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
         ...(old?.exitReason === node.exitReason ? {} : { exitReason: node.exitReason ?? null }),
+        ...(old?.route === node.route ? {} : { route: node.route ?? null }),
         ...(gone.length === 0 ? {} : { gone }),
       },
     ];

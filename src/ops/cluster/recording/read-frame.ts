@@ -74,6 +74,10 @@ const nodeChange = lazyValue(() =>
     silence: words.nullable().optional(),
     unknown: words.nullable().optional(),
     exitReason: words.nullable().optional(),
+    route: z
+      .object({ via: shortTextSchema, isUnsupported: z.boolean().optional(), directFailure: words.optional() })
+      .nullable()
+      .optional(),
     /** Optional fields that the node's status has lost. */
     gone: z.array(shortTextSchema).max(64).optional(),
   }),
@@ -148,7 +152,7 @@ const NO_TERM = raftTermSchema.parse(0);
 function applyChange(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
   const { id, url, pid, state, seen, status } = change;
   const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
-  const { exitReason = old?.exitReason, gone = [] } = change;
+  const { exitReason = old?.exitReason, route = old?.route, gone = [] } = change;
   const unchanged = Object.fromEntries(Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)));
   const parsed = status == null ? null : memberStatusSchema().parse({ ...unchanged, ...status });
   return {
@@ -163,5 +167,6 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
     ...(silence == null ? {} : { silence }),
     ...(unknown == null ? {} : { unknown }),
     ...(exitReason == null ? {} : { exitReason }),
+    ...(route == null ? {} : { route }),
   };
 }

@@ -6,7 +6,7 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
-import type { ActiveFault, ClusterEvent, ObservedNode } from '../driver.ts';
+import type { ActiveFault, ClusterEvent, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults } from '../faults/ledger.ts';
 import { findCrashReasonLine, findNodeExitError, readLastLogFileLines } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
@@ -36,6 +36,7 @@ export interface ClusterMonitorOptions {
   /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
   readonly dir: string | null;
   readonly checks: Pick<LiveChecks, 'observe' | 'event' | 'lost'>;
+  readonly routeOf?: ((id: NodeId) => NodeRoute | undefined) | undefined;
   /** Called after each check of the node processes, for periodic work such as healing expired faults. */
   readonly onPoll: () => void;
 }
@@ -110,8 +111,8 @@ export class ClusterWatch {
   }
 
   noteStatus(id: NodeId, status: MemberStatus): void {
-    const { dir, statuses } = this.#options;
-    const state = dir === null ? ({ state: 'up' } as const) : {};
+    const { dir, routeOf, statuses } = this.#options;
+    const state = dir === null ? ({ state: 'up', route: routeOf?.(id) } as const) : {};
     statuses.updateNode(id, { ...state, status, seenAt: performance.now(), silence: undefined, unknown: undefined });
     this.#judgeSilentNodes();
   }
@@ -125,7 +126,7 @@ export class ClusterWatch {
   }
 
   #noteSilence(id: NodeId, silence: string): void {
-    this.#options.statuses.updateNode(id, { silence });
+    this.#options.statuses.updateNode(id, { silence, route: this.#options.routeOf?.(id) });
     this.#judgeSilentNodes();
   }
 
@@ -251,7 +252,9 @@ export class ClusterWatch {
     }
     if (connected) this.#options.statuses.updateReplaced(false);
     else this.#noteSilence(id, this.#options.statuses.node(id)?.silence ?? 'its connection was closed');
-    this.#emit(id, 'process', connected ? 'info' : 'warn', connected ? 'connected' : 'not reachable');
+    const via = this.#options.routeOf?.(id)?.via;
+    if (connected) this.#emit(id, 'process', 'info', via === undefined ? 'connected' : `connected through ${via}`);
+    else this.#emit(id, 'process', 'warn', 'not reachable');
   }
 
   #followMembers(status: MemberStatus): void {

@@ -2,6 +2,7 @@
 import { poll } from '../../../base/wait.ts';
 import { judgeStop, type StopVerdict } from '../../explain/can-stop.ts';
 import { isReporting } from '../../explain/diagnosis/reports.ts';
+import { describeSecondHand } from '../../explain/diagnosis/second-hand.ts';
 import { defineCommand } from '../command.ts';
 import { getRequiredArgument, nodeScope } from '../common-args.ts';
 import { flag } from '../flag.ts';
@@ -30,7 +31,7 @@ export const CAN_STOP_COMMAND = defineCommand({
     const verdict = judge();
     if (driver.status().nodes.some(isReporting))
       return {
-        lines: [verdict.text, ...verdict.reasons],
+        lines: [verdict.text, ...verdict.reasons, ...describeSecondHand(driver.status())],
         json: { nodes, ...verdict },
         exit: verdict.canStop ? 0 : 1,
         prose: true,

@@ -43,9 +43,13 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
     .filter(isReporting)
     .flatMap(({ status }) => status.links.filter(({ refusedCopy }) => refusedCopy !== undefined));
   const outdated: readonly string[] = [...nodes.filter(isDetached).map(({ id }) => id), ...copied.map(({ peer }) => peer)];
-  const own = nodes.flatMap(({ id, silence, unknown }): FailedConnection[] => {
+  const own = nodes.flatMap(({ id, route, silence, unknown }): FailedConnection[] => {
     const reason = silence ?? unknown;
-    return reason === undefined ? [] : [{ from: SELF, to: id, reason, cause: classifyConnectFailure(reason) }];
+    if (reason === undefined) return [];
+    const cause = classifyConnectFailure(reason);
+    // A relay checks the certificate itself, but passes this program's token on.
+    const from = route === undefined || route.isUnsupported || cause === 'token' ? SELF : route.via;
+    return [{ from, to: id, reason, cause }];
   });
   const ofPeers = nodes.filter(isReporting).flatMap(({ id, status }) =>
     status.links.flatMap(({ failure, peer, refusal }): FailedConnection[] => {
@@ -63,6 +67,8 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
 const describe = ({ from, to, reason }: FailedConnection): string =>
   `${from === SELF ? 'This program' : from} cannot connect to ${to}: ${reason}.`;
 
+const describeAll = (failed: readonly FailedConnection[]): readonly string[] => [...new Set(failed.map(describe))];
+
 const INVALID = {
   expired: 'has expired',
   'not-yet-valid': 'is not valid yet',
@@ -79,7 +85,7 @@ function findInvalidCertificates(cluster: ClusterStatus, failed: readonly Failed
         ? [byHand('set the clocks of all machines (NTP)'), ...renewCertificates(cluster, nodes)]
         : renewCertificates(cluster, nodes);
     const text = `The certificate of ${list(nodes)} ${words}.`;
-    return [{ kind: 'certificate', severity: 'error', nodes, text, evidence: found.map(describe), remedy }];
+    return [{ kind: 'certificate', severity: 'error', nodes, text, evidence: describeAll(found), remedy }];
   });
 }
 
@@ -172,6 +178,6 @@ function blameEnds({ leader, nodes }: ClusterStatus, failed: readonly FailedConn
     [leader, SELF],
   ).map((blamed) => ({
     ...blamed,
-    evidence: failed.filter(({ from, to }) => blamed.nodes.includes(from) || blamed.nodes.includes(to)).map(describe),
+    evidence: describeAll(failed.filter(({ from, to }) => blamed.nodes.includes(from) || blamed.nodes.includes(to))),
   }));
 }

@@ -1,9 +1,8 @@
 /** What to check when connections to a running node fail. The step follows from how they fail, and claims no cause. */
 
-import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
+import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep } from '../finding.ts';
-import { isSilentFailure } from '../node-texts.ts';
 import { addressOf, onMachines } from './remedies.ts';
 
 /** `from` says where the connections to `id` start: `this machine`, or the names of nodes. */

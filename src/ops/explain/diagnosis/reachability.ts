@@ -3,12 +3,13 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { isSilentFailure } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
-import { exitCause, isSilentFailure, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
+import { exitCause, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -27,13 +28,13 @@ export function findUnreachableNodes(cluster: ClusterStatus, explained: readonly
 
 function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, exitReason, silence, state, status, unknown } = node;
-  if (isReporting(node)) return null;
+  if (isReporting(node)) return findBypassedPath(cluster, node);
   const evidence = cluster.nodes.flatMap((other) => describeLink(cluster, other, node));
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
   if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   if (state === 'up' && silence !== undefined) {
-    const remedy = [isLocal(cluster) ? runCommand('restart', id) : checkPath(cluster, 'this machine', id, silence)];
-    const text = `${id} cannot be asked from here, but its peers hear it: ${withoutTlsHint(silence)}.`;
+    const remedy = [isLocal(cluster) ? runCommand('restart', id) : restoreRoute(cluster, node, silence)];
+    const text = `${id} cannot be asked from here, but its peers hear it: ${describeFailedRoute(node, silence)}.`;
     return { ...finding, kind: 'unknown', text, remedy };
   }
   if (state === 'up')
@@ -50,6 +51,27 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
   return { ...down, text: `${id} is ${nodeState}.`, nodeState, remedy };
 }
 
+/** The node answers through another one, but not at the address that the user has named. */
+function findBypassedPath(cluster: ClusterStatus, { id, route }: ObservedNode): Finding | null {
+  if (route?.directFailure === undefined) return null;
+  const text = `${id} cannot be asked from here, but its peers hear it: ${withoutTlsHint(route.directFailure)}.`;
+  const remedy = [checkPath(cluster, 'this machine', id, route.directFailure)];
+  return { kind: 'unknown', severity: 'warn', nodes: [id], text, evidence: [`It answers through ${route.via}.`], remedy };
+}
+
+function describeFailedRoute({ route }: ObservedNode, failure: string): string {
+  if (route === undefined) return withoutTlsHint(failure);
+  if (route.isUnsupported)
+    return `${withoutTlsHint(failure)}, and ${route.via} runs an older release, which does not relay calls`;
+  return `${route.via} was asked to connect to it, and ${withoutTlsHint(failure)}`;
+}
+
+function restoreRoute(cluster: ClusterStatus, { id, route }: ObservedNode, failure: string): RemedyStep {
+  if (route?.isUnsupported)
+    return byHand(`upgrade ${route.via}, or run this command where ${addressOf(cluster, id)} can be reached`);
+  return checkPath(cluster, route?.via ?? 'this machine', id, failure);
+}
+
 function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReason: string): readonly RemedyStep[] {
   const cause = exitCause(exitReason);
   if (cause === 'damaged' && dir !== null && nodes.length === 1) {
@@ -64,8 +86,9 @@ function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReaso
   return [];
 }
 
-function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
-  const text = `The state of ${id} is unknown: ${withoutTlsHint(unknown)}.`;
+function describeUnknown(cluster: ClusterStatus, node: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
+  const { id, state } = node;
+  const text = `The state of ${id} is unknown: ${describeFailedRoute(node, unknown)}.`;
   if (isLocal(cluster) && state === 'up') return { text, remedy: [runCommand('restart', id)] };
   const engine = foreignEngineOf(cluster);
   if (engine !== null) {
@@ -74,7 +97,7 @@ function describeUnknown(cluster: ClusterStatus, { id, state }: ObservedNode, un
   }
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
   const isHeard = links.some((link) => link.connected && !isPeerSilent(link));
-  if (isHeard || !isSilentFailure(unknown)) return { text, remedy: [checkPath(cluster, 'this machine', id, unknown)] };
+  if (isHeard || !isSilentFailure(unknown)) return { text, remedy: [restoreRoute(cluster, node, unknown)] };
   const check = `check that the machine is on, that ${id} runs and is not paused, and that ${addressOf(cluster, id)} can be reached`;
   return { text, remedy: [onMachines(cluster, [id], check)] };
 }

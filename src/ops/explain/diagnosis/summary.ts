@@ -4,6 +4,7 @@ import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { describeFinding, type Finding, type FindingKind, type FindingSeverity, type RemedyStep } from '../finding.ts';
 import { countTolerated, hasBlockedDisk, listCriticalNodes, observeMargin } from './margin.ts';
 import { findNamedLeader } from './reports.ts';
+import { describeSecondHand } from './second-hand.ts';
 
 export interface HealthSummary {
   readonly severity: FindingSeverity;
@@ -53,11 +54,14 @@ export function summarizeHealth(
     };
   }
   const margin = describeMargin(cluster, first !== undefined);
-  if (first === undefined)
+  if (first === undefined) {
+    const text = cluster.nodes.length === 1 ? margin.text : `${describeLeadership(cluster)} ${margin.text}`;
+    const routes = describeSecondHand(cluster).join(' ');
     return {
       severity: 'info',
-      texts: [cluster.nodes.length === 1 ? margin.text : `${describeLeadership(cluster)} ${margin.text}`],
+      texts: routes === '' ? [text] : [`${text} ${routes}`, `${describeLeadership(cluster)} ${routes}`, text],
     };
+  }
   const line = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join(' ');
   const [one, other] = [describeFinding(first), second?.severity === 'warn' ? describeFinding(second) : ''];
   return {

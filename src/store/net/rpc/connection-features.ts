@@ -3,6 +3,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { LIMITS } from '../../../base/limits.ts';
+import { RELAY_HEADER } from '../relay-protocol.ts';
 import type { FrameSocket } from '../socket.ts';
 
 export const CLUSTER_HEADER = 'x-raftkv-cluster';
@@ -23,6 +24,8 @@ export interface ConnectionFeatures {
   readonly isAnnounced: boolean;
   /** The cluster of the other end; null for a client, and for a node before release 0.3.0. */
   readonly clusterId: string | null;
+  /** The node that relays the connection; null if it is a direct one. */
+  readonly relayedBy: string | null;
   /** Maximum size in bytes of a frame that the other end accepts; null if it did not report one. */
   readonly frameBytes: number | null;
   /**
@@ -40,6 +43,7 @@ export interface ConnectionFeatures {
 const NO_FEATURES: ConnectionFeatures = {
   isAnnounced: false,
   clusterId: null,
+  relayedBy: null,
   frameBytes: null,
   batchCalls: 1,
   sharesNotices: false,
@@ -52,6 +56,7 @@ export function rememberConnectionFeatures(socket: FrameSocket, stream: Duplex |
   features.set(socket, {
     isAnnounced: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
     clusterId: headers[CLUSTER_HEADER]?.toString() ?? null,
+    relayedBy: headers[RELAY_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
     sharesNotices: headers[SHARED_NOTICES] === '1',
