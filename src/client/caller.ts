@@ -200,7 +200,7 @@ export class Caller {
     } catch (thrown) {
       const error = thrown instanceof RpcError ? thrown : new RpcError('UNKNOWN_OUTCOME', { detail: errorMessageOf(thrown) });
       // Releases up to 0.4.0 refuse `after`. An attempt without it shows whether the write has another fault.
-      const mayLackAfter = isPipelined && (error.kind === 'INVALID_PARAMS' || error.kind === 'UPGRADE_NEEDED');
+      const mayLackAfter = isPipelined && mayMeanUnknownParameter(error);
       gate?.fail(!mayLackAfter);
       if (error.kind === 'UNKNOWN_OUTCOME') this.#noteTimeout(endpoint, call);
       return mayLackAfter ? { type: 'held' } : { type: 'error', error };
@@ -220,6 +220,11 @@ export class Caller {
     // The client keeps waiting for a slow leader, since a repeated call would double its load.
     return Promise.race([request.then(() => false), this.#finder.findsOtherRoute(silent, deadline)]);
   }
+}
+
+/** Whether a node of an older release answers a parameter that it does not know with this error. */
+export function mayMeanUnknownParameter({ kind }: RpcError): boolean {
+  return kind === 'INVALID_PARAMS' || kind === 'UPGRADE_NEEDED';
 }
 
 /**

@@ -6,7 +6,7 @@ import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
 import { CLIENT_CLOSED, SUPERSEDED, toAbortError } from '../call-errors.ts';
-import { type AttemptGate, type Caller, type ClientCall, WriteSessionExpiredError } from '../caller.ts';
+import { type AttemptGate, type Caller, type ClientCall, mayMeanUnknownParameter, WriteSessionExpiredError } from '../caller.ts';
 import { ClientDeadline, TIMED_OUT } from '../deadline.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Place, WriteOrder } from './write-order.ts';
@@ -258,6 +258,7 @@ export class SessionWrite {
     const request = this.#ticket?.request;
     assert(request !== undefined, 'a write is sent with a sequence number');
     let change: Promise<void> | null = null;
+    let hasStoppedPipelining = false;
     const gate: AttemptGate = {
       begin: () => {
         const after = context.order.predecessorsOf(place, request.session, place.blockers.size > 0 && this.#mayPipeline);
@@ -271,8 +272,14 @@ export class SessionWrite {
       },
       fail: (isUnderstood) => {
         place.inFlight = null;
-        if (!isUnderstood) context.pipelinesFrom = context.runtime.clock.now() + NO_PIPELINE_MS;
+        if (isUnderstood) return;
+        hasStoppedPipelining = true;
+        context.pipelinesFrom = context.runtime.clock.now() + NO_PIPELINE_MS;
       },
+    };
+    const onFailure = (error: RpcError): void => {
+      // The node refuses this write without `after` too, so the fault is in the write.
+      if (hasStoppedPipelining && mayMeanUnknownParameter(error)) context.pipelinesFrom = 0;
     };
     const { deadline } = time;
     const params = { ...own, ...request };
@@ -287,6 +294,7 @@ export class SessionWrite {
       gate,
       endsOnInternal,
       onFull,
+      onFailure,
     });
   }
 

@@ -96,6 +96,29 @@ describe('writes that are sent at once', () => {
   });
 });
 
+describe('writes to one key', () => {
+  it.each(['INVALID_PARAMS', 'UPGRADE_NEEDED'] as const)('stay pipelined after one of them has ended in %s', async (kind) => {
+    const { kv, store } = connect((serve, params) =>
+      params['value'] === 'bad' ? Promise.reject(new RpcError(kind)) : slow(100)(serve, params),
+    );
+    expect(await settle([kv.put('k', '#0'), kv.put('k', 'bad')].map(outcomeOf), 1_000)).toEqual(['applied', 'definite']);
+    const calls = Array.from({ length: 20 }, (_, id) => kv.put('k', `#${id + 1}`));
+    await vi.advanceTimersByTimeAsync(150);
+    expect(store.applied).toHaveLength(21);
+    await settle(calls);
+  });
+
+  it('are not offered to an older node with `after` again and again', async () => {
+    let refused = 0;
+    const { kv } = connect((serve, params) => {
+      if ('after' in params) refused += 1;
+      return older(slow(10))(serve, params);
+    });
+    for (let round = 0; round < 5; round += 1) await settle([kv.put('k', '#0'), kv.put('k', '#1')], 500);
+    expect(refused).toBe(1);
+  });
+});
+
 describe('a write that waits for its turn', () => {
   it('does not hold up a write to another key', async () => {
     const { kv, store } = connect((serve, { key }) => pause(key === 'k' ? 1_000 : 1).then(serve));
