@@ -82,8 +82,16 @@ const ENTRY_MS = 200;
 /** Maximum number of search states that the linearizability check of a simulated run may visit. */
 const SEARCH_BUDGET = 1_000_000;
 
-export function simulateCluster(setting: SimRunOptions): Promise<SimResult> {
-  return new Simulation(setting).run();
+const USUAL_STACK_DEPTH = Error.stackTraceLimit;
+
+export async function simulateCluster(setting: SimRunOptions): Promise<SimResult> {
+  // A run creates hundreds of errors, and its report has no use for their stacks.
+  Error.stackTraceLimit = 0;
+  try {
+    return await new Simulation(setting).run();
+  } finally {
+    Error.stackTraceLimit = USUAL_STACK_DEPTH;
+  }
 }
 
 class Simulation {

@@ -11,7 +11,7 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
   const { isHeldBack, reason: waitsFor, awaitedPeers } = state.emptyDisk;
   const { learners, outgoing, voters } = state.shownConfiguration;
   const hasTimer = role !== 'leader' && role !== 'learner' && !isHeldBack;
-  return {
+  const status: RaftStatus = {
     id: state.id,
     role,
     term,
@@ -25,11 +25,12 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
     compactedIndex: log.offset.index,
     durableIndex: state.durability.durableIndex,
     repairing: state.repairing || state.emptyDisk.isHeldBack,
-    ...(waitsFor === null ? {} : { waitsFor }),
-    ...(awaitedPeers.length > 0 && { awaitedPeers }),
     election: hasTimer ? { elapsedMs: timer.elapsedMs(now), timeoutMs: timer.timeoutMs } : null,
     votes: votes && { granted: [...votes.granted], refused: [...votes.refused] },
     peers,
     transferTo,
   };
+  // The simulator asks for a status after every turn, and an object without spread parts is built several times as fast.
+  if (waitsFor === null && awaitedPeers.length === 0) return status;
+  return { ...status, ...(waitsFor !== null && { waitsFor }), ...(awaitedPeers.length > 0 && { awaitedPeers }) };
 }
