@@ -1,5 +1,7 @@
 import { z } from 'zod';
+import { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
+import type { NodeConnection } from './connection.ts';
 import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
 /** Long enough for any link on which a call can succeed within the default deadline. */
@@ -31,6 +33,8 @@ export class RoleProbes {
   readonly #pool: ConnectionPool;
   readonly #pending = new WeakMap<NodeEndpoint, { readonly askedAt: number; readonly answer: Promise<RoleAnswer> }>();
   readonly #answers = new WeakMap<NodeEndpoint, RoleAnswer>();
+  /** The nodes that do not know `node.role`, and are asked for their whole status. */
+  readonly #olderNodes = new WeakSet<NodeEndpoint>();
 
   constructor(pool: ConnectionPool) {
     this.#pool = pool;
@@ -63,7 +67,7 @@ export class RoleProbes {
     let problem: unknown;
     try {
       const connection = await this.#pool.connect(endpoint);
-      status = RoleStatus.parse(await connection.request('node.status', {}, this.#pool.stretch(PROBE_TIMEOUT_MS)));
+      status = RoleStatus.parse(await this.#askForRole(endpoint, connection));
       endpoint.id = status.id;
       problem = status.waitsFor ?? null;
     } catch (error) {
@@ -73,5 +77,18 @@ export class RoleProbes {
     this.#pending.delete(endpoint);
     this.#answers.set(endpoint, answer);
     return answer;
+  }
+
+  async #askForRole(endpoint: NodeEndpoint, connection: NodeConnection): Promise<unknown> {
+    const timeoutMs = this.#pool.stretch(PROBE_TIMEOUT_MS);
+    if (!this.#olderNodes.has(endpoint)) {
+      try {
+        return await connection.request('node.role', {}, timeoutMs);
+      } catch (error) {
+        if (!(error instanceof RpcError) || error.kind !== 'METHOD_NOT_FOUND') throw error;
+        this.#olderNodes.add(endpoint);
+      }
+    }
+    return connection.request('node.status', {}, timeoutMs);
   }
 }

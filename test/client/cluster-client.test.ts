@@ -115,7 +115,7 @@ describe('finding the leader', () => {
     Object.assign(at(nodes, 0), { role: 'follower', hint: { leader: null, url: null } });
     const client = clientOf(nodes, dial);
     await Promise.all(Array.from({ length: 50 }, () => failure(client.get('a', { deadlineMs: 1_000 }))));
-    expect(store.calls.filter(({ method }) => method === 'node.status').length).toBeLessThan(60);
+    expect(store.calls.filter(({ method }) => method === 'node.role').length).toBeLessThan(60);
   });
 
   itInFakeTime('adopts a leader that no endpoint named, but carries its token nowhere worse than it was told to', async () => {

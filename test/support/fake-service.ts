@@ -153,6 +153,10 @@ export class FakeService implements NodeKvService, NodeAdminService {
     return { id: this.id } as MemberStatus;
   }
 
+  role() {
+    return this.status();
+  }
+
   logRows(from: number): readonly LogRow[] {
     return [{ index: asLogIndex(from), term: asTerm(1), kind: 'noop', time: 1 as WallClockTime, text: '', request: null }];
   }

@@ -35,7 +35,7 @@ export function connect(network: Network): { readonly kv: ClusterClient; readonl
   const handlers = createPublicRpcHandlers({ self, clusterId: 'c', service: store, admin: store, forwarder: null });
   const context = { role: 'client', connection: { callerName: null } } as unknown as RpcCallContext;
   const request = async (method: string, params: Record<string, unknown>): Promise<unknown> => {
-    if (method === 'node.status') return { id: self, role: 'leader', term: 1, leader: self };
+    if (method === 'node.role') return { id: self, role: 'leader', term: 1, leader: self };
     const serve = async (): Promise<unknown> => handlers.get(method)?.(params, context);
     return 'session' in params ? network(serve, params) : serve();
   };

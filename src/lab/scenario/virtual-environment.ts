@@ -300,7 +300,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
    * therefore takes no time. Any other request and its response each take one draw of the network's latency, and end a step.
    */
   readonly #delayCalls: RequestTap = (node, send) => async (method, params, timeoutMs) => {
-    const isSearch = method === 'cluster.members' || method === 'node.status';
+    const isSearch = method === 'cluster.members' || method === 'node.role' || method === 'node.status';
     const isRedirected = 'forward' in params && !params.forward && !isStale(params) && !this.#leads(node);
     return isSearch || isRedirected ? send(method, params, timeoutMs) : this.#withLatency(() => send(method, params, timeoutMs));
   };

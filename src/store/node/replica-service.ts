@@ -12,6 +12,7 @@ import type {
   GrantedLeaseStatus,
   LeasePage,
   MemberAddress,
+  MemberRole,
   MembershipChangeReply,
   NodeAdminService,
   NodeKvService,
@@ -240,6 +241,11 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   status(): MemberStatus {
     return this.#options.status();
+  }
+
+  role(): MemberRole {
+    const { id, role, term, leader, waitsFor } = this.#options.replica.coreStatus();
+    return waitsFor === undefined ? { id, role, term, leader } : { id, role, term, leader, waitsFor };
   }
 
   logRows(from: LogIndex, limit: number): readonly LogRow[] {

@@ -233,6 +233,13 @@ export const RPC_METHODS = {
     summary: 'Returns what this node knows about itself and its peers.',
     errors: [],
   }),
+  'node.role': method({
+    params: noParams,
+    result: () => memberStatusSchema().pick({ id: true, role: true, term: true, leader: true, waitsFor: true }),
+    role: 'client',
+    summary: 'Returns the part of the status that a client needs to find the leader. Nodes before 0.5.0 have only `node.status`.',
+    errors: [],
+  }),
   'node.clients': method({
     params: noParams,
     result: () =>

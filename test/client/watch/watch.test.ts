@@ -113,7 +113,7 @@ class Node {
   #answer(socket: Parameters<WatchRegistry['open']>[0], method: string, params: object): unknown {
     if (method === 'kv.watch') return this.watches.open(socket, parseRpcParams('kv.watch', params));
     if (method === 'kv.unwatch') return { ended: this.watches.close(socket, parseRpcParams('kv.unwatch', params).watch) };
-    if (method === 'node.status') return { id: this.id, role: this.id === 'n1' ? 'leader' : 'follower', term: 1 };
+    if (method === 'node.role') return { id: this.id, role: this.id === 'n1' ? 'leader' : 'follower', term: 1 };
     if (this.id !== 'n1' && !isStale(params)) throw new RpcError('NOT_LEADER', { leader: 'n1', url: 'ws://127.0.0.1/n1' });
     if (method === 'kv.get') return { kv: this.machine.get(parseRpcParams(method, params).key), revision: this.machine.revision };
     return { kvs: [], count: 0, more: false, revision: this.machine.revision };

@@ -99,6 +99,7 @@ export class FakeNode {
 
   answer({ method, params }: SeenCall): unknown {
     switch (method) {
+      case 'node.role':
       case 'node.status':
         return { id: this.id, role: this.role, term: this.term, leader: this.hint.leader ?? null };
       case 'node.subscribe':

@@ -215,7 +215,14 @@ function watchMethods(watches: WatchRegistry): Pick<Methods, WatchMethodName> {
 /** Separate the levels of a key hierarchy, as in `users/anna`, if a call of `kv.usage` names no separators. */
 const DEFAULT_SEPARATORS = '/:.';
 
-type NodeMethodName = 'kv.usage' | 'node.status' | 'node.log' | 'node.subscribe' | 'cluster.members' | 'rpc.discover';
+type NodeMethodName =
+  | 'kv.usage'
+  | 'node.status'
+  | 'node.role'
+  | 'node.log'
+  | 'node.subscribe'
+  | 'cluster.members'
+  | 'rpc.discover';
 
 function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Methods, NodeMethodName> {
   const { clusterId, pollMs, self, service } = options;
@@ -223,6 +230,7 @@ function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Method
   return {
     // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
     'node.status': () => service.status() as RpcMethodResult<'node.status'>,
+    'node.role': () => service.role(),
     'kv.usage': ({ prefix = '', separators = DEFAULT_SEPARATORS }, connection) =>
       pace(connection, () => service.usage(prefix, separators) as RpcMethodResult<'kv.usage'>),
     'node.log': ({ from, limit }, connection) => pace(connection, () => ({ rows: [...service.logRows(from, limit)] })),

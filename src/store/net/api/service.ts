@@ -55,6 +55,8 @@ export interface LeasePage {
   readonly count: number;
 }
 
+export type MemberRole = Pick<MemberStatus, 'id' | 'role' | 'term' | 'leader' | 'waitsFor'>;
+
 export type ReadableStore = Replica['machine'];
 
 export interface NodeKvService {
@@ -82,6 +84,8 @@ export interface NodeKvService {
   /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
   servingError(): RpcError | null;
   status(): MemberStatus;
+  /** Costs far less than `status`. Every client asks for it many times a second while there is no leader. */
+  role(): MemberRole;
   logRows(from: LogIndex, limit: number): readonly LogRow[];
   /** `send` may be called with past events before this returns. Returns a function that unsubscribes. */
   subscribe(topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void;
