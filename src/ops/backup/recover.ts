@@ -29,7 +29,7 @@ async function recoverOne(invocation: CliCommandInvocation, path: string): Promi
   const folder = await readNodeConfigFromFolder(path);
   const { id } = folder.config;
   return report(invocation, await recoverNode(folder, (plan) => isConfirmed(invocation, plan, id)), [
-    `start it: raftkv-tui node --config ${quoteWordIfNeeded(folder.path)}`,
+    `start its service, or run: raftkv-tui node --config ${quoteWordIfNeeded(folder.path)}`,
     `then update the folder of init: raftkv-tui sync ${id} --cluster DIR`,
   ]);
 }

@@ -5,7 +5,7 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
-import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
+import { parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createMachineFolders } from '../cluster/files/machine-folders.ts';
 import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
@@ -22,7 +22,9 @@ import { loadBackupFile } from './backup-file.ts';
 const DEFAULT_NODES = 5;
 
 export async function runRestoreCommand(invocation: CliCommandInvocation<'restore'>): Promise<number> {
-  const { node, out } = invocation.flags;
+  const { for: platform, hostName, node, out } = invocation.flags;
+  if (node.length === 0 && (platform !== null || hostName.length > 0))
+    throw new UsageError('--for and --host-name need a --node for each machine');
   if (node.length === 0 && out === null) return restoreHere(invocation);
   if (node.length === 0 || out === null) {
     throw new UsageError('--node and --out must be used together', { next: 'leave both out for a cluster on this machine' });
@@ -53,20 +55,24 @@ async function restoreForMachines(
   nodes: readonly string[],
   out: string,
 ): Promise<number> {
-  const { io, globals, args } = invocation;
+  const { io, globals, args, flags } = invocation;
   if (args[1] !== undefined)
     throw new UsageError('the --node options already set the number of nodes', { next: `leave out "${args[1]}"` });
   const machines = parseMachineAddresses(nodes);
   if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
+  const deployment = flags.for === null ? null : { platform: flags.for };
+  const hostNames = parseHostNames(flags.hostName);
   const voters = machines.map(({ id }) => id);
   const restored = await load(invocation);
   const created = await createMachineFolders({
     out,
     machines,
+    deployment,
+    hostNames,
     settings: restored.settings,
     fillDataDir: (dataDir, { id, clusterId }) => writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
   });
-  const lines = [...describe(restored, created.clusterName), ...describeMachineFolders(created, machines)];
+  const lines = [...describe(restored, created.clusterName), ...describeMachineFolders(created, machines, deployment)];
   await printLinesOrJson(io, globals, lines, { ...created, ...toJson(restored) });
   return 0;
 }

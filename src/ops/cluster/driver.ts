@@ -267,7 +267,7 @@ export type MembershipChangeAction =
       readonly staysLearner: boolean;
       readonly force: boolean;
     }
-  | { readonly type: 'remove-member'; readonly node: NodeId; readonly force: boolean }
+  | { readonly type: 'remove-member'; readonly node: NodeId; readonly force: boolean; readonly out?: string | null }
   | { readonly type: 'promote-member'; readonly node: NodeId; readonly force: boolean }
   | {
       readonly type: 'update-member';

@@ -46,6 +46,11 @@ const NODE_FLAGS = {
   etcdNoLogin: flag.switch('with --etcd-api: give every program on this machine full access without a login'),
 };
 
+const HOST_NAME_FLAG = flag.list(
+  "another name or address for every node's certificate, such as that of a load balancer; may be repeated",
+  'name',
+);
+
 export function nodeSettings({
   heartbeatMs,
   electionMs,
@@ -103,14 +108,24 @@ export const PROGRAM_COMMANDS = [
   }),
   program('init', {
     group: 'clusters',
-    summary: 'Write a folder for each machine of a new cluster: configuration, certificate and tokens.',
+    summary: 'Write a folder for each node of a new cluster, and the files for systemd, Compose or Kubernetes.',
     flags: {
       node: flag.list('the name and address of a node; repeat it for each machine', 'name=host:port'),
       out: flag.file('the folder to create; nothing is overwritten', 'dir'),
       name: flag.text('the name of the cluster (default: that of the folder)', 'name'),
+      for: flag.choice('also write the files that run the nodes on this platform', ['systemd', 'compose', 'kubernetes']),
+      nodes: flag.integer('the number of containers, instead of --node (default 3)', 1, LIMITS.maxNodes),
+      image: flag.text('the image of the containers (default: raftkv-tui, tagged with this version)', 'name'),
+      namespace: flag.text('the namespace in Kubernetes (default: default)', 'name'),
+      hostName: HOST_NAME_FLAG,
       ...NODE_FLAGS,
     },
-    examples: ['init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod'],
+    examples: [
+      'init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
+      'init --for systemd --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
+      'init --for compose --out dev',
+      'init --for kubernetes --namespace shop --image registry.example.org/raftkv-tui:0.5.0 --out kv',
+    ],
     effect: 'reads',
   }),
   program('sync', {
@@ -125,7 +140,8 @@ export const PROGRAM_COMMANDS = [
     cluster: 'folder',
     group: 'clusters',
     summary: "Renew all certificates in a folder created by init, including the authority's. The nodes need not be running.",
-    examples: ['renew --cluster ./prod'],
+    flags: { hostName: HOST_NAME_FLAG },
+    examples: ['renew --cluster ./prod', 'renew --host-name kv.example.org --cluster ./prod'],
     effect: 'changes',
   }),
   program('env', {
@@ -332,6 +348,8 @@ export const PROGRAM_COMMANDS = [
     flags: {
       node: flag.list('the name and address of a node, as for init; repeat it for each machine', 'name=host:port'),
       out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),
+      for: flag.choice('with --node: also write the files that run the nodes as services', ['systemd']),
+      hostName: HOST_NAME_FLAG,
       ...NODE_FLAGS,
       quota: flag.size('memory for the data, like 512MiB (default: the quota in the backup)'),
     },

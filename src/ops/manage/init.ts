@@ -1,45 +1,93 @@
-/** `init`: creates the configuration of a cluster that spans several machines, as one folder to copy to each machine. */
+/** `init`: creates the configuration of a cluster that spans several machines or containers, as one folder for each node. */
 
-import { relative } from 'node:path';
+import { basename, relative, resolve } from 'node:path';
 import { LIMITS } from '../../base/limits.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type MachineAddress, parseMachineAddresses } from '../cluster/files/machine-address.ts';
-import { createMachineFolders, type MachineFolders } from '../cluster/files/machine-folders.ts';
+import { composeMachines } from '../cluster/deployment/compose.ts';
+import { applyCommands, type Deployment } from '../cluster/deployment/deployment.ts';
+import { podAddresses, serviceNames } from '../cluster/deployment/kubernetes.ts';
+import { type MachineAddress, parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
+import { createMachineFolders, type MachineFolders, type MachineFoldersOptions } from '../cluster/files/machine-folders.ts';
 import { nodeSettings } from '../commands/program-commands.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 
 const EXAMPLE = 'raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod';
+const DEFAULT_CONTAINERS = 3;
+
+type InitFlags = CliCommandInvocation<'init'>['flags'];
+type Placement = Pick<MachineFoldersOptions, 'machines' | 'hostNames'> & { readonly deployment: Deployment | null };
 
 export async function runInitCommand({ io, globals, flags }: CliCommandInvocation<'init'>): Promise<number> {
-  const { node: nodes, out, name } = flags;
-  if (nodes.length === 0 || out === null) {
-    throw new UsageError(nodes.length > 0 ? 'init needs --out DIR' : 'init needs a --node for each machine', {
-      next: EXAMPLE,
-    });
-  }
-  const machines = parseMachineAddresses(nodes);
+  const { image, out } = flags;
+  refuseMisplacedFlags(flags);
+  if (out === null) throw new UsageError('init needs --out DIR', { next: EXAMPLE });
+  const clusterName = flags.name ?? basename(resolve(out));
+  const placement = placeNodes(flags, clusterName);
+  const { deployment, machines } = placement;
   if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
   const created = await createMachineFolders({
+    ...placement,
     out,
-    machines,
+    clusterName,
     settings: nodeSettings(flags),
-    ...(typeof name === 'string' ? { clusterName: name } : {}),
+    ...(image !== null && { image }),
   });
   if (machines.length % 2 === 0 && !globals.quiet) {
     const fewer = machines.length - 1;
     io.err.write(`${machines.length} nodes tolerate only as many failures as ${fewer}: an odd number is better\n`);
   }
-  await printLinesOrJson(io, globals, describeMachineFolders(created, machines), created);
+  await printLinesOrJson(io, globals, describeMachineFolders(created, machines, deployment), created);
   return 0;
 }
 
-export function describeMachineFolders(created: MachineFolders, machines: readonly MachineAddress[]): readonly string[] {
-  const dir = relative(process.cwd(), created.dir) || '.';
-  const shown = quoteWordIfNeeded(dir.startsWith('..') ? created.dir : dir);
+function refuseMisplacedFlags({ for: platform, image, namespace, node, nodes }: InitFlags): void {
+  if (namespace !== null && platform !== 'kubernetes') throw new UsageError('--namespace needs --for kubernetes');
+  if (platform === null || platform === 'systemd') {
+    if (image !== null) throw new UsageError('--image needs --for compose or --for kubernetes');
+    if (node.length === 0) throw new UsageError('init needs a --node for each machine', { next: EXAMPLE });
+  }
+  if (image !== null && !/^[\w./:@-]+$/.test(image)) throw new UsageError(`--image cannot be "${image}"`);
+  if (platform === 'kubernetes' && node.length > 0)
+    throw new UsageError('Kubernetes names the nodes by itself', { next: `replace --node with --nodes ${node.length}` });
+  if (nodes !== null && node.length > 0)
+    throw new UsageError('the --node options already set the number of nodes', { next: 'leave out --nodes' });
+}
+
+function placeNodes(flags: InitFlags, name: string): Placement {
+  const count = flags.nodes ?? DEFAULT_CONTAINERS;
+  const hostNames = parseHostNames(flags.hostName);
+  if (flags.for === 'kubernetes') {
+    const set = { name, namespace: flags.namespace ?? 'default' };
+    return {
+      deployment: { platform: 'kubernetes', namespace: set.namespace },
+      machines: podAddresses(set, count),
+      hostNames: [...new Set([...serviceNames(set), ...hostNames])],
+    };
+  }
+  return {
+    deployment: flags.for === null ? null : { platform: flags.for },
+    machines: flags.node.length === 0 ? composeMachines(count) : parseMachineAddresses(flags.node),
+    hostNames,
+  };
+}
+
+export function describeMachineFolders(
+  created: MachineFolders,
+  machines: readonly MachineAddress[],
+  deployment: Deployment | null,
+): readonly string[] {
+  const nearby = relative(process.cwd(), created.dir) || '.';
+  const dir = nearby.startsWith('..') ? created.dir : nearby;
+  const shown = quoteWordIfNeeded(dir);
+  const wrote = `${created.clusterName}: wrote the folders of ${machines.map(({ id }) => id).join(', ')} to ${created.dir}`;
+  if (deployment !== null) {
+    const commands = applyCommands(deployment, dir, machines).map((line) => `  ${line}`);
+    return [wrote, 'Start the nodes:', ...commands, `Keep ${shown} secret: it has the tokens, and ca.key signs certificates.`];
+  }
   return [
-    `${created.clusterName}: wrote the folders of ${machines.map(({ id }) => id).join(', ')} to ${created.dir}`,
+    wrote,
     'Copy each to its machine, and start the node there:',
     ...machines.map(({ id, host }) => `  scp -r ${shown}/${id} ${host.includes(':') ? `[${host}]` : host}:`),
     ...machines.map(({ id, host }) => `  ${host}: raftkv-tui node --config ${id}/node.json`),

@@ -2,9 +2,10 @@
 import { resolve } from 'node:path';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { describeDelivery } from '../cluster/deployment/deployment.ts';
 import { planFolderUpdate } from '../cluster/files/folder-update.ts';
 import { isPath } from '../cluster/files/home.ts';
-import { parseMachineAddresses } from '../cluster/files/machine-address.ts';
+import { parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { remoteNodeWebSocketUrl } from '../cluster/files/machine-folders.ts';
 import { readConnectionConfig } from '../cluster/files/operator-folder.ts';
 import { type Contact, readLiveAccess } from '../cluster/members/live-access.ts';
@@ -27,14 +28,16 @@ export async function runSync({ io, globals, args }: CliCommandInvocation): Prom
   return 0;
 }
 
-export async function runRenew({ io, globals }: CliCommandInvocation): Promise<number> {
+export async function runRenew({ io, globals, flags }: CliCommandInvocation<'renew'>): Promise<number> {
   const dir = folderOf(globals);
-  const { access, write } = await planFolderUpdate(dir, await readConnectionConfig(dir), { renews: true });
+  const options = { renews: true, addedNames: parseHostNames(flags.hostName) };
+  const { access, deployment, write } = await planFolderUpdate(dir, await readConnectionConfig(dir), options);
   await write();
+  const byHand = "copy ca.crt, node.crt and node.key from each node's folder to its machine";
   const lines = [
     `renewed the certificates of the authority and of ${access.members.map(({ id }) => id).join(', ')} in ${dir}`,
-    "Copy ca.crt, node.crt and node.key from each node's folder to its machine. The node loads them by itself.",
-    'If addresses have changed, copy node.json too, and restart the node.',
+    `Next, ${describeDelivery(deployment, dir) ?? byHand}.`,
+    'If addresses or host names have changed, each node also needs its new node.json and a restart.',
     'Give ca.crt to the clients before their copy expires.',
   ];
   await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir) });

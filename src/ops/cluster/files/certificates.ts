@@ -78,9 +78,13 @@ export function isUsable({ certificate, key }: CertificateWithKey, host: string)
   );
 }
 
-/** Issues a certificate for client and server use. It names the node, which peers check, and `host`, which clients check. */
-export function issueNodeCertificate(authority: CertificateWithKey, node: string, host: string): Promise<CertificateWithKey> {
-  const names = [...new Set([node, host, ...LOOPBACK_NAMES])];
+/** Issues a certificate for client and server use. It names the node, which peers check, and its hosts, which clients check. */
+export function issueNodeCertificate(
+  authority: CertificateWithKey,
+  node: string,
+  ...hosts: readonly string[]
+): Promise<CertificateWithKey> {
+  const names = [...new Set([node, ...hosts.map((host) => host.replace(/^\[|\]$/g, '')), ...LOOPBACK_NAMES])];
   return issue(authority, subjectOf(node), [
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
     new SubjectAlternativeNameExtension(names.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))),

@@ -4,20 +4,20 @@
  */
 import { constants, existsSync } from 'node:fs';
 import { access as checkAccess, mkdir, readdir, rename } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { parseAccessTokens } from '../../../store/node/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config.ts';
-import { describeNodeConfigErrors } from '../../../store/node/config-errors.ts';
 import { belongTogether } from '../../../store/node/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
+import { type Deployment, deploymentFiles, describeDelivery, isInContainers, readDeployment } from '../deployment/deployment.ts';
 import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
 import type { AccessTokenRole } from './directory.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
 import { applySettings, type FolderSettings, readFolderSettings } from './folder-settings.ts';
 import { machineOf } from './machine-address.ts';
-import { nodeConfigOf } from './machine-folders.ts';
+import { findConfigProblem, nodeConfigOf } from './machine-folders.ts';
 import {
   type ConnectionConfig,
   encodeConnectionConfig,
@@ -36,6 +36,8 @@ export interface UpdateOptions {
   readonly copiesTokens?: boolean;
   /** Renews all certificates. The cluster may never have run, so the data of `restore` stay. */
   readonly renews?: boolean;
+  /** Names to add to `hostNames` of every node. */
+  readonly addedNames?: readonly string[];
 }
 
 type Member = ConnectionConfig['members'][number];
@@ -43,6 +45,7 @@ type Write = () => Promise<void>;
 
 export interface FolderUpdate {
   readonly access: ConnectionConfig;
+  readonly deployment: Deployment | null;
   /** Notes for the operator about the settings and tokens. */
   readonly notes: readonly string[];
   readonly write: Write;
@@ -54,6 +57,14 @@ interface Source extends UpdateOptions {
   readonly settings: FolderSettings;
   readonly ca: string;
   readonly caKey: string | null;
+  readonly deployment: Deployment | null;
+}
+
+/** A member with the node.json that its folder has, and the one that it should have. */
+interface NodeChange {
+  readonly member: Member;
+  readonly found: NodeConfig | null;
+  readonly config: NodeConfig;
 }
 
 const MAX_FILE_BYTES = 65_536;
@@ -65,34 +76,56 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
   const settings = await readFolderSettings(dir, wanted, options.statuses ?? []);
   const access = { ...wanted, settings: settings.settings };
   const authority = { ca: await readOperatorFile(paths.authority(dir)), caKey: await read(paths.authorityKey(dir)) };
-  let source: Source = { ...options, ...authority, dir, access, settings };
+  const deployment = await readDeployment(dir);
+  let source: Source = { ...options, ...authority, dir, access, settings, deployment };
   if (options.renews === true) source = { ...source, ca: await renewAuthority(authorityOf(source)) };
   // A new node cannot be started before all other folders know of it.
   const members = access.members.toSorted((a, b) => Number(a.id === options.target) - Number(b.id === options.target));
-  const writes = await Promise.all(members.map((member) => planNode(source, member)));
-  const tokenNotes = options.copiesTokens === true ? await describeChangedTokens(dir, members) : [];
+  const changes = await planConfigs(source, members);
+  const writes = await Promise.all(changes.map((change) => planNode(source, change)));
+  const configs = access.members.flatMap(({ id }) => changes.find(({ member }) => member.id === id)?.config ?? []);
+  const files = deploymentFiles(deployment, configs);
+  const tokenNotes = options.copiesTokens === true ? await describeChangedTokens(source) : [];
   const write = async (): Promise<void> => {
     await writeIfChanged(paths.authority(dir), source.ca);
     for (const writeNode of writes) await writeNode?.();
+    for (const { path, text, isEditable } of files) {
+      const file = join(dir, path);
+      if (existsSync(dirname(file)) && !(isEditable && existsSync(file))) await writeIfChanged(file, text);
+    }
     await writeIfChanged(paths.access(dir), encodeConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
-  return { access, notes: [...settings.notes, ...tokenNotes], write };
+  return { access, deployment, notes: [...settings.notes, ...tokenNotes], write };
 }
 
-async function planNode(source: Source, member: Member): Promise<Write | null> {
+async function planConfigs(source: Source, members: readonly Member[]): Promise<readonly NodeChange[]> {
+  const { access, addedNames = [], deployment, settings } = source;
+  const existing = await Promise.all(members.map(({ id }) => readConfig(source, id)));
+  // A new member gets the names that all others have, such as that of their load balancer.
+  const [first = [], ...others] = existing.filter((config) => config !== null).map(({ hostNames = [] }) => hostNames);
+  const hostNames = first.filter((name) => others.every((names) => names.includes(name)));
+  return members.map((member, at) => {
+    const found = existing[at] ?? null;
+    const fresh = nodeConfigOf(machineOf(member), access, { deployment, hostNames });
+    const config = applySettings(updateConfig(found, fresh, member), settings);
+    if (addedNames.length > 0) config.hostNames = [...new Set([...(config.hostNames ?? []), ...addedNames])];
+    return { member, found, config };
+  });
+}
+
+async function planNode(source: Source, change: NodeChange): Promise<Write | null> {
+  const { member, found, config } = change;
   const { dir, access } = source;
   const [folder, data] = [paths.node(dir, member.id), paths.data(dir, member.id)];
   const isTarget = member.id === source.target;
-  const found = await readConfig(source, member.id);
   if (found === null && !isTarget && source.caKey === null) return null;
-  const config = applySettings(updateConfig(found, member, access), source.settings);
-  const [configError] = describeNodeConfigErrors(config, NodeConfig.safeParse(config));
+  const configError = findConfigProblem(config);
   if (configError !== undefined)
     throw new ClusterError(
       `${member.id} could not start with the settings in ${paths.access(dir)}, so nothing was changed: ${configError}`,
     );
-  const files = await planCertificate(source, member, isTarget || found === null);
+  const files = await planCertificate(source, change, isTarget || found === null);
   for (const role of TOKEN_ROLES) {
     if (isTarget || found === null || source.copiesTokens === true) files.set(`${role}.token`, await readTokens(dir, role));
   }
@@ -101,7 +134,8 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
     source.renews !== true && (isTarget || isOtherHistory || !isSameList(found?.members ?? [], access.members, 'url'));
   // A node writes members.json when it starts. Data without it come from `restore`, and contain the first members.
   const hasOldData = isOtherHistory || (hasChanged && !existsSync(join(folder, MEMBERS_FILE_NAME)));
-  if (hasChanged) files.set(MEMBERS_FILE_NAME, formatMembersFile({ members: access.members, configured: access.members }));
+  if (hasChanged || (found === null && isInContainers(source.deployment)))
+    files.set(MEMBERS_FILE_NAME, formatMembersFile({ members: access.members, configured: access.members }));
   files.set('node.json', `${JSON.stringify(config, null, 2)}\n`);
   return async () => {
     if (hasOldData && existsSync(data) && (await readdir(data)).length > 0) await rename(data, `${folder}-data-${fileStamp()}`);
@@ -111,13 +145,13 @@ async function planNode(source: Source, member: Member): Promise<Write | null> {
   };
 }
 
-async function describeChangedTokens(dir: string, members: readonly Member[]): Promise<readonly string[]> {
+async function describeChangedTokens({ access: { members }, deployment, dir }: Source): Promise<readonly string[]> {
+  const step = describeDelivery(deployment, dir) ?? 'copy it to each machine';
   const notes: string[] = [];
   for (const role of TOKEN_ROLES) {
     const source = await readTokens(dir, role);
     const copies = await Promise.all(members.map(({ id }) => read(paths.token(paths.node(dir, id), role)).catch(() => null)));
-    if (copies.some((copy) => copy !== null && copy !== source))
-      notes.push(`${role}.token has changed: copy it to each machine. The nodes load it by themselves.`);
+    if (copies.some((copy) => copy !== null && copy !== source)) notes.push(`${role}.token has changed: ${step}.`);
   }
   return notes;
 }
@@ -148,10 +182,9 @@ async function readConfig({ dir, access, ca }: Source, id: string): Promise<Node
 }
 
 /** Keeps what the operator has edited, such as `logLevel`, and `listen` unless the node moves. */
-function updateConfig(found: NodeConfig | null, member: Member, access: ConnectionConfig): NodeConfig {
-  const fresh = nodeConfigOf(machineOf(member), access);
+function updateConfig(found: NodeConfig | null, fresh: NodeConfig, member: Member): NodeConfig {
   if (found === null) return { ...fresh, joins: true };
-  const { clusterId, members } = access;
+  const { clusterId, members } = fresh;
   const stays = found.members.some(({ id, url }) => id === member.id && url === member.url);
   // Only the first members may begin a cluster. With `joins`, an empty disk never votes before the others have answered.
   const isFirst = found.clusterId === clusterId && isSameList(found.members, members, 'id');
@@ -164,7 +197,7 @@ function updateConfig(found: NodeConfig | null, member: Member, access: Connecti
   };
 }
 
-async function planCertificate(source: Source, member: Member, isNeeded: boolean): Promise<Map<string, string>> {
+async function planCertificate(source: Source, { member, config }: NodeChange, isNeeded: boolean): Promise<Map<string, string>> {
   const { host, id } = machineOf(member);
   if (source.renews !== true) {
     const folder = paths.node(source.dir, id);
@@ -172,7 +205,7 @@ async function planCertificate(source: Source, member: Member, isNeeded: boolean
     if (certificate !== null && key !== null && isUsable({ certificate, key }, host)) return new Map();
     if (!isNeeded && source.caKey === null) return new Map();
   }
-  const { certificate, key } = await issueNodeCertificate(authorityOf(source), id, host);
+  const { certificate, key } = await issueNodeCertificate(authorityOf(source), id, host, ...(config.hostNames ?? []));
   return new Map(Object.entries({ 'ca.crt': source.ca, 'node.key': key, 'node.crt': certificate }));
 }
 

@@ -27,6 +27,19 @@ export function parseMachineAddresses(texts: readonly string[]): readonly Machin
   return machines;
 }
 
+/** Parses other names of a cluster into the form of `hostNames` in node.json, where an IPv6 address has brackets. */
+export function parseHostNames(texts: readonly string[]): readonly string[] {
+  const names = texts.map((text) => {
+    const name = text.toLowerCase().replace(/^\[(.*)\]$/, '$1');
+    if (isIP(name) === 6 && !name.includes('%')) return new URL(`wss://[${name}]`).hostname;
+    if (HOST_NAME.test(name)) return name;
+    throw new UsageError(`--host-name cannot be "${text}"`, {
+      next: 'write a name or an address without a port: kv.example.org',
+    });
+  });
+  return [...new Set(names)];
+}
+
 export function formatHostAndPort({ host, port }: Omit<MachineAddress, 'id'>): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 }

@@ -9,8 +9,11 @@ import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import type { NodeConfig } from '../../../store/node/config.ts';
+import { NodeConfig } from '../../../store/node/config.ts';
 import { describeNodeConfigErrors } from '../../../store/node/config-errors.ts';
+import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
+import { type Deployment, deploymentFiles, isInContainers } from '../deployment/deployment.ts';
+import { DATA_DIR } from '../deployment/layout.ts';
 import { type CertificateWithKey, createCertificateAuthority, issueNodeCertificate } from './certificates.ts';
 import { type AccessTokenRole, createAccessToken } from './directory.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from './machine-address.ts';
@@ -25,13 +28,22 @@ import {
 } from './operator-folder.ts';
 import { createPrivateDir, createPrivateFile, fsyncDir } from './private-files.ts';
 
-export interface MachineFoldersOptions {
+/** What a new node.json needs besides the members and the settings. */
+export interface NodeSurroundings {
+  readonly deployment?: Deployment | null;
+  /** Other names by which clients reach every node, such as that of a load balancer. */
+  readonly hostNames?: readonly string[];
+}
+
+export interface MachineFoldersOptions extends NodeSurroundings {
   /** Path of the operator's folder to create for a cluster on several machines. The folder may exist if it is empty. */
   readonly out: string;
   /** Name of the cluster. Default: the name of the folder `out`. */
   readonly clusterName?: string;
   readonly machines: readonly MachineAddress[];
   readonly settings?: SharedNodeSettings;
+  /** The image of the containers. */
+  readonly image?: string;
   /** Writes initial data into each node's empty data folder. If it rejects, all created folders are removed. */
   readonly fillDataDir?: (dataDir: string, node: CreatedNodeIdentity) => Promise<void>;
 }
@@ -61,16 +73,20 @@ export async function createMachineFolders(options: MachineFoldersOptions): Prom
     members: options.machines.map((machine) => ({ id: machine.id, url: remoteNodeWebSocketUrl(machine) })),
     settings: options.settings ?? {},
   };
-  for (const config of options.machines.map((machine) => nodeConfigOf(machine, access))) {
-    const [problem] = describeNodeConfigErrors(config, { success: true, data: config });
+  const configs = options.machines.map((machine) => nodeConfigOf(machine, access, options));
+  for (const config of configs) {
+    const problem = findConfigProblem(config);
     if (problem !== undefined) throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
   }
+  const files = deploymentFiles(options.deployment ?? null, configs, options.image);
   await refuseUsedFolder(dir);
   await mkdir(dirname(dir), { recursive: true });
   const draft = join(dirname(dir), `.new-${basename(dir)}-${randomBytes(6).toString('hex')}`);
   try {
     await createPrivateDir(draft);
     await fillDraft(draft, access, options);
+    for (const { path, text } of files) await createPrivateFile(join(draft, path), text);
+    for (const { id } of configs) await fsyncDir(operatorFolderPaths.node(draft, id));
     await fsyncDir(draft);
     // If two calls create the same folder at once, one wins entirely: a folder cannot be renamed onto a non-empty one.
     await rename(draft, dir);
@@ -94,8 +110,12 @@ async function fillDraft(draft: string, access: ConnectionConfig, options: Machi
   await createPrivateFile(operatorFolderPaths.access(draft), encodeConnectionConfig(access));
   const record = { written: access.settings, running: access.settings };
   await createPrivateFile(operatorFolderPaths.synced(draft), encodeSettingsRecord(record));
+  const { deployment = null } = options;
+  if (deployment !== null) await createPrivateFile(operatorFolderPaths.deployment(draft), `${JSON.stringify(deployment)}\n`);
+  const members = formatMembersFile({ members: access.members, configured: access.members });
   for (const machine of options.machines) {
-    await writeNodeFolder(draft, machine, secrets, nodeConfigOf(machine, access));
+    await writeNodeFolder(draft, machine, secrets, nodeConfigOf(machine, access, options));
+    if (isInContainers(deployment)) await createPrivateFile(join(draft, machine.id, MEMBERS_FILE_NAME), members);
     await options.fillDataDir?.(operatorFolderPaths.data(draft, machine.id), { id: machine.id, clusterId: access.clusterId });
   }
 }
@@ -107,14 +127,13 @@ async function writeNodeFolder(
   config: NodeConfig,
 ): Promise<void> {
   const folder = operatorFolderPaths.node(dir, id);
-  const { certificate, key } = await issueNodeCertificate(secrets.authority, id, host);
+  const { certificate, key } = await issueNodeCertificate(secrets.authority, id, host, ...(config.hostNames ?? []));
   await createPrivateDir(folder);
   await createPrivateDir(operatorFolderPaths.data(dir, id));
   await writeSecrets(folder, secrets);
   await createPrivateFile(join(folder, 'node.crt'), certificate);
   await createPrivateFile(join(folder, 'node.key'), key);
   await createPrivateFile(operatorFolderPaths.config(dir, id), `${JSON.stringify(config, null, 2)}\n`);
-  await fsyncDir(folder);
 }
 
 async function writeSecrets(folder: string, { authority, tokens }: ClusterSecrets): Promise<void> {
@@ -124,7 +143,19 @@ async function writeSecrets(folder: string, { authority, tokens }: ClusterSecret
   }
 }
 
-export function nodeConfigOf(machine: MachineAddress, access: ConnectionConfig): NodeConfig {
+/** The first reason not to give this node.json to a node; undefined if there is none. */
+export function findConfigProblem(config: NodeConfig): string | undefined {
+  const [problem] = describeNodeConfigErrors(config, NodeConfig.safeParse(config));
+  // Peers know each other by the names in their certificates.
+  const peer = config.members.find(({ id }) => id !== config.id && config.hostNames?.includes(id));
+  return problem ?? (peer && `hostNames: ${peer.id} is the name of another member, for which this node could then pass`);
+}
+
+export function nodeConfigOf(
+  machine: MachineAddress,
+  access: ConnectionConfig,
+  { deployment = null, hostNames = [] }: NodeSurroundings = {},
+): NodeConfig {
   const { etcdApi, ...settings } = access.settings;
   // Nodes on one machine get consecutive ports.
   const index = access.members
@@ -137,7 +168,8 @@ export function nodeConfigOf(machine: MachineAddress, access: ConnectionConfig):
     listen: { host: listenHostFor(machine.host), port: machine.port },
     tls: { certFile: 'node.crt', keyFile: 'node.key', caFile: 'ca.crt' },
     members: [...access.members],
-    dataDir: 'data',
+    ...(hostNames.length > 0 && { hostNames: [...hostNames] }),
+    dataDir: deployment === null ? 'data' : DATA_DIR,
     tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
     ...settings,
     ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? DEFAULT_ETCD_PORT) + Math.max(0, index) } }),

@@ -5,6 +5,7 @@
  *     prod/access.json  prod/{client,admin,peer}.token  prod/ca.crt  prod/ca.key
  *     prod/synced.json  the settings at the last update; see ../settings.ts
  *     prod/life.json    the life of the cluster that commands have used; see life-file.ts
+ *     prod/deployment.json  the platform that runs the nodes, if any; see ../deployment/deployment.ts
  *     prod/n1/          one folder for each machine, to be copied there; see machine-folders.ts
  */
 import { join, resolve } from 'node:path';
@@ -40,6 +41,7 @@ const FILE_BYTES = 65_536;
 export const operatorFolderPaths = {
   access: (dir: string) => join(dir, 'access.json'),
   synced: (dir: string) => join(dir, 'synced.json'),
+  deployment: (dir: string) => join(dir, 'deployment.json'),
   life: (dir: string) => join(dir, 'life.json'),
   token: (dir: string, role: AccessTokenRole) => join(dir, `${role}.token`),
   authority: (dir: string) => join(dir, 'ca.crt'),

@@ -8,7 +8,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
-import { formatHostAndPort, machineOf } from '../files/machine-address.ts';
+import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
 import { type ConnectionConfig, readConnectionConfig } from '../files/operator-folder.ts';
 import { readLiveAccess } from './live-access.ts';
 import { requestMembershipChange } from './request-change.ts';
@@ -68,6 +68,8 @@ async function add(control: RemoteChangeOptions, action: Change<'add-member'>): 
     const names = members.map((member) => member.id).join(', ');
     return `${id} may join. Start it with a node.json that has "joins": true and the members ${names}. ${then}`;
   }
+  const [command] = await findApplyCommands(control.operatorDir, { id, ...address });
+  if (command !== undefined) return [`${id} may join. ${then} Start it with:`, `  ${command}`, ...notes];
   const folder = resolve(control.operatorDir, id);
   return [
     `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${then}`,
@@ -101,6 +103,9 @@ async function move(control: RemoteChangeOptions, action: Change<'update-member'
       ? 'set listen and its entry under members in its node.json'
       : `copy the files of ${resolve(control.operatorDir, id)} into it, except for data`;
   if (former === url && moved.length === 1) return `${id} stays at ${url}`;
+  const [command] = await findApplyCommands(control.operatorDir, { id, ...address });
+  if (command !== undefined && former !== url && moved.length > 1)
+    return `${id} moves to ${url}. Stop it, move its data to ${address.host} if that is another machine, and run: ${command}`;
   const steps = `${id} moves to ${url}. If it is not running there yet, stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
   if (moved.length > 1) return steps;
   if (control.operatorDir === null) return steps;
@@ -130,6 +135,14 @@ async function change(
   await send?.();
   await write();
   return { members, notes };
+}
+
+/** The commands that start a node on the platform of the operator's folder; none if its nodes are started by hand. */
+async function findApplyCommands(dir: string | null, machine: MachineAddress): Promise<readonly string[]> {
+  if (dir === null) return [];
+  const { applyCommands, readDeployment } = await import('../deployment/deployment.ts');
+  const deployment = await readDeployment(dir);
+  return deployment === null ? [] : applyCommands(deployment, dir, [machine]);
 }
 
 /** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */

@@ -23,7 +23,7 @@ type Change = (typeof CHANGES)[number];
 const EFFECTS: Partial<Record<Change, Effect>> = { ls: 'reads', remove: 'irreversible' };
 
 const FLAGS = {
-  out: flag.file("the folder created by init; the new node's folder is written there"),
+  out: flag.file('with --url: the folder created by init, which is updated too'),
   learner: flag.switch('the new node never votes'),
   force: flag.switch('make the change even if it stops writes'),
 };
@@ -68,7 +68,7 @@ function memberActionOf(context: CommandContext, args: Args): MembershipChangeAc
     return { type: 'remove-member', node: asNodeId(name), force };
   const node = parseMember(context, name, change);
   if (change === 'update') return { type: 'update-member', node, address, out, force };
-  return { type: change === 'remove' ? 'remove-member' : 'promote-member', node, force };
+  return change === 'remove' ? { type: 'remove-member', node, out, force } : { type: 'promote-member', node, force };
 }
 
 /** etcd learns the name of a new member only when that member starts. */

@@ -1,0 +1,17 @@
+# docker build --tag raftkv-tui:VERSION .
+FROM node:24-slim AS build
+WORKDIR /source
+COPY . .
+RUN npm ci --no-audit --no-fund && node build/package.mjs /tmp
+
+FROM node:24-slim
+COPY --from=build /tmp/raftkv-tui-*.tgz /tmp/
+# The group may write, so that a container can run as the owner of its mounted secrets.
+RUN npm install --global /tmp/raftkv-tui-*.tgz && rm -r /tmp/raftkv-tui-*.tgz /root/.npm \
+  && install -d -o 1000 -g 1000 -m 770 /var/lib/raftkv
+USER 1000:1000
+WORKDIR /etc/raftkv
+VOLUME /var/lib/raftkv
+EXPOSE 7000
+ENTRYPOINT ["raftkv-tui"]
+CMD ["node", "--config", "/etc/raftkv/node.json"]

@@ -1,0 +1,90 @@
+/** A Compose file with a service for each node, and one that runs the operator's commands inside their network. */
+import { isIP } from 'node:net';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import type { NodeConfig } from '../../../store/node/config.ts';
+import { type MachineAddress, machineOf } from '../files/machine-address.ts';
+import {
+  CONFIG_DIR,
+  type DeploymentFile,
+  type DeploymentPlan,
+  IMAGE_UID,
+  OPEN_FILES,
+  REWRITTEN,
+  STATE_DIR,
+  yaml,
+} from './layout.ts';
+
+const FIRST_PORT = 7001;
+const OPERATOR = 'operator';
+/** Where the commands of that service see the operator's folder. */
+export const OPERATOR_MOUNT = '/cluster';
+
+/** The ports differ, so that each node can publish its own. */
+export function composeMachines(count: number): readonly MachineAddress[] {
+  return Array.from({ length: count }, (_, at) => ({ id: `n${at + 1}`, host: `n${at + 1}`, port: FIRST_PORT + at }));
+}
+
+export function composeFiles({ configs, image }: DeploymentPlan): readonly DeploymentFile[] {
+  const text = `${REWRITTEN}
+# Set the image in .env, and make other changes in compose.override.yaml.
+x-container: &container
+  image: \${RAFTKV_IMAGE}
+  user: \${RAFTKV_USER}
+  # This group may write to a new volume.
+  group_add: ["${IMAGE_UID}"]
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+services:
+${configs.map((config) => nodeService(config, configs)).join('\n')}
+  # docker compose run --rm ${OPERATOR} status
+  ${OPERATOR}:
+    <<: *container
+    profiles: [tools]
+    entrypoint: ["raftkv-tui", "--cluster", "${OPERATOR_MOUNT}"]
+    command: ["status"]
+    working_dir: ${OPERATOR_MOUNT}
+    volumes: [".:${OPERATOR_MOUNT}"]
+
+volumes:
+${configs.map(({ id }) => `  ${id}-data:\n`).join('')}`;
+  const variables = `RAFTKV_IMAGE=${image}
+# The owner of this folder, since no other user can read its secrets.
+RAFTKV_USER=${process.getuid?.()}:${process.getgid?.()}
+`;
+  return [
+    { path: 'compose.yaml', text, isEditable: false },
+    { path: '.env', text: variables, isEditable: true },
+  ];
+}
+
+function nodeService(config: NodeConfig, all: readonly NodeConfig[]): string {
+  const { id, hostNames = [], listen, members } = config;
+  const machines = members.map(machineOf);
+  const host = machines.find((each) => each.id === id)?.host ?? id;
+  const isShared = machines.some((other) => other.id !== id && [other.id, other.host].includes(host));
+  if (isIP(host) !== 0 || host === 'localhost' || isShared)
+    throw new ClusterError(`With Compose, each node needs a host name of its own, such as ${id}=${id}:${listen.port}.`);
+  if (id === OPERATOR) throw new ClusterError(`With Compose, the name ${OPERATOR} is taken by the service that runs commands.`);
+  const portsOf = (node: NodeConfig): readonly number[] => [node.listen.port, ...(node.etcdApi ? [node.etcdApi.port] : [])];
+  // If several nodes use a port, the first one publishes it.
+  const published = portsOf(config).filter((port) => all.find((node) => portsOf(node).includes(port)) === config);
+  const probe = `https.get('https://localhost:${listen.port}/readyz', { ca: fs.readFileSync('${CONFIG_DIR}/ca.crt') }, (response) => process.exit(response.statusCode === 200 ? 0 : 1))`;
+  return `  ${yaml(id)}:
+    <<: *container
+    command: ${yaml(['node', '--config', `${CONFIG_DIR}/node.json`])}
+    restart: unless-stopped
+    networks:
+      default:
+        aliases: ${yaml([host, ...hostNames.filter((name) => isIP(name.replace(/^\[|\]$/g, '')) === 0)])}
+    ports: ${yaml(published.map((port) => `127.0.0.1:${port}:${port}`))}
+    volumes: ${yaml([`./${id}:${CONFIG_DIR}:ro`, `${id}-data:${STATE_DIR}`])}
+    ulimits:
+      nofile: ${OPEN_FILES}
+    healthcheck:
+      test: ${yaml(['CMD', 'node', '-e', probe])}
+      interval: 10s
+      start_period: 1m
+`;
+}

@@ -1,0 +1,63 @@
+/** How the nodes of an operator's folder are run. deployment.json records it, so that updates of the folder keep its files current. */
+import { z } from 'zod';
+import { readProgramVersion } from '../../../base/text/program-version.ts';
+import { quoteForPosixShell as quote } from '../../../base/text/quote.ts';
+import type { NodeConfig } from '../../../store/node/config.ts';
+import { parseJsonFileOrThrow } from '../files/file-schemas.ts';
+import type { MachineAddress } from '../files/machine-address.ts';
+import { operatorFolderPaths } from '../files/operator-folder.ts';
+import { readPrivateFile } from '../files/private-files.ts';
+import { composeFiles, OPERATOR_MOUNT } from './compose.ts';
+import { kubernetesFiles } from './kubernetes.ts';
+import type { DeploymentFile } from './layout.ts';
+import { systemdFiles } from './systemd.ts';
+
+const COMPOSE_UP = 'docker compose up --detach --remove-orphans';
+const MAX_FILE_BYTES = 4_096;
+
+const Deployment = z.discriminatedUnion('platform', [
+  z.object({ platform: z.literal('systemd') }),
+  z.object({ platform: z.literal('compose') }),
+  z.object({ platform: z.literal('kubernetes'), namespace: z.string() }),
+]);
+export type Deployment = z.infer<typeof Deployment>;
+
+/** Null for a folder whose nodes are started by hand. */
+export async function readDeployment(dir: string): Promise<Deployment | null> {
+  const path = operatorFolderPaths.deployment(dir);
+  const text = await readPrivateFile(path, MAX_FILE_BYTES);
+  return text === null ? null : parseJsonFileOrThrow(Deployment, text, path, 'Correct it.');
+}
+
+/** Containers mount the node's folder read-only, so the node cannot write members.json there by itself. */
+export const isInContainers = (deployment: Deployment | null): boolean =>
+  deployment !== null && deployment.platform !== 'systemd';
+
+/** Throws a ClusterError if the platform cannot run these members. */
+export function deploymentFiles(
+  deployment: Deployment | null,
+  configs: readonly NodeConfig[],
+  image = `raftkv-tui:${readProgramVersion()}`,
+): readonly DeploymentFile[] {
+  if (deployment === null) return [];
+  if (deployment.platform === 'kubernetes') return kubernetesFiles({ configs, image }, deployment.namespace);
+  return deployment.platform === 'compose' ? composeFiles({ configs, image }) : systemdFiles({ configs, image });
+}
+
+/** How new tokens and certificates in `dir` reach the running nodes; null if the operator copies them by hand. */
+export function describeDelivery(deployment: Deployment | null, dir: string): string | null {
+  if (deployment === null) return null;
+  if (deployment.platform === 'kubernetes') return `run kubectl apply -k ${quote(dir)}`;
+  if (deployment.platform === 'compose') return 'the containers load the new files by themselves';
+  return "copy each node's folder to its machine, and run its install.sh";
+}
+
+/** The command lines that start these nodes from the operator's folder `dir`, or give them its current files. */
+export function applyCommands(deployment: Deployment, dir: string, machines: readonly MachineAddress[]): readonly string[] {
+  if (deployment.platform === 'kubernetes') return [`kubectl apply -k ${quote(dir)}`];
+  if (deployment.platform === 'compose') return [dir === OPERATOR_MOUNT ? COMPOSE_UP : `(cd ${quote(dir)} && ${COMPOSE_UP})`];
+  return machines.map(({ id, host }) => {
+    const copy = `scp -r ${quote(`${dir}/${id}`)} ${host.includes(':') ? `[${host}]` : host}:`;
+    return `${copy} && ssh ${host} 'sudo sh ${id}/install.sh && rm -r ${id}'`;
+  });
+}
