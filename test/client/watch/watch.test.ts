@@ -85,6 +85,8 @@ class Node {
         onClose();
       },
       request: async (method: string, params: object) => {
+        // As over a socket, the node does not get a request while it is still sending the notification that caused it.
+        await Promise.resolve();
         if (method === 'kv.watch' && this.refusal !== null) throw this.refusal;
         if (method === 'kv.watch') watches += 1;
         if (method === 'kv.unwatch') watches -= 1;
