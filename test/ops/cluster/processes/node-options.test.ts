@@ -3,7 +3,7 @@ import { withoutProjectLoaders } from '../../../../src/ops/cluster/processes/nod
 
 it.each([
   ['--import tsx', ''],
-  ['--max-old-space-size=4096  -r ts-node/register --no-warnings', '--max-old-space-size=4096 --no-warnings'],
+  ['--dns-result-order=ipv4first  -r ts-node/register --no-warnings', '--dns-result-order=ipv4first --no-warnings'],
   ['--loader=@swc/esm --experimental-loader ./a.mjs --require "./my hooks/b.cjs"', ''],
   ['--require "/my hooks/b.cjs" --import=file:///a.mjs', '--require "/my hooks/b.cjs" --import=file:///a.mjs'],
   ['--title "a -r b" --report-on-signal', '--title "a -r b" --report-on-signal'],
