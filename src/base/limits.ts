@@ -146,8 +146,9 @@ export const LIMITS = {
   stopLingerMs: 300,
   eventRing: 4_096,
   logTailEntries: 64,
-  /** A response of `node.log` ends after entries of this size, since each is decoded for its row. */
+  /** A response of `node.log` ends after entries of this size or with this many writes, since each is decoded for its row. */
   logPageBytes: 8 * VALUE_BYTES,
+  logPageWrites: 4_096,
   /** Maximum number of messages that injected faults hold back at one node. Further messages are dropped. */
   heldMessages: 4_096,
 
@@ -169,6 +170,10 @@ export const LIMITS = {
   /** A transaction has three lists, and an item of a list has at most 30 JSON tokens. */
   frameTokens: 3 * TRANSACTION_ITEMS * 30,
   batchCalls: 32,
+  /** Writes in one `kv.batch`, and in one log entry. With the most tokens that each can have, they stay within `frameTokens`. */
+  batchWrites: 128,
+  /** A client starts another batch beyond this size of keys and values, in UTF-16 units. A log entry takes twice as much. */
+  batchUnits: 128 * 1_024,
   /** Maximum number of leases in one keep-alive call, and in one page of the list of leases. */
   leasesPerCall: 1_000,
   /** Number of invalid frames from a client that a node answers with an error. After the next one it closes the connection. */

@@ -68,7 +68,7 @@ export function routeOf(method: RpcMethodName): Route {
 }
 
 export function isReadOnly(method: RpcMethodName): boolean {
-  if (method === 'lease.keepAlive' || method === 'session.open' || method === 'etcd.call') return false;
+  if (method === 'lease.keepAlive' || method === 'session.open' || method === 'etcd.call' || method === 'kv.batch') return false;
   return RPC_METHODS[method].role === 'client' && routeOf(method) !== 'write';
 }
 

@@ -8,6 +8,7 @@ import type { NetworkLogger } from '../store/net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
 import { parseRpcResult } from '../store/wire/check.ts';
 import type { NodeConnection, NodeDialer, NodeDialOptions } from './connection.ts';
+import { WriteBatcher } from './write/write-batcher.ts';
 
 const NOTIFICATIONS = ['node.event', 'node.life', 'kv.event', 'trace.records'] as const;
 
@@ -22,11 +23,20 @@ async function openConnection({ clock, dial }: DialHost, request: NodeDialOption
   const { url, token, ca, timeoutMs, headers = {}, pollMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isAnnounced, relayedBy } = await dial({ url, token, tls, timeoutMs, headers }, (open) => ({
-    ...connectionFeatures(open),
-    socket: new RpcSocket(open, { role: 'server', clock, handlers, pollMs, log: SILENT, onClose: () => onClose() }),
-  }));
-  return new OpenConnection(socket, clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined), relayedBy);
+  const { socket, clusterId, isAnnounced, relayedBy, batchWrites } = await dial(
+    { url, token, tls, timeoutMs, headers },
+    (open) => ({
+      ...connectionFeatures(open),
+      socket: new RpcSocket(open, { role: 'server', clock, handlers, pollMs, log: SILENT, onClose: () => onClose() }),
+    }),
+  );
+  const batcher = new WriteBatcher((...call) => socket.request(...call), batchWrites, clock);
+  return new OpenConnection(
+    socket,
+    batcher,
+    clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined),
+    relayedBy,
+  );
 }
 
 function withHeader(dial: NodeDialer, name: string, value: string): NodeDialer {
@@ -64,13 +74,15 @@ const SILENT: NetworkLogger = () => {};
 
 class OpenConnection implements NodeConnection {
   readonly #socket: RpcSocket;
+  readonly #batcher: WriteBatcher;
   readonly clusterId: string | undefined;
   readonly relayedBy: string | undefined;
 
-  constructor(socket: RpcSocket, clusterId: string | undefined, relayedBy: string | null) {
+  constructor(socket: RpcSocket, batcher: WriteBatcher, clusterId: string | undefined, relayedBy: string | null) {
     this.relayedBy = relayedBy ?? undefined;
     this.clusterId = clusterId;
     this.#socket = socket;
+    this.#batcher = batcher;
   }
 
   get open(): boolean {
@@ -78,7 +90,7 @@ class OpenConnection implements NodeConnection {
   }
 
   request(method: string, params: object, timeoutMs: number): Promise<unknown> {
-    return this.#socket.request(method, params, timeoutMs);
+    return this.#batcher.request(method, params, timeoutMs);
   }
 
   close(): void {

@@ -1,4 +1,5 @@
 import type { Bug } from './bug.ts';
+import { BATCH_BUGS } from './bugs/batches.ts';
 import { CLIENT_BUGS } from './bugs/client.ts';
 import { CLUSTER_BUGS } from './bugs/clusters.ts';
 import { DISK_BUGS } from './bugs/disks.ts';
@@ -32,5 +33,6 @@ export const BUGS: readonly Bug[] = [
   ...SNAPSHOT_BUGS,
   ...WIRE_BUGS,
   ...CLIENT_BUGS,
+  ...BATCH_BUGS,
   ...CLUSTER_BUGS,
 ];

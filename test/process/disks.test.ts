@@ -80,7 +80,7 @@ it('leaves the data of a newer release alone', async () => {
   await cluster.stop();
   const data = clusterFilePaths.data(cluster.dir, 'n1');
   const mark = (text: string): void => writeFileSync(join(data, 'format.json'), text);
-  mark('{"format":5,"release":"0.5.0"}');
+  mark('{"format":6,"release":"0.6.0"}');
   const listFiles = () => readdirSync(data, { recursive: true }).filter((name) => !name.includes('.node.lock'));
   const files = listFiles();
   for (const args of [
@@ -89,11 +89,11 @@ it('leaves the data of a newer release alone', async () => {
     ['recover', '--yes'],
   ]) {
     const { exit, out, err } = await cli(cluster, ...args);
-    expect([exit > 0, out + err]).toEqual([true, expect.stringContaining('release 0.5.0 has stored data of format 5')]);
+    expect([exit > 0, out + err]).toEqual([true, expect.stringContaining('release 0.6.0 has stored data of format 6')]);
   }
   expect(listFiles()).toEqual(files);
   mark('{"format":');
   expect((await cli(cluster, 'inspect', data)).err).toContain('cannot read the mark');
-  mark('{"format":4}');
+  mark('{"format":5}');
   expect(await cli(cluster, 'start', '--detach')).toMatchObject({ exit: 0 });
 });

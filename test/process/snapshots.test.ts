@@ -15,24 +15,27 @@ describe('a cluster that takes snapshots', () => {
     const cluster = await testCluster({ snapshotEntries: ENTRIES });
     const { dir } = cluster;
     const client = await cluster.client();
-    const write = async (from: number, to: number): Promise<void> => {
-      await Promise.all(Array.from({ length: to - from }, (_, i) => client.put(`key/${from + i}`, `value ${from + i}`)));
+    /** Returns the index of the last entry. */
+    const write = async (from: number, to: number): Promise<number> => {
+      const puts = Array.from({ length: to - from }, (_, i) => client.put(`key/${from + i}`, `value ${from + i}`));
+      return Math.max(...(await Promise.all(puts)).map(({ index }) => index));
     };
     const leader = await leaderOf(client, ids(3));
     const away = ids(3).find((id) => id !== leader) ?? leader;
-    await write(0, KEYS / 3);
+    const awayFrom = await write(0, KEYS / 3);
     await killNode(dir, away);
     // The leader keeps the log for a follower that answered within the last second.
     await until(async () => {
       const { peers } = await client.status(leader);
       return (peers.find(({ id }) => id === away)?.heardAgoMs ?? 0) > 1_000 ? true : null;
     });
-    for (let part = 1; part < 3; part += 1) {
-      await write((part * KEYS) / 3, ((part + 1) * KEYS) / 3);
-      await until(async () => ((await client.status(leader)).snapshotIndex >= (part * KEYS) / 3 ? true : null));
+    for (let part = 1, index = awayFrom; part < 3; part += 1) {
+      const indexBefore = index;
+      index = await write((part * KEYS) / 3, ((part + 1) * KEYS) / 3);
+      await until(async () => ((await client.status(leader)).snapshotIndex >= indexBefore ? true : null));
     }
     const { compactedIndex, snapshotIndex } = await client.status(leader);
-    expect(compactedIndex).toBeGreaterThan(KEYS / 3);
+    expect(compactedIndex).toBeGreaterThan(awayFrom);
     expect(compactedIndex).toBeLessThanOrEqual(snapshotIndex);
     await expect(client.logRows(leader, asLogIndex(1), 10)).rejects.toMatchObject({ kind: 'COMPACTED' });
     // Another snapshot may come between the two questions.

@@ -5,7 +5,7 @@ import type { KvCommand } from '../../store/kv/commands.ts';
 import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
 import type { MemberHello, RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import { listMemberIds } from '../../store/raft/quorum.ts';
-import { HISTORY_FEATURE, REPLICA_FEATURES } from '../../store/replica/features.ts';
+import { BATCH_FEATURE, HISTORY_FEATURE, REPLICA_FEATURES } from '../../store/replica/features.ts';
 
 export class FeatureMonitor {
   /** Hellos that wait for the next turn of their receiver. */
@@ -48,12 +48,13 @@ export class FeatureMonitor {
     return role === 'leader' && !listMemberIds(configuration).every(isKnown);
   }
 
-  committed(command: KvCommand, { configuration }: RaftStatus): void {
+  committed(command: KvCommand, { configuration }: RaftStatus, isInBatch = false): void {
     if (command.type === 'open-session') return;
     const needs = [
       ...(['put', 'delete', 'cas'].includes(command.type) ? [] : [TRANSACTIONS_RAFT_FEATURE]),
       ...((command.request?.sequence ?? 0) < 2 ** 48 ? [] : [WIDE_RAFT_FEATURE]),
       ...(command.type === 'etcd-transaction' || 'alias' in command ? [ETCD_RAFT_FEATURE] : []),
+      ...(isInBatch ? [BATCH_FEATURE] : []),
     ];
     for (const feature of needs) {
       const older = configuration.voters.find((id) => this.#features.get(id)?.includes(feature) === false);

@@ -138,11 +138,12 @@ export class SimInvariantMonitor {
     for (let next = asLogIndex(this.model.index + 1); next <= status.commitIndex; next = logIndexAfter(next)) {
       const [entry] = replica.entries(next, 1);
       assert(entry !== undefined, 'a committed entry is in the log', () => ({ id, index: next }));
-      const command = this.model.apply(entry);
-      if (command !== null) this.features.committed(command, status);
+      const commands = this.model.apply(entry);
+      for (const each of commands) this.features.committed(each, status, commands.length > 1);
+      const [command] = commands;
       // A client's revocation has a request id. A leader's revocation of an expired lease has none.
       if (command?.type === 'revoke-lease' && command.request === null) this.#onLeaseEnd(command.lease, entry);
-      if (entry.kind === 'command') this.#reference.apply(entry.index, entry.data, entry.time);
+      if (entry.kind === 'command') this.#reference.applyEntry(entry.index, entry.data, entry.time);
       this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());
     }
     if (this.features.mayRefuse(status)) this.mayLoseHistory();
@@ -196,8 +197,10 @@ export class SimInvariantMonitor {
   /** A node answers a write only when it is committed, and with the right reply. */
   answered(at: LogEntryId, reply: KvCommandReply): void {
     this.acknowledgedEntry(at);
-    const expected = this.model.replyAt(at.index);
-    assert(expected !== null && isSame(expected, reply), 'the answer is what the log says', () => ({ at, reply, expected }));
+    // Which reply of a batch belongs to a put is checked through its value (`checkHappened`).
+    const expected = this.model.repliesAt(at.index);
+    const isExpected = expected.some((each) => isSame(each, reply));
+    assert(isExpected, 'the answer is what the log says', () => ({ at, reply, expected }));
   }
 
   /** Called when a write that its caller still waits for gets SESSION_EXPIRED. */

@@ -5,6 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import type { RaftCoreLimits } from '../../store/raft/core.ts';
 import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
+import { BATCH_FEATURE } from '../../store/replica/features.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
@@ -30,6 +31,8 @@ export interface SimOptions {
   readonly clients: number;
   /** Number of simulated clients that share one session. Each may have one write in flight. */
   readonly clientsPerSession: number;
+  /** The callers of one client that get ready within this time begin together, so their writes form batches. Default: none do. */
+  readonly burstMs?: number;
   readonly keys: number;
   readonly thinkMs: MillisecondRange;
   readonly mix: Readonly<Record<'put' | 'get' | 'delete' | 'cas' | 'range', number>>;
@@ -250,7 +253,12 @@ function vary(usual: SimOptions): SimOptions {
   };
   const hasOlder = (drawsEdges || transactions !== null) && random.next() < 0.1;
   const options = hasOlder ? { ...usual, differences: { ...differences, older } } : usual;
-  if (!drawsEdges) return fitLogToClients(randomizeSimSmallLimits(randomizeSimSessionSharing(options, seed), seed));
+  if (!drawsEdges) {
+    const shared = randomizeSimSessionSharing(options, seed);
+    const lacksBatches = !hasOlder && shared.burstMs !== undefined && random.next() < 0.25;
+    const mixed = { ...shared, differences: { ...differences, older: { ...older, lacks: BATCH_FEATURE } } };
+    return fitLogToClients(randomizeSimSmallLimits(lacksBatches ? mixed : shared, seed));
+  }
   return {
     ...options,
     drawsEdges,

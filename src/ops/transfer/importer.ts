@@ -1,4 +1,7 @@
-/** Writes imported records with many puts in flight, and tracks up to which position of the file all of them are acknowledged. */
+/**
+ * Writes imported records with many puts in flight, which the client sends in batches. Tracks up to which position of the file all
+ * of them are acknowledged.
+ */
 import { RpcError } from '../../base/errors.ts';
 import type { GrantedLease, KvClient, Written } from '../../client/kv-client.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
@@ -12,6 +15,9 @@ export interface KeyValueImportOptions {
   /** A key written by the interrupted import that is being resumed. It shows that the cluster is still the same. */
   readonly witness?: VerificationKey | null;
 }
+
+/** Large values leave fewer writes in flight, so that they do not fill the memory or wait beyond their deadline. */
+const MAX_IN_FLIGHT_UNITS = 8 * 1_024 * 1_024;
 
 interface Slot {
   readonly position: Omit<ImportPosition, 'records'>;
@@ -31,6 +37,7 @@ export class Importer {
   readonly #leases = new Map<number, Promise<GrantedLease>>();
   #waiting: (() => void) | null = null;
   #inFlight = 0;
+  #inFlightUnits = 0;
   #position: ImportPosition;
   #witness: VerificationKey | null;
   #imported = 0;
@@ -74,11 +81,12 @@ export class Importer {
   /** Waits first for a pending write of the same key, and while too many writes are in flight. */
   async put(item: ImportRecord & Place): Promise<void> {
     await this.#busyKeys.get(item.key);
-    while (this.#inFlight >= this.#options.inFlight) await this.#waitForSlot();
+    while (this.#inFlight >= this.#options.inFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS) await this.#waitForSlot();
     if (this.stopped) return;
     const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
     this.#slots.push(slot);
     this.#inFlight += 1;
+    this.#inFlightUnits += item.value.length;
     const write = this.#write(item, slot);
     this.#busyKeys.set(item.key, write);
     void write.then(() => {
@@ -108,6 +116,7 @@ export class Importer {
       this.#failedRecord ??= item;
     } finally {
       this.#inFlight -= 1;
+      this.#inFlightUnits -= item.value.length;
       this.#waiting?.();
     }
   }

@@ -49,6 +49,11 @@ export class ClientFilter {
     );
   }
 
+  /** Unlike `has`, this includes a rule that still counts the writes before its `nth`. */
+  mayLoseReplies(client: string): boolean {
+    return this.#rules.some((rule) => rule.effect === 'lose-reply' && appliesTo(rule, client));
+  }
+
   /** A rule that still waits for its `nth` write has lost no reply, so no caller waits for its end. */
   #hasBegun({ id, nth = 0 }: LoseReplyRule): boolean {
     return (this.#taken.get(id) ?? 0) >= nth;

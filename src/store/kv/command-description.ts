@@ -32,6 +32,16 @@ export function describeKvCommand(text: string, max: number, command: KvCommand 
   }
 }
 
+/** For example `2 writes: put a "1", delete b`. Each write gets a share of the room, so that one value does not hide the rest. */
+export function describeBatch(commands: readonly (KvCommand | null)[], max: number): string {
+  let text = `${commands.length} writes: `;
+  for (const [at, command] of commands.entries()) {
+    if (text.length > max) break;
+    text += `${at === 0 ? '' : ', '}${describeKvCommand('', max >>> 1, command)}`;
+  }
+  return cut(text, max);
+}
+
 /** Describes a transaction for display, for example `if a.version = 0 then put a "1" else get a`. Empty parts are omitted. */
 function describeTransaction({ compares, success, failure }: EtcdTransaction, max: number): string {
   const conditions = compares.map((comparison) => describeComparison(comparison, max >>> 2)).join(' and ');

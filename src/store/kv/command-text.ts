@@ -14,7 +14,8 @@
  *     a <request> <ttl in ms> <alias>                                grant-lease with an alias
  *
  * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session. Release 0.1.0 cannot
- * read the last six commands, nor 0.2.0 the last two; each of their numbers ends with a space.
+ * read the last six commands, nor 0.2.0 the last two; each of their numbers ends with a space. batch-text.ts puts several
+ * commands into one entry.
  */
 import { asRevision } from '../../base/brand.ts';
 import { CommandFields, createFlatKeyString } from './command-fields.ts';

@@ -1,7 +1,7 @@
 /**
  * The state machine of the key-value store: keys, leases, sessions and the recent history.
  *
- * The replica calls `apply` for each committed command, in the order of the log. The result depends only on the log, so every
+ * The replica calls `applyEntry` for each committed entry, in the order of the log. The result depends only on the log, so every
  * replica reaches the same state and the same `hash`. A command with a session passes through the session table first, so that a
  * retry is not applied twice. All key changes of one command share one revision. The other methods read the state; the caller
  * must make sure that it is recent enough (`Replica.read`).
@@ -10,6 +10,7 @@
 import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClockTime } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { splitBatch } from './batch-text.ts';
 import { decodeKvCommand } from './command-text.ts';
 import {
   type EtcdTransactionCommand,
@@ -168,8 +169,13 @@ export class KvMachine {
       : compactedBelow;
   }
 
+  /** Applies the log entry at `index`, and returns the reply to each of its commands. A batch has several, other entries one. */
+  applyEntry(index: LogIndex, data: string, time: WallClockTime): readonly KvCommandReply[] {
+    return splitBatch(data).map((command) => this.apply(index, command, time).reply);
+  }
+
   /**
-   * Applies the command of the log entry at `index`. An invalid command changes nothing and gets the reply
+   * Applies one command of the log entry at `index`. An invalid command changes nothing and gets the reply
    * 'session-expired', which means an unknown outcome. Only a bug could write such a command to the log. It does not
    * fail an assertion, because that would stop all replicas, again after each restart.
    */

@@ -1,5 +1,7 @@
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
+import { rpcErrorFromResponse } from '../net/rpc/wire-errors.ts';
 import type { MemberStatus } from '../replica/status.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../wire/methods.ts';
 import type { NodeMetrics } from './metrics.ts';
 
 /** Loads the metrics library only after the node has started, so that it does not delay the start. */
@@ -22,9 +24,30 @@ export class LazyMetrics {
 
   /** Wraps handlers so that their calls are counted and timed. */
   measure(handlers: ReadonlyMap<string, RpcHandler>): ReadonlyMap<string, RpcHandler> {
-    return new Map(
-      [...handlers].map(([method, handler]) => [method, (params, context) => this.time(method, () => handler(params, context))]),
-    );
+    const measured = (method: string, handler: RpcHandler): RpcHandler =>
+      method === 'kv.batch'
+        ? (params, context) => this.#timeBatch(params, () => handler(params, context))
+        : (params, context) => this.time(method, () => handler(params, context));
+    return new Map([...handlers].map(([method, handler]) => [method, measured(method, handler)]));
+  }
+
+  /** Each write of a batch counts under its own method. Only a batch that fails as a whole counts as `kv.batch`. */
+  async #timeBatch(params: unknown, call: () => unknown): Promise<unknown> {
+    const startedAt = performance.now();
+    try {
+      const result = (await call()) as RpcMethodResult<'kv.batch'>;
+      const elapsedMs = performance.now() - startedAt;
+      for (const [at, { method }] of (params as RpcMethodParams<'kv.batch'>).writes.entries()) {
+        const error = result.responses[at]?.error;
+        this.loaded?.observeRequest(method, elapsedMs);
+        if (error !== undefined) this.loaded?.countRequestError(method, rpcErrorFromResponse(error));
+      }
+      return result;
+    } catch (error) {
+      this.loaded?.observeRequest('kv.batch', performance.now() - startedAt);
+      this.loaded?.countRequestError('kv.batch', error);
+      throw error;
+    }
   }
 
   /** The same for one call that has just begun. */

@@ -139,13 +139,14 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     this.#faults = faults;
   }
 
-  propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
+  propose(command: KvCommand, deadlineMs: number, batch?: symbol): Promise<AppliedCommandReply> {
     return (
-      this.#options.probe?.propose(command, (probed) => this.#propose(probed, deadlineMs)) ?? this.#propose(command, deadlineMs)
+      this.#options.probe?.propose(command, (probed) => this.#propose(probed, deadlineMs, batch)) ??
+      this.#propose(command, deadlineMs, batch)
     );
   }
 
-  #propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply> {
+  #propose(command: KvCommand, deadlineMs: number, batch: symbol | undefined): Promise<AppliedCommandReply> {
     return new Promise((resolve, reject) => {
       const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
@@ -153,7 +154,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         else if (outcome.detail !== undefined) reject(new RpcError(outcome.error, { detail: outcome.detail }));
         else reject(this.#refusal(outcome.error));
       };
-      this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal);
+      this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal, batch);
     });
   }
 
@@ -252,11 +253,13 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     const { compactedIndex } = this.#options.replica.coreStatus();
     if (from <= compactedIndex) throw new RpcError('COMPACTED', { detail: `the log is compacted up to entry ${compactedIndex}` });
     const rows: LogRow[] = [];
-    for (let units = 0; rows.length < limit && units < LIMITS.logPageBytes; ) {
+    for (let units = 0, writes = 0; rows.length < limit && units < LIMITS.logPageBytes && writes < LIMITS.logPageWrites; ) {
       const [entry] = this.#options.replica.entries(asLogIndex(from + rows.length), 1);
       if (entry === undefined) break;
+      const row = formatRaftLogRow(entry);
       units += entry.data.length;
-      rows.push(formatRaftLogRow(entry));
+      writes += row.sequences?.length ?? 1;
+      rows.push(row);
     }
     return rows;
   }

@@ -158,7 +158,7 @@ export class RaftCore {
         this.#role.onPeerClosed(input.peer);
         break;
       case 'snapshot-taken':
-        this.#compact(input.snapshot, input.upTo);
+        this.#compact(input.snapshot, input.dropsAll === true ? input.snapshot.last.index : this.#role.release(input.upTo));
         break;
       case 'snapshot-received':
         this.#install(input.snapshot);
@@ -384,7 +384,7 @@ export class RaftCore {
   }
 
   #compact(snapshot: StoredSnapshot, upTo: LogIndex): void {
-    this.#state.compact(snapshot, this.#role.release(upTo));
+    this.#state.compact(snapshot, upTo);
     this.#state.outbox.emit({ type: 'snapshot', index: snapshot.last.index, state: 'taken', peer: null });
   }
 

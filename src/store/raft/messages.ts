@@ -194,8 +194,11 @@ export type RaftCoreInput =
   | { readonly type: 'room' }
   /** The connection from `peer` closed. If it was the leader, a follower need not wait for the whole election timeout. */
   | { readonly type: 'peer-closed'; readonly peer: NodeId }
-  /** A snapshot of this node's own state is on disk. The log may drop its entries up to `upTo`, which the snapshot covers. */
-  | { readonly type: 'snapshot-taken'; readonly snapshot: StoredSnapshot; readonly upTo: LogIndex }
+  /**
+   * A snapshot of this node's own state is on disk. The log may drop its entries up to `upTo`, which the snapshot covers.
+   * With `dropsAll`, it drops all entries that the snapshot covers, even those that a follower needs.
+   */
+  | { readonly type: 'snapshot-taken'; readonly snapshot: StoredSnapshot; readonly upTo: LogIndex; readonly dropsAll?: boolean }
   /** All pieces of the leader's snapshot are on this node's disk and verified. */
   | { readonly type: 'snapshot-received'; readonly snapshot: StoredSnapshot }
   /** A piece of a snapshot that was to be sent to `to` could not be read from disk. */

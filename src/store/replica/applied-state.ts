@@ -62,17 +62,17 @@ export class ReplicaAppliedState {
     this.#backlog.push(entries);
   }
 
-  /** Applies entries up to the limit per turn. `onApplied` gets a null reply for those that Raft itself appended. */
-  applySome(onApplied: (entry: LogEntry, reply: KvCommandReply | null) => void): void {
+  /** Applies entries up to the limit per turn. `onApplied` gets no replies for those that Raft itself appended. */
+  applySome(onApplied: (entry: LogEntry, replies: readonly KvCommandReply[]) => void): void {
     const apply = (entry: LogEntry): void => {
       assert(entry.index === this.#index + 1, 'entries are applied one by one, in order', () => ({
         applied: this.#index,
         entry: entry.index,
       }));
       this.#index = entry.index;
-      const reply = entry.kind === 'command' ? this.#machine.apply(entry.index, entry.data, entry.time).reply : null;
+      const replies = entry.kind === 'command' ? this.#machine.applyEntry(entry.index, entry.data, entry.time) : [];
       this.#checkpoints.applied(entry.index, this.hash);
-      onApplied(entry, reply);
+      onApplied(entry, replies);
     };
     this.#backlog.slice(this.#entriesPerTurn, this.#options.clock, apply);
     this.progress.applied(this.#index);

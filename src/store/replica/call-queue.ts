@@ -2,17 +2,24 @@
  * Queues client writes and reads between two turns of the replica, so that the Raft core gets them as one batch. The replica
  * checks `isFull`, adds to `proposals` or `reads`, and calls `submitToCore` in its next turn. Calls that the core accepts move to
  * `PendingReplies`. The others fail here, and have definitely not happened.
+ *
+ * Each write is checked by itself. Those of one `kv.batch` that pass then share a log entry, once every member supports that.
  */
 
-import type { Millis } from '../../base/brand.ts';
+import type { Millis, WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { encodeBatch, fitsInBatch } from '../kv/batch-text.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import { explainMemberBlockingFeatures } from '../raft/members/features.ts';
+import { BATCH_FEATURE } from './features.ts';
 import type { ReplicaOptions, ReplicaQueueLimits } from './options.ts';
-import type { PendingReplies, QueuedLinearizableRead, QueuedProposal } from './pending-replies.ts';
+import { includesWrite, type PendingReplies, type QueuedLinearizableRead, type QueuedProposal } from './pending-replies.ts';
 import type { ReplicaClock } from './ports.ts';
+
+/** An entry of this size fits into a log record, and into a peer's frame however much JSON escapes. */
+const MAX_BATCH_UNITS = 2 * LIMITS.batchUnits;
 
 export class CallQueue {
   readonly #core: RaftCore;
@@ -20,6 +27,9 @@ export class CallQueue {
   readonly #machine: () => Pick<KvMachine, 'hasUsedSequence'>;
   readonly #clock: ReplicaClock;
   readonly #limits: ReplicaQueueLimits;
+  /** The writes that have passed their checks and will form the next entry. It is empty between two turns. */
+  #entry: QueuedProposal[] = [];
+  #entryUnits = 0;
   proposals: QueuedProposal[] = [];
   reads: QueuedLinearizableRead[] = [];
 
@@ -58,7 +68,8 @@ export class CallQueue {
     const queued = this.proposals;
     this.proposals = [];
     for (const call of queued) {
-      const { data, deadline, done, request } = call;
+      const { data, deadline, done } = call;
+      if (!this.#joinsEntry(call)) this.#appendEntry(now, time);
       // A write whose deadline has passed fails without being proposed, so it definitely did not happen.
       if (deadline <= now) {
         done({ ok: false, error: 'NO_QUORUM' });
@@ -66,10 +77,31 @@ export class CallQueue {
       }
       if (!this.#checkFeature(call, now)) continue;
       if (!this.#checkOrder(call)) continue;
-      const result = this.#core.propose(now, time, data);
-      if (result.ok) this.#pendingReplies.addProposal(result.at, deadline, done, request);
-      else done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
+      this.#entry.push(call);
+      this.#entryUnits += data.length;
     }
+    this.#appendEntry(now, time);
+  }
+
+  #joinsEntry({ batch, data, request }: QueuedProposal): boolean {
+    const [first] = this.#entry;
+    if (first === undefined || batch === null || batch !== first.batch) return false;
+    if (request === null || request.session !== first.request?.session) return false;
+    if (this.#entryUnits + data.length > MAX_BATCH_UNITS || !fitsInBatch(data) || !fitsInBatch(first.data)) return false;
+    return this.#entry.length > 1 || this.#core.memberWithout(BATCH_FEATURE) === null;
+  }
+
+  #appendEntry(now: Millis, time: WallClockTime): void {
+    const writes = this.#entry;
+    const [first] = writes;
+    if (first === undefined) return;
+    this.#entry = [];
+    this.#entryUnits = 0;
+    const data = writes.length === 1 ? first.data : encodeBatch(writes.map((write) => write.data));
+    const result = this.#core.propose(now, time, data);
+    // The writes of one call have the same deadline.
+    if (result.ok) this.#pendingReplies.addProposal(result.at, first.deadline, writes);
+    else for (const { done } of writes) done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
   }
 
   /** Whether all members support the command. If not, it refuses the call, or queues it again while a member may be starting. */
@@ -84,7 +116,7 @@ export class CallQueue {
   }
 
   /**
-   * Refuses a write unless each write that it names in `after` is applied, or was appended by this leader. Such an entry commits
+   * Refuses a write unless each write that it names in `after` is applied, was appended by this leader, or precedes it in its batch. Such an entry commits
    * whenever a later one of the same log does, so the order holds under every later leader, of whatever release.
    */
   #checkOrder({ done, request }: QueuedProposal): boolean {
@@ -92,7 +124,9 @@ export class CallQueue {
     const { after, session } = request;
     const { isLeader, lastIndex: index, term } = this.#core;
     const isInLog = (sequence: number): boolean =>
-      this.#machine().hasUsedSequence(session, sequence) || this.#pendingReplies.hasAppended(session, sequence, { index, term });
+      includesWrite(this.#entry, session, sequence) ||
+      this.#machine().hasUsedSequence(session, sequence) ||
+      this.#pendingReplies.hasAppended(session, sequence, { index, term });
     if (!isLeader) done({ ok: false, error: 'NOT_LEADER' });
     else if (after.every(isInLog)) return true;
     else done({ ok: false, error: 'OVERLOADED', detail: 'An earlier write that this one must follow has not arrived.' });

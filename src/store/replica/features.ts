@@ -4,4 +4,7 @@ import { SUPPORTED_RAFT_FEATURES } from '../raft/members/features.ts';
 /** A snapshot is sent together with its history. */
 export const HISTORY_FEATURE = 'history';
 
-export const REPLICA_FEATURES: readonly string[] = [...SUPPORTED_RAFT_FEATURES, HISTORY_FEATURE];
+/** A log entry may hold several writes. A member with this feature has all earlier ones. */
+export const BATCH_FEATURE = 'batches';
+
+export const REPLICA_FEATURES: readonly string[] = [...SUPPORTED_RAFT_FEATURES, HISTORY_FEATURE, BATCH_FEATURE];

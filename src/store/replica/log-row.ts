@@ -1,5 +1,7 @@
-import { describeKvCommand } from '../kv/command-description.ts';
+import { splitBatch } from '../kv/batch-text.ts';
+import { describeBatch, describeKvCommand } from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
+import type { KvCommand } from '../kv/commands.ts';
 import { decodeConfiguration } from '../raft/log/membership-history.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
 import type { LogRow } from './status.ts';
@@ -15,8 +17,15 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
       ? row
       : { ...row, members: { voters: [...found.voters], outgoing: [...found.outgoing], learners: [...found.learners] } };
   }
-  const command = decodeKvCommand(data);
-  const named = command === null || command.type === 'open-session' ? null : command.request;
-  const request = named === null ? null : { session: named.session, sequence: named.sequence };
-  return { index, term, kind, time, text: describeKvCommand(data, ROW_TEXT, command), request };
+  const commands = splitBatch(data).map(decodeKvCommand);
+  const [first = null] = commands;
+  const row = { index, term, kind, time, request: requestOf(first) };
+  if (commands.length === 1) return { ...row, text: describeKvCommand(data, ROW_TEXT, first) };
+  const sequences = commands.map((command) => requestOf(command)?.sequence ?? 0);
+  return { ...row, text: describeBatch(commands, ROW_TEXT), sequences };
+}
+
+function requestOf(command: KvCommand | null): LogRow['request'] {
+  const request = command === null || command.type === 'open-session' ? null : command.request;
+  return request === null ? null : { session: request.session, sequence: request.sequence };
 }

@@ -10,11 +10,13 @@ export type ProposalOutcome =
   | { readonly ok: false; readonly error: ErrorKind; readonly detail?: string };
 export type LinearizableReadOutcome = { readonly ok: true } | { readonly ok: false; readonly error: ErrorKind };
 
+type WaitingWrite = Pick<QueuedProposal, 'done' | 'request'>;
+
 interface WaitingProposal {
-  readonly request: SessionRequestId | null;
+  /** The writes of the entry, in its order. */
+  readonly writes: readonly WaitingWrite[];
   readonly at: LogEntryId;
   readonly deadline: Millis;
-  readonly done: (outcome: ProposalOutcome) => void;
 }
 interface WaitingRead {
   readonly deadline: Millis;
@@ -33,6 +35,8 @@ export interface QueuedProposal {
    * reported nothing may still be starting, so the call waits for them until `waitUntil`.
    */
   readonly needs: { readonly feature: string; readonly waitUntil: Millis } | null;
+  /** Consecutive writes with the same symbol may share a log entry. */
+  readonly batch: symbol | null;
   readonly done: (outcome: ProposalOutcome) => void;
 }
 
@@ -45,7 +49,7 @@ export interface QueuedLinearizableRead {
 /**
  * Holds the client calls that the Raft core has accepted, until their outcome is known. Each `done` is called exactly once.
  *
- * `CallQueue` adds a write under the index of its log entry, and the replica ends it with `applied`, `truncated` or `skippedTo`.
+ * `CallQueue` adds writes under the index of their entry, and the replica ends them with `applied`, `truncated` or `skippedTo`.
  * A read is added under its ticket. It gets its read index from `granted`, and `answerReads` answers it once that index is
  * applied. `expire` and `abandon` fail the calls that remain.
  */
@@ -53,9 +57,10 @@ export class PendingReplies {
   readonly #proposals = new Map<LogIndex, WaitingProposal>();
   readonly #reads = new Map<ReadIndexTicket, WaitingRead>();
   #granted: GrantedRead[] = [];
+  #writeCount = 0;
 
   get proposals(): number {
-    return this.#proposals.size;
+    return this.#writeCount;
   }
 
   get reads(): number {
@@ -66,24 +71,19 @@ export class PendingReplies {
     return this.proposals === 0 && this.reads === 0;
   }
 
-  addProposal(
-    at: LogEntryId,
-    deadline: Millis,
-    done: (outcome: ProposalOutcome) => void,
-    request: SessionRequestId | null = null,
-  ): void {
+  addProposal(at: LogEntryId, deadline: Millis, writes: readonly WaitingWrite[]): void {
     // An earlier write that was proposed at this log index was replaced in this log. Another log may still have it, so its
     // outcome is unknown.
     this.#settle(at.index, { ok: false, error: 'UNKNOWN_OUTCOME' });
-    this.#proposals.set(at.index, { at, deadline, done, request });
+    this.#proposals.set(at.index, { at, deadline, writes });
+    this.#writeCount += writes.length;
   }
 
   /** Whether a write that waits here was appended in the term of `last`. It searches backwards, since it is usually recent. */
   hasAppended(session: number, sequence: number, last: LogEntryId): boolean {
     for (let index: number = last.index; index > last.index - this.#proposals.size; index -= 1) {
       const waiting = this.#proposals.get(asLogIndex(index));
-      const isInTerm = waiting?.at.term === last.term;
-      if (isInTerm && waiting.request?.session === session && waiting.request.sequence === sequence) return true;
+      if (waiting?.at.term === last.term && includesWrite(waiting.writes, session, sequence)) return true;
     }
     return false;
   }
@@ -93,15 +93,17 @@ export class PendingReplies {
   }
 
   /**
-   * Called after the log entry at `at` was applied; `reply` is null for entries that Raft itself appended. The write that was
-   * proposed at this index receives the reply, or an error if the entry is another one.
+   * Called after the log entry at `at` was applied; entries that Raft itself appended have no replies. Each write that was
+   * proposed at this index receives its reply, or an error if the entry is another one.
    */
-  applied(at: LogEntryId, reply: KvCommandReply | null): void {
-    const waiting = this.#proposals.get(at.index);
+  applied(at: LogEntryId, replies: readonly KvCommandReply[]): void {
+    const waiting = this.#take(at.index);
     if (waiting === undefined) return;
-    this.#proposals.delete(at.index);
-    const isOwnEntry = reply !== null && waiting.at.term === at.term;
-    waiting.done(isOwnEntry ? { ok: true, reply, at } : { ok: false, error: 'NOT_LEADER' });
+    for (const [position, { done }] of waiting.writes.entries()) {
+      const reply = replies[position];
+      const isOwnEntry = reply !== undefined && waiting.at.term === at.term;
+      done(isOwnEntry ? { ok: true, reply, at } : { ok: false, error: 'NOT_LEADER' });
+    }
   }
 
   /** A snapshot has replaced the state up to `index`. The outcome of the writes proposed up to there is unknown. */
@@ -162,9 +164,18 @@ export class PendingReplies {
   }
 
   #settle(index: LogIndex, outcome: ProposalOutcome): void {
-    const waiting = this.#proposals.get(index);
-    if (waiting === undefined) return;
-    this.#proposals.delete(index);
-    waiting.done(outcome);
+    for (const { done } of this.#take(index)?.writes ?? []) done(outcome);
   }
+
+  #take(index: LogIndex): WaitingProposal | undefined {
+    const waiting = this.#proposals.get(index);
+    if (waiting === undefined) return undefined;
+    this.#proposals.delete(index);
+    this.#writeCount -= waiting.writes.length;
+    return waiting;
+  }
+}
+
+export function includesWrite(writes: readonly WaitingWrite[], session: number, sequence: number): boolean {
+  return writes.findLast(({ request }) => request?.sequence === sequence && request.session === session) !== undefined;
 }

@@ -21,6 +21,7 @@ import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftR
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
+import { BatchGate } from './batch-gate.ts';
 import { CallQueue } from './call-queue.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import { CommitWait } from './commit-wait.ts';
@@ -31,6 +32,7 @@ import type { Halt } from './halt.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { ReplicaMembership } from './membership.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
+import { RESTORE_TERM } from './origin.ts';
 import { type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
 import { Persister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
@@ -59,6 +61,12 @@ export class Replica {
   readonly #calls: CallQueue;
   readonly #pendingReplies = new PendingReplies();
   readonly #commitWait = new CommitWait();
+  readonly #batchGate = new BatchGate({
+    knownFeatures: () => this.#core.knownFeatures,
+    onUnreadable: (index) => {
+      if (index <= this.appliedIndex) this.#snapshotter.replaceLog();
+    },
+  });
   readonly members: ReplicaMembership;
   /** Compares this member's state with that of the other members, to detect a damaged one. */
   readonly states: StateExchange;
@@ -144,12 +152,13 @@ export class Replica {
     const { revision } = this.machine;
     while (this.#core.hasReady(this.#state.takesCommitted)) this.#execute(this.#core.ready(this.#state.takesCommitted), now);
     this.#commitWait.update(this.#core, now);
-    this.#state.applySome((entry, reply) => {
-      this.#snapshotter.applied(entry);
+    this.#state.applySome((entry, replies) => {
+      this.#snapshotter.applied(entry, replies.length);
       this.states.applied(entry, this.#state.hash);
-      this.#pendingReplies.applied(entry, reply);
+      this.#pendingReplies.applied(entry, replies);
       this.members.applied(entry);
-      this.leases.applied(entry.term, reply);
+      // A batch neither grants nor revokes a lease.
+      this.leases.applied(entry.term, replies[0] ?? null);
     });
     if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
     if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
@@ -161,6 +170,7 @@ export class Replica {
 
   #step(now: Millis, input: RaftCoreInput): void {
     const report = input.type === 'message' ? this.#options.tracer?.receiving(input.message, this.#status) : null;
+    this.#batchGate.received(input);
     this.#core.step(now, input);
     report?.(this.#core.verdict);
     if (input.type === 'message' && this.#core.verdict === 'contradicts-committed') this.#onLogConflict(input.message.from);
@@ -200,7 +210,7 @@ export class Replica {
 
   #sendAndStore(ready: RaftReady, now: Millis): void {
     const { transport } = this.#options;
-    for (const message of ready.messages) transport.send(message);
+    for (const message of ready.messages) transport.send(this.#batchGate.filter(message));
     // The Raft messages are sent now, so that the other members can work while this turn continues.
     if (ready.messages.length > 0) transport.flush?.();
     for (const piece of ready.piecesToSend) this.#snapshotter.sendPiece(piece);
@@ -215,11 +225,17 @@ export class Replica {
     const { hasFinishedStart, isFarBehind } = this.#state.progress;
     // Takes a snapshot if one is due, but not while this member still applies the entries from before its start: that would delay
     // the start.
-    if (hasFinishedStart) this.#snapshotter.takeIfDue(this.#state.machine, this.appliedIndex);
+    if (hasFinishedStart && !this.#looksRestored) this.#snapshotter.takeIfDue(this.#state.machine, this.appliedIndex);
     this.#turns.arm(asMillis(Math.min(this.#core.deadline, this.leases.deadline)));
     this.#armExpiry();
     if (this.#followsLeader && isFarBehind) this.#turns.pause();
     if (this.#state.hasBacklog || this.#core.hasReady()) this.#turns.schedule();
+  }
+
+  /** With batches, the revision can catch up with the index. `originOf` would take a snapshot of that state for a restored one. */
+  get #looksRestored(): boolean {
+    const { revision, sessionCount } = this.machine;
+    return Number(revision) === this.appliedIndex && sessionCount > 0 && this.#core.termAt(this.appliedIndex) === RESTORE_TERM;
   }
 
   /** Handles a Raft message from a peer. Its format was already validated. */
@@ -285,6 +301,7 @@ export class Replica {
       needsEtcdFeature = false,
       request = null,
     }: ProposalAdmissionTraits = {},
+    batch?: symbol,
   ): void {
     const refusal = this.#findRefusal({ isQueueFull: this.#calls.isFull('proposals') }) ?? this.#findStorageRefusal(growsStore);
     if (refusal !== null) {
@@ -297,7 +314,9 @@ export class Replica {
     if (needsWideFeature) feature = WIDE_RAFT_FEATURE;
     if (needsEtcdFeature) feature = ETCD_RAFT_FEATURE;
     const needs = needsWideFeature || needsTransactionFeature ? { feature, waitUntil } : null;
-    this.#calls.proposals.push({ data, deadline, done, needs, request });
+    // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
+    const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
+    this.#calls.proposals.push({ data, deadline, done, needs, request, batch: mayShareEntry ? batch : null });
     this.#turns.schedule();
   }
 
@@ -316,7 +335,7 @@ export class Replica {
   }
 
   /** The state machine with all applied entries, for reading. Installing a snapshot replaces the object. */
-  get machine(): Omit<KvMachine, 'apply' | 'parts' | 'limitHistory' | 'restoreHistory'> {
+  get machine(): Omit<KvMachine, 'apply' | 'applyEntry' | 'parts' | 'limitHistory' | 'restoreHistory'> {
     return this.#state.machine;
   }
 

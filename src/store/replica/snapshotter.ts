@@ -93,6 +93,8 @@ export class Snapshotter {
   readonly #policy: SnapshotPolicy;
   /** The size of the log entries that were applied since the newest snapshot. */
   #bytesSince = 0;
+  /** The writes beyond the first of each batch since the last attempt. They count as entries, since they take as long to apply. */
+  #batchedSince = 0;
   /** The log index of the last attempt to take a snapshot. */
   #triedAt: LogIndex;
   /** Cancels the snapshot that is being written; null if there is none. */
@@ -103,6 +105,7 @@ export class Snapshotter {
   #isRequested = false;
   /** Whether the newest snapshot is damaged. It is replaced even if the log has not grown. */
   #needsRewrite = false;
+  #dropsAll = false;
   #stopped = false;
 
   constructor(options: SnapshotterOptions) {
@@ -130,7 +133,14 @@ export class Snapshotter {
     this.#isRequested = true;
   }
 
-  applied({ data }: LogEntry): void {
+  /** Takes a snapshot and keeps no entry before it, so that a follower which needs one of them gets the snapshot instead. */
+  replaceLog(): void {
+    this.#dropsAll = true;
+    this.#needsRewrite ||= this.#cancelWrite === null;
+  }
+
+  applied({ data }: LogEntry, writes = 1): void {
+    if (writes > 1) this.#batchedSince += writes - 1;
     this.#bytesSince += data.length;
   }
 
@@ -156,6 +166,7 @@ export class Snapshotter {
     this.#isRequested = false;
     this.#needsRewrite = false;
     this.#triedAt = appliedIndex;
+    this.#batchedSince = 0;
     if (!hasFinished) this.#cancelWrite = cancel;
   }
 
@@ -185,6 +196,7 @@ export class Snapshotter {
     this.#cancelWrite?.();
     this.#bytesSince = 0;
     this.#triedAt = last.index;
+    this.#batchedSince = 0;
     this.#sender.replaced();
     this.#removeOldFiles();
     return machine;
@@ -198,7 +210,7 @@ export class Snapshotter {
 
   #isDue(appliedIndex: LogIndex, factor: number): boolean {
     const { entries, logBytes, share } = this.#policy;
-    const grown = appliedIndex - this.#triedAt;
+    const grown = appliedIndex - this.#triedAt + this.#batchedSince;
     if (this.#needsRewrite) return true;
     if (this.#isRequested) return grown > 0;
     const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
@@ -211,7 +223,9 @@ export class Snapshotter {
 
   #onTaken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
     this.#bytesSince -= bytesBefore;
-    this.#options.accept({ type: 'snapshot-taken', snapshot, upTo: this.#lastIndexToDrop(snapshot.last.index) });
+    const upTo = this.#lastIndexToDrop(snapshot.last.index);
+    this.#options.accept({ type: 'snapshot-taken', snapshot, upTo, ...(this.#dropsAll && { dropsAll: true }) });
+    this.#dropsAll = false;
     this.#sender.replaced();
     this.#removeOldFiles();
   }

@@ -19,6 +19,8 @@ export interface LogRow {
    * entries that are not writes.
    */
   readonly request: { readonly session: number; readonly sequence: number } | null;
+  /** For a batch, the sequence numbers of all its writes. `request` names the first. */
+  readonly sequences?: number[] | undefined;
 }
 
 /** The terms of the newest entries in a node's log: `terms[i]` belongs to index `first + i`. */

@@ -23,6 +23,7 @@ export const SMALL_FILES = [...HARD_STATE_FILE_NAMES, DURABLE_MARK_FILE];
 export interface DirectoryContents {
   readonly copies: readonly Buffer[];
   readonly mark: Buffer;
+  readonly hasFormatMark: boolean;
   readonly segments: readonly LoadedLogSegment[];
   /** Earlier log segments, of which only the headers were read: the newest snapshot replaces their entries. */
   readonly skipped: readonly LogSegmentHighestIndex[];
@@ -35,7 +36,8 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
   const [inDir = [], inWal = []] = yield* waitForAll<string, readonly string[]>([dir, walDir], (path, done) =>
     disk.list(path, done),
   );
-  if (inDir.includes(FORMAT_FILE)) {
+  const hasFormatMark = inDir.includes(FORMAT_FILE);
+  if (hasFormatMark) {
     const path = `${dir}/${FORMAT_FILE}`;
     const refusal = checkFormatMark(yield* wait<Buffer>((done) => disk.read(path, done)), path);
     if (refusal !== null) throw refusal;
@@ -49,7 +51,7 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
   const { segments, skipped } = yield* readLogSegments(context, numbers, covered);
   const bytes = segments.reduce((sum, segment) => sum + segment.bytes.length, 0);
   context.onProgress({ reading: 'log', segments: segments.length, bytes });
-  return { copies: [a, b], mark, snapshots, segments, skipped };
+  return { copies: [a, b], mark, hasFormatMark, snapshots, segments, skipped };
 }
 
 /** The first segment gets its name last, which completes the directory. Files are synced together, which is faster. */

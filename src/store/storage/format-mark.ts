@@ -1,13 +1,16 @@
 /**
  * A release that stores something which older ones would skip or take for damage first writes format.json into the data
- * directory: `{"format":5,"release":"0.5.0"}`. No release up to this one needs to. A directory without the file is readable.
+ * directory: `{"format":5}`, optionally with its `release`. This release does so before its first batch of writes, which 0.4.0 would
+ * skip. A directory without the file is readable.
  */
 import { z } from 'zod';
 import { StorageError } from './storage-error.ts';
 
 export const FORMAT_FILE = 'format.json';
 /** The newest format that this release reads; see the table in docs/internals/formats.md. */
-const STORED_FORMAT = 4;
+const STORED_FORMAT = 5;
+
+export const encodeFormatMark = (): Buffer => Buffer.from(`${JSON.stringify({ format: STORED_FORMAT })}\n`);
 
 /** Returns why this release must not open a directory with this mark; null if it may. */
 export function checkFormatMark(bytes: Buffer, file: string): StorageError | null {

@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../replica/ports.ts';
-import { createDirectory, readDirectory, SMALL_FILES } from './directory.ts';
+import { createDirectory, type DirectoryContents, readDirectory, SMALL_FILES } from './directory.ts';
 import { createContext, type DirectoryContext, type DirectoryOptions } from './directory-context.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
 import { DurableMark } from './durable-mark.ts';
@@ -79,7 +79,7 @@ function* open(context: DirectoryContext, policy: LogDamagePolicy): Procedure<Op
     plan = planStorageRecovery(context, found, policy);
   }
   if (plan instanceof StorageError) throw plan;
-  if (plan.damage === null) return yield* cleanUpAndOpen(context, found.snapshots, plan);
+  if (plan.damage === null) return yield* cleanUpAndOpen(context, found, plan);
 
   yield* repairDirectory(context, plan);
   const opened = yield* reopen(context, policy);
@@ -97,13 +97,13 @@ function* reopen(context: DirectoryContext, policy: LogDamagePolicy): Procedure<
   const plan = planStorageRecovery(context, found, policy);
   if (plan instanceof StorageError) throw plan;
   if (plan.damage !== null) throw plan.damage;
-  return yield* cleanUpAndOpen(context, found.snapshots, plan);
+  return yield* cleanUpAndOpen(context, found, plan);
 }
 
 /** Repairs what a crash can leave behind, such as a torn write, and opens the files for writing. */
 function* cleanUpAndOpen(
   context: DirectoryContext,
-  found: SnapshotSearchResult,
+  { hasFormatMark, snapshots: found }: DirectoryContents,
   plan: StorageRecoveryPlan,
 ): Procedure<OpenedRaftLogStore> {
   const { disk, dir, walDir, snapDir, identity, sessionLimits } = context;
@@ -117,7 +117,7 @@ function* cleanUpAndOpen(
   const paths = [...SMALL_FILES.map((name) => `${dir}/${name}`), `${walDir}/${logSegmentFileName(plan.scanned.segment)}`];
   const [a, b, mark, segment] = yield* waitForAll<string, DiskFile>(paths, (path, done) => disk.open(path, done));
   assert(a !== undefined && b !== undefined && mark !== undefined && segment !== undefined, 'all files are open');
-  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment });
+  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment }, hasFormatMark);
   const { snapshot: newest } = plan;
   const { clusterId } = identity;
   const snapshots = new SnapshotFileStore({ disk, dir: snapDir, clusterId, names: found.names, newest, sessionLimits });
@@ -175,6 +175,7 @@ function assemble(
   context: DirectoryContext,
   plan: StorageRecoveryPlan,
   files: OpenFiles,
+  hasFormatMark: boolean,
 ): { readonly store: RaftLogStore; readonly writer: SegmentWriter } {
   const { disk, dir, walDir, identity, sizes, room, reserve } = context;
   const { scanned, newest, lastSegment } = plan;
@@ -207,7 +208,7 @@ function assemble(
   const mark = new DurableMark(files.mark, identity, -1, { onError, pause: context.markPause });
   const { lastBatch, commitHint } = scanned;
   const { index, term } = lastScannedLogEntryId(scanned);
-  const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve };
+  const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve, hasFormatMark };
   const wal = new WriteAheadLog({ ...parts, lastBatch, last: { index, term }, commitHint });
   mark.set(lastBatch);
   reserve.open();

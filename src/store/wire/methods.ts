@@ -18,6 +18,7 @@ import {
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { activeFaultRulesSchema, eventLoopStallMsSchema } from '../fault/plan-schema.ts';
+import { BATCH_METHOD_SPECS } from './batch-methods.ts';
 import {
   commonRpcParamSchemas,
   keyRangeParamSchemas,
@@ -215,6 +216,7 @@ export const RPC_METHODS = {
       "Reports which prefixes hold the bytes and get the writes, from the node's own state. Bytes are estimated from a sample.",
     errors: ['NO_QUORUM'],
   }),
+  ...BATCH_METHOD_SPECS,
   ...TRANSACTION_METHOD_SPECS,
   ...LEASE_METHOD_SPECS,
   ...VIEW_METHOD_SPECS,

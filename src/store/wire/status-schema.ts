@@ -232,6 +232,10 @@ export const raftLogRowSchema = lazyValue(() =>
       .object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds })
       .optional()
       .describe('The members that an entry of kind config defines; outgoing: the old voters of a joint configuration.'),
+    sequences: z
+      .array(nonNegativeIntSchema)
+      .optional()
+      .describe('For a batch, those of all its writes; `request` names the first.'),
     request: z
       .object({ session: nonNegativeIntSchema, sequence: nonNegativeIntSchema })
       .nullable()

@@ -11,7 +11,7 @@ const reply = { type: 'put', revision: asRevision(1) } as const;
 
 function proposal(waiting: PendingReplies, index: number, inTerm: number, deadline = 1_000): ProposalOutcome[] {
   const outcomes: ProposalOutcome[] = [];
-  waiting.addProposal(at(index, inTerm), asMillis(deadline), (outcome) => outcomes.push(outcome));
+  waiting.addProposal(at(index, inTerm), asMillis(deadline), [{ done: (outcome) => outcomes.push(outcome), request: null }]);
   return outcomes;
 }
 
@@ -25,7 +25,7 @@ describe('replies owed to proposals', () => {
   it('gives the reply of the very entry that was proposed', () => {
     const waiting = new PendingReplies();
     const outcomes = proposal(waiting, 5, 2);
-    waiting.applied(at(5, 2), reply);
+    waiting.applied(at(5, 2), [reply]);
     expect(outcomes).toEqual([{ ok: true, reply, at: at(5, 2) }]);
     expect(waiting.isEmpty).toBe(true);
   });
@@ -33,9 +33,9 @@ describe('replies owed to proposals', () => {
   it('says definitely no when another entry was committed in its place', () => {
     const waiting = new PendingReplies();
     const byCommand = proposal(waiting, 5, 2);
-    waiting.applied(at(5, 3), reply);
+    waiting.applied(at(5, 3), [reply]);
     const byNoop = proposal(waiting, 6, 2);
-    waiting.applied(at(6, 3), null);
+    waiting.applied(at(6, 3), []);
     expect([...byCommand, ...byNoop]).toEqual([
       { ok: false, error: 'NOT_LEADER' },
       { ok: false, error: 'NOT_LEADER' },
@@ -55,7 +55,7 @@ describe('replies owed to proposals', () => {
     waiting.expire(asMillis(99));
     expect(outcomes).toEqual([]);
     waiting.expire(asMillis(100));
-    waiting.applied(at(5, 2), reply);
+    waiting.applied(at(5, 2), [reply]);
     expect(outcomes).toEqual([{ ok: false, error: 'UNKNOWN_OUTCOME' }]);
   });
 

@@ -24,6 +24,7 @@ export interface SharedClientOptions {
   readonly cluster: SimCluster;
   readonly random: RandomSource;
   readonly strayShare: number;
+  readonly burstMs?: number | undefined;
   /** Is added to all sequence numbers. */
   readonly sequenceBase: number;
   readonly plants: InjectedSimClientBugs;
@@ -40,6 +41,7 @@ export class SharedClient {
   readonly machine: ClientMachine;
   readonly kv: ClusterClient;
   readonly #options: SharedClientOptions;
+  readonly #burst: (() => void)[] = [];
   #isCalm = false;
 
   constructor(name: string, options: SharedClientOptions) {
@@ -55,6 +57,17 @@ export class SharedClient {
 
   calm(): void {
     this.#isCalm = true;
+  }
+
+  /** Calls `begin` at once, or with the next burst. A burst is one event, and so one turn of the client's event loop. */
+  whenDue(begin: () => void): void {
+    const { burstMs, cluster } = this.#options;
+    if (burstMs === undefined) begin();
+    else if (this.#burst.push(begin) === 1) {
+      cluster.queue.after(burstMs, () => {
+        for (const each of this.#burst.splice(0)) each();
+      });
+    }
   }
 
   #disturb(node: string): void {

@@ -5,13 +5,15 @@ import type { MillisecondRange } from '../machine/disk.ts';
 export interface SimSessionSharingOptions {
   readonly clients: number;
   readonly clientsPerSession: number;
+  readonly burstMs?: number;
   readonly thinkMs: MillisecondRange;
 }
 
-const SHARE_OF_SEEDS = 0.12;
+const SHARE_OF_SEEDS = 0.15;
 /** The longest pause per client, so that many clients cause about the same load as the few of other seeds. */
 const PAUSE_MS = 40;
 const BURST_MS = 20;
+const BURST_SHARE = 0.8;
 
 /** Applies to some seeds. Uses its own random stream, so that the other draws do not change. */
 export function randomizeSimSessionSharing<T extends SimSessionSharingOptions>(options: T, seed: number): T {
@@ -19,7 +21,9 @@ export function randomizeSimSessionSharing<T extends SimSessionSharingOptions>(o
   if (random.next() >= SHARE_OF_SEEDS) return options;
   const clientsPerSession = [4, 16, 64][random.integer(0, 3)] ?? 4;
   const clients = clientsPerSession * random.integer(1, 3);
-  return { ...options, clients, clientsPerSession, thinkMs: drawPause(clients * PAUSE_MS, random) };
+  const thinkMs = drawPause(clients * PAUSE_MS, random);
+  const bursts = random.next() < BURST_SHARE && { burstMs: random.integer(BURST_MS, 10 * BURST_MS) };
+  return { ...options, clients, clientsPerSession, thinkMs, ...bursts };
 }
 
 /** In half of the seeds the operations are spread over time, in the others they begin nearly together. */

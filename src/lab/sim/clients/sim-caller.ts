@@ -100,9 +100,13 @@ export class SimCaller {
   #next(): void {
     const { queue } = this.#options.cluster;
     const pause = this.succeededFrom < this.#expectedSince ? SHORT_PAUSE : this.#behaviour.thinkMs;
-    this.#cancelPause = queue.after(drawMs(this.#options.random, pause), () => {
-      if (!this.#isStopped) this.#operate().catch((error: unknown) => queue.fail(error));
-    });
+    const begin = (): void => {
+      // `expectProgress` may have started a second pause while the caller waited for a burst.
+      if (this.#isStopped || this.#current !== null) return;
+      this.#cancelPause();
+      this.#operate().catch((error: unknown) => queue.fail(error));
+    };
+    this.#cancelPause = queue.after(drawMs(this.#options.random, pause), () => this.#options.client.whenDue(begin));
   }
 
   async #operate(): Promise<void> {

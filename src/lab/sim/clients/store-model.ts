@@ -6,6 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import { asRevision, type Revision } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { splitBatch } from '../../../store/kv/batch-text.ts';
 import { decodeKvCommand } from '../../../store/kv/command-text.ts';
 import type {
   KeyValue,
@@ -42,8 +43,8 @@ export class StoreModel {
   readonly #publicIds = new Map<number, string>();
   #compactedBelow = 0;
   readonly #sessions = new Map<number, ModelSession>();
-  /** `#replies[i]` is for the entry at index i + 1; null for an entry without a command. */
-  readonly #replies: (KvCommandReply | null)[] = [];
+  /** `#replies[i]` has the replies to the commands of the entry at index i + 1. */
+  readonly #replies: (readonly KvCommandReply[])[] = [];
   /** Revision of the changes that each client request made in the reference model, by session and sequence number. */
   readonly #revisions = new Map<string, Revision>();
   readonly #effects = new Map<string, Revision>();
@@ -70,15 +71,20 @@ export class StoreModel {
     return this.#leases;
   }
 
-  /** Returns the entry's command, if any. Throws InvariantViolation if a value written once takes effect twice. */
-  apply(entry: LogEntry): KvCommand | null {
-    const command = entry.kind === 'command' ? decodeKvCommand(entry.data) : null;
-    this.#replies.push(command === null ? null : this.#reply(entry.index, command));
-    return command;
+  /** Returns the entry's commands. Throws InvariantViolation if a value written once takes effect twice. */
+  apply(entry: LogEntry): readonly KvCommand[] {
+    const commands = entry.kind === 'command' ? splitBatch(entry.data).flatMap((text) => decodeKvCommand(text) ?? []) : [];
+    this.#replies.push(commands.map((command) => this.#reply(entry.index, command)));
+    return commands;
   }
 
+  /** The reply to the first command of an entry. */
   replyAt(index: number): KvCommandReply | null {
-    return this.#replies[index - 1] ?? null;
+    return this.repliesAt(index)[0] ?? null;
+  }
+
+  repliesAt(index: number): readonly KvCommandReply[] {
+    return this.#replies[index - 1] ?? [];
   }
 
   effectOf(value: string): Revision | null {

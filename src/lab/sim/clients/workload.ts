@@ -59,8 +59,15 @@ export class SimWorkload {
     const connect = (name: string): SharedClient => {
       const isAtEdge = options.drawsEdges && this.#shared.length === 0;
       const sequenceBase = isAtEdge ? (SEQUENCE_BASES[options.seed % SEQUENCE_BASES.length] ?? 0) : 0;
-      const { strayShare } = options;
-      const client = new SharedClient(name, { cluster, random: random.fork(`${name} link`), strayShare, sequenceBase, plants });
+      const { burstMs, strayShare } = options;
+      const client = new SharedClient(name, {
+        cluster,
+        random: random.fork(`${name} link`),
+        strayShare,
+        burstMs,
+        sequenceBase,
+        plants,
+      });
       this.#shared.push(client);
       return client;
     };

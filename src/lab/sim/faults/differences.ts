@@ -6,14 +6,14 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import { HISTORY_FEATURE, REPLICA_FEATURES } from '../../../store/replica/features.ts';
+import { BATCH_FEATURE, HISTORY_FEATURE, REPLICA_FEATURES } from '../../../store/replica/features.ts';
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
 export interface ConfigDifferences {
   /** Unusual election timeouts: none, each process its own, or one node with three times the default. */
   readonly timeouts: 'none' | 'each process' | NodeId;
   readonly wrongList: SimWrongMemberListFault | null;
-  /** A node that reports neither `lacks` nor `history` until it is updated, as one of an older release. */
+  /** A node that runs a release from before the feature `lacks`, until it is updated. */
   readonly older?: { readonly node: NodeId; readonly lacks: string };
   /** The timeouts of all other processes. Default: those of a real node. */
   readonly usual?: Pick<SimNodeRaftSettings, 'heartbeatMs' | 'electionMs'>;
@@ -85,7 +85,9 @@ export class SimNodeRaftSettingsSource {
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
-    const features = REPLICA_FEATURES.filter((feature) => lacks === null || (feature !== lacks && feature !== HISTORY_FEATURE));
+    // Release 0.4.0 lacks only batches. The releases before it also lack the history.
+    const missing = lacks === BATCH_FEATURE ? [lacks] : [lacks, HISTORY_FEATURE, BATCH_FEATURE];
+    const features = REPLICA_FEATURES.filter((feature) => lacks === null || !missing.includes(feature));
     return {
       ...times,
       members: listed.map((member) => ({ id: member, url: `ws://${member}` })),

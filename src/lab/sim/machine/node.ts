@@ -6,6 +6,7 @@ import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fau
 import type { CallProbe, NodeProbe, ProbedParts } from '../../../store/node/host.ts';
 import { type RunningNode, startNode } from '../../../store/node/start-node.ts';
 import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
+import { BATCH_FEATURE } from '../../../store/replica/features.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { ReplicaOptions } from '../../../store/replica/options.ts';
 import type { RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
@@ -233,6 +234,7 @@ export class SimNode {
       },
       onAssembled: (parts) => {
         if (!self.isAlive) return;
+        if (settings.features?.includes(BATCH_FEATURE) === false) (parts.handlers as Map<string, unknown>).delete('kv.batch');
         this.#parts = parts;
         this.#firstStart = null;
         parts.faults.set(this.#plan);

@@ -109,6 +109,7 @@ function lastTimeOf({ entries, snapshot }: DataDirectoryInspection): WallClockTi
 export function replayWholeLog({ entries, snapshot }: DataDirectoryInspection): KvMachine {
   const machine = snapshot?.machine ?? new KvMachine();
   const from = snapshot?.snapshot.last.index ?? 0;
-  for (const { index, kind, data, time } of entries) if (index > from && kind === 'command') machine.apply(index, data, time);
+  for (const { index, kind, data, time } of entries)
+    if (index > from && kind === 'command') machine.applyEntry(index, data, time);
   return machine;
 }

@@ -43,7 +43,7 @@ export class WriteCounter {
       const next = this.#base + this.#counts.length;
       if (row.index < next) continue;
       if (row.index > next) this.#beginAt(row.index - 1);
-      this.#counts.push((this.#counts.at(-1) ?? 0) + (this.#isNew(row) ? 1 : 0));
+      this.#counts.push((this.#counts.at(-1) ?? 0) + this.#countNew(row));
     }
     if (this.#counts.length > 2 * MAX_COUNTS) this.#trim();
     this.#checkWaiting();
@@ -74,11 +74,14 @@ export class WriteCounter {
     return this.#counts[index - this.#base] ?? 0;
   }
 
+  #countNew({ kind, request, sequences }: LogRow): number {
+    if (kind !== 'command') return 0;
+    if (request === null) return 1;
+    return (sequences ?? [request.sequence]).filter((sequence) => this.#isNew(request.session, sequence)).length;
+  }
+
   /** A write that was dropped from memory counts as new, so the check may miss a violation but never invents one. */
-  #isNew({ kind, request }: LogRow): boolean {
-    if (kind !== 'command') return false;
-    if (request === null) return true;
-    const { session, sequence } = request;
+  #isNew(session: number, sequence: number): boolean {
     if (this.#olderNames.get(session)?.has(sequence)) return false;
     const known = this.#names.get(session);
     if (known === undefined) {

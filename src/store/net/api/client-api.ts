@@ -15,16 +15,18 @@ import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodRe
 import { getOpenRpcDocument } from '../../wire/openrpc.ts';
 import type { RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import { createBatchHandler } from './batch-api.ts';
 import { encodeCasCurrentValue, encodeResponseKeyValue } from './byte-values.ts';
 import type { Forwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
+import { encodeDeleteReply, encodePutReply, toDeleteCommand, toPutCommand } from './plain-writes.ts';
 import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCalls } from './replicated-calls.ts';
 import type { ClientSummary, CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
-import { createTransactionHandlers, toPutCommand } from './transaction-api.ts';
+import { createTransactionHandlers } from './transaction-api.ts';
 import { createViewHandlers } from './view-api.ts';
 import { WatchRegistry } from './watch-registry.ts';
 
@@ -69,6 +71,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
   const methods: Methods = {
     ...readMethods(options.service, router, pace),
     ...writeMethods(options.service, calls),
+    'kv.batch': createBatchHandler(options.service, router),
     ...createTransactionHandlers(options.service, calls, pace),
     ...createLeaseRpcHandlers(options.service, calls, pace),
     ...watchMethods(options.watches ?? new WatchRegistry(options.service)),
@@ -158,16 +161,9 @@ function writeMethods(service: NodeKvService, calls: ReplicatedCalls): Pick<Meth
   return {
     'kv.put': (params) => {
       const command = toPutCommand(params);
-      return calls.write('kv.put', params, command, (reply, { index, term }) => {
-        const { revision } = expectStoreReplyType(reply, command.type);
-        return { revision, index, term };
-      });
+      return calls.write('kv.put', params, command, (reply, at) => encodePutReply(command, reply, at));
     },
-    'kv.delete': (params) =>
-      calls.write('kv.delete', params, { type: 'delete', key: params.key, request: extractSessionRequestId(params) }, (reply) => {
-        const { deleted, revision } = expectStoreReplyType(reply, 'delete');
-        return { deleted, revision };
-      }),
+    'kv.delete': (params) => calls.write('kv.delete', params, toDeleteCommand(params), encodeDeleteReply),
     'kv.cas': (params, connection) => {
       const { key, expect, value } = params;
       return calls.writePaced(

@@ -62,9 +62,10 @@ export type ReadableStore = Replica['machine'];
 export interface NodeKvService {
   /**
    * Replicates a command of a client and resolves once it is applied. Rejects with NOT_LEADER (definite) if this node does not
-   * lead, with OVERLOADED or NO_QUORUM, or with UNKNOWN_OUTCOME after `deadlineMs`.
+   * lead, with OVERLOADED or NO_QUORUM, or with UNKNOWN_OUTCOME after `deadlineMs`. Consecutive commands of one session with
+   * the same `batch` share a log entry if the cluster allows it.
    */
-  propose(command: KvCommand, deadlineMs: number): Promise<AppliedCommandReply>;
+  propose(command: KvCommand, deadlineMs: number, batch?: symbol): Promise<AppliedCommandReply>;
   /**
    * Resolves when this node may answer a linearizable read from its own state. Only a leader may, or with the `path` `here`
    * also a follower, which first asks the leader for an index. Rejects with NOT_LEADER or NO_QUORUM, both definite.

@@ -2,7 +2,6 @@
 import { asRevision } from '../../../base/brand.ts';
 import {
   isReadOnlyTransaction,
-  type KvCommand,
   type KvCommandReply,
   type TransactionCommand,
   type TransactionKeyComparison,
@@ -10,7 +9,6 @@ import {
   type TransactionOperationResult,
 } from '../../kv/commands.ts';
 import { singleKeyRange } from '../../kv/key-order.ts';
-import { isBinary } from '../../kv/memory/value-bytes.ts';
 import { resolveKeyRange } from '../../kv/range.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
@@ -19,7 +17,6 @@ import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCalls } from './replicated-calls.ts';
 import type { NodeKvService } from './service.ts';
 
-type PutCommand = Extract<KvCommand, { readonly type: 'put' }>;
 type TransactionParams = RpcMethodParams<'kv.txn'>;
 
 export function createTransactionHandlers(
@@ -48,21 +45,6 @@ export function createTransactionHandlers(
           return { compactedBelow, revision };
         },
       ),
-  };
-}
-
-/** Creates the store's command for a client's put. With a lease, or with a value that is not UTF-8, it is a transaction. */
-export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand | TransactionCommand {
-  const { key, lease = null } = params;
-  const value = decodeRequestValue(params);
-  const request = extractSessionRequestId(params);
-  if (lease === null && !isBinary(value)) return { type: 'put', key, value: value.toString(), request };
-  return {
-    type: 'transaction',
-    compares: [],
-    success: [{ type: 'put', key, lease, value }],
-    failure: [],
-    request,
   };
 }
 

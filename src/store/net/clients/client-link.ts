@@ -77,6 +77,10 @@ export class ClientLink {
     return this.#host.faults.isActive && !this.#isExempt;
   }
 
+  get mayLoseReplies(): boolean {
+    return this.isFaulty && this.#host.faults.mayLoseReplies(this.name);
+  }
+
   /** The size of the delayed replies. Senders count it as unsent, so they slow down as for a slow client. */
   get heldBytes(): number {
     return this.#disturbance?.replies.bytes ?? 0;

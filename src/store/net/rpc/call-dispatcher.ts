@@ -7,6 +7,7 @@ import { type JSONRPCErrorResponse, type JSONRPCResponse, JSONRPCServer } from '
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { weightOf } from '../../wire/batch-methods.ts';
 import type { InvalidJsonRpcRequest, JsonRpcId, JsonRpcRequest, ParsedRpcFrame } from '../../wire/guard.ts';
 import { isWriteMethod } from '../../wire/methods.ts';
 import { toClientWrite } from './client-write.ts';
@@ -42,18 +43,18 @@ export class CallDispatcher {
       Promise.resolve(id === undefined ? null : errorResponse(id, 'METHOD_NOT_FOUND'));
   }
 
-  /** `onEnd` is called with the number of calls that have just ended, repeatedly until all have. */
+  /** `onEnd` is called with the weight of the calls that have just ended, repeatedly until all have. */
   dispatch({ calls, batch, refused = [] }: RpcCallFrame, onEnd: (calls: number) => void): void {
     const { link } = this.#options;
-    if (link !== undefined) link.counters.calls += calls.length;
+    if (link !== undefined) link.counters.calls += totalWeight(calls);
     for (const { method } of calls) this.#register(method);
     if (batch && !this.#options.answersSingly) {
-      void this.#answerBatch(calls, refused).finally(() => onEnd(calls.length));
+      void this.#answerBatch(calls, refused).finally(() => onEnd(totalWeight(calls)));
       return;
     }
     for (const call of calls) {
       void this.#server.receive(call, this.#options.context).then((response) => {
-        onEnd(1);
+        onEnd(weightOf(call));
         if (response === null) return;
         const lost = link?.isFaulty && isCommitted(call, response) ? link.loseReply(toClientWrite(call)) : null;
         if (lost === null) this.#reply(response, true);
@@ -70,8 +71,8 @@ export class CallDispatcher {
     ];
     const counters = this.#options.link?.counters;
     if (counters !== undefined) {
-      counters.calls += calls.length;
-      counters.errors += calls.length;
+      counters.calls += totalWeight(calls);
+      counters.errors += totalWeight(calls);
     }
     if (batch && !this.#options.answersSingly) {
       if (responses.length > 0) this.#reply(responses, false);
@@ -124,6 +125,11 @@ export class CallDispatcher {
     this.#options.onBug?.(error);
     return errorResponse(id, 'INTERNAL', { detail: `incident ${incident}` });
   }
+}
+
+/** Each write of a `kv.batch` counts as a call. */
+export function totalWeight(calls: readonly JsonRpcRequest[]): number {
+  return calls.reduce((sum, call) => sum + weightOf(call), 0);
 }
 
 /** Replaces the responses of a batch that do not fit into its one frame. Their calls have run, so the error is not definite. */

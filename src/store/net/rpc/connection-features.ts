@@ -11,13 +11,18 @@ export const CLUSTER_HEADER = 'x-raftkv-cluster';
 export const LIMIT_HEADER = 'x-raftkv-limit';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
+export const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
 const SHARED_NOTICES = 'x-raftkv-shared-notices';
 
 /** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
 export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}`, [SHARED_NOTICES]: '1' } as const;
 
-/** Tell the client the maximum frame size, and how many calls fit in one frame. */
-export const SERVER_FEATURE_HEADERS = { [FRAME_BYTES]: `${LIMITS.frameBytes}`, [BATCH_CALLS]: `${LIMITS.batchCalls}` } as const;
+/** Tell the client the maximum frame size, how many calls fit in one frame, and how many writes in one `kv.batch`. */
+export const SERVER_FEATURE_HEADERS = {
+  [FRAME_BYTES]: `${LIMITS.frameBytes}`,
+  [BATCH_CALLS]: `${LIMITS.batchCalls}`,
+  [BATCH_WRITES_HEADER]: `${LIMITS.batchWrites}`,
+} as const;
 
 export interface ConnectionFeatures {
   /** Whether the other end has reported any feature in the handshake, as all releases after 0.1.0 do. */
@@ -34,6 +39,8 @@ export interface ConnectionFeatures {
    * JSON-RPC 2.0 batches.
    */
   readonly batchCalls: number;
+  /** Maximum number of writes in one `kv.batch`; 1 if the other end does not have that method. */
+  readonly batchWrites: number;
   /** Whether one notification may serve several watches. */
   readonly sharesNotices: boolean;
   /** The stream under the WebSocket, so that several frames can be sent in one system call; null if unknown. */
@@ -46,6 +53,7 @@ const NO_FEATURES: ConnectionFeatures = {
   relayedBy: null,
   frameBytes: null,
   batchCalls: 1,
+  batchWrites: 1,
   sharesNotices: false,
   stream: null,
 };
@@ -59,6 +67,7 @@ export function rememberConnectionFeatures(socket: FrameSocket, stream: Duplex |
     relayedBy: headers[RELAY_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
+    batchWrites: Math.min(countIn(headers[BATCH_WRITES_HEADER]) ?? 1, LIMITS.batchWrites),
     sharesNotices: headers[SHARED_NOTICES] === '1',
     stream,
   });

@@ -18,9 +18,22 @@ interface Batch {
 
 /** Connections with unsent frames, which are sent at the end of the current turn of the event loop. */
 const waiting = { peers: [] as FrameWriter[], clients: [] as FrameWriter[] };
+const lastWriters: (() => void)[] = [];
+
+/** `nextTick` runs after all promises that are already settled, so the calls or responses of a whole turn are sent together. */
+function scheduleFlush(): void {
+  queueMicrotask(() => process.nextTick(flushQueuedWebSocketFrames));
+}
+
+/** Calls `write` just before the frames of this turn are sent. What it writes is sent with them. */
+export function beforeFramesAreSent(write: () => void): void {
+  if (lastWriters.push(write) === 1) scheduleFlush();
+}
 
 /** Sends the written frames of all connections immediately, instead of at the end of the current turn of the event loop. */
 export function flushQueuedWebSocketFrames(): void {
+  for (const write of lastWriters) write();
+  lastWriters.length = 0;
   // Peers come first, since thousands of clients may wait.
   for (const writer of waiting.peers.splice(0)) writer.flush();
   for (const writer of waiting.clients.splice(0)) {
@@ -58,10 +71,7 @@ export class FrameWriter {
    * connection closes are lost.
    */
   write(text: string, joins = false): void {
-    // Schedules the sending of all written frames. `nextTick` runs after all promises that are already settled, so the responses
-    // of a whole turn are sent together.
-    if (this.#batches.length === 0 && this.#queue.push(this) === 1)
-      queueMicrotask(() => process.nextTick(flushQueuedWebSocketFrames));
+    if (this.#batches.length === 0 && this.#queue.push(this) === 1 && lastWriters.length === 0) scheduleFlush();
     this.#units += text.length;
     const last = this.#batches.at(-1);
     if (joins && last?.takesMore === true && this.#hasRoom(last, text)) {

@@ -14,7 +14,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { type JsonRpcId, parseRpcFrame } from '../../wire/guard.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import type { FrameSocket } from '../socket.ts';
-import { CallDispatcher, type RpcCallFrame } from './call-dispatcher.ts';
+import { CallDispatcher, type RpcCallFrame, totalWeight } from './call-dispatcher.ts';
 import { connectionFeatures, findFrameSizeProblem } from './connection-features.ts';
 import { FrameAdmission } from './frame-admission.ts';
 import { FrameWriter, flushQueuedWebSocketFrames } from './frame-writer.ts';
@@ -192,12 +192,12 @@ export class RpcSocket {
       this.#dispatcher.refuse(frame, this.#refusal.kind, {});
       return;
     }
-    const { length } = frame.calls;
-    if (!this.#admission.begin(length, bytes)) {
+    const weight = totalWeight(frame.calls);
+    if (!this.#admission.begin(weight, bytes)) {
       this.close(TRY_AGAIN_LATER, 'too many calls in flight');
       return;
     }
-    let unansweredCalls = length;
+    let unansweredCalls = weight;
     this.#dispatcher.dispatch(frame, (answeredCalls) => {
       unansweredCalls -= answeredCalls;
       this.#admission.end(answeredCalls, unansweredCalls === 0 ? bytes : 0);

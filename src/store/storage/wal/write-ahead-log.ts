@@ -8,12 +8,15 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
+import { isBatch } from '../../kv/batch-text.ts';
 import type { RaftPersistBatch } from '../../raft/messages.ts';
 import type { HardState, LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../replica/ports.ts';
+import { writeFileAtomically } from '../directory.ts';
 import type { Disk } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
 import type { DurableMark } from '../durable-mark.ts';
+import { encodeFormatMark, FORMAT_FILE } from '../format-mark.ts';
 import type { HardStateWriter } from '../hard-state.ts';
 import type { StorageReserve } from '../reserve.ts';
 import { runInSequence } from '../sequence.ts';
@@ -39,6 +42,7 @@ export interface WriteAheadLogOptions {
   readonly syncTimes: SyncTimes;
   readonly room: DiskFullRetry;
   readonly reserve: StorageReserve;
+  readonly hasFormatMark: boolean;
   /** Number of the last batch of log entries on the disk. */
   readonly lastBatch: number;
   readonly last: LogEntryId;
@@ -65,11 +69,13 @@ export class WriteAheadLog implements RaftLogStore {
   /** Index of the last entry that was passed to the log, durable or not. */
   #lastIndex: number;
   #commitHint: number;
+  #hasFormatMark: boolean;
   /** The newest known commit index, but not beyond the last log entry on the disk. */
   #storedCommitHint: number;
 
   constructor(options: WriteAheadLogOptions) {
     this.#options = options;
+    this.#hasFormatMark = options.hasFormatMark;
     this.#lastBatch = options.lastBatch;
     this.#last = options.last;
     this.#lastIndex = options.last.index;
@@ -156,7 +162,7 @@ export class WriteAheadLog implements RaftLogStore {
       // disk, so they leave no gap.
       if (group[0]?.batch.reset !== undefined) this.#refusesEntries = false;
       if (error !== null || this.#refusesEntries) return this.#complete(group);
-      runInSequence([(next) => this.#reset(group, next), (next) => this.#writeEntries(group, next)], (failed) => {
+      runInSequence([(next) => this.#reset(group, next), (next) => this.#markAndWriteEntries(group, next)], (failed) => {
         if (this.#options.room.shouldRetry(failed)) this.#refuseWaitingEntries();
         else if (failed !== null) this.fail(failed);
         this.#complete(group);
@@ -212,6 +218,22 @@ export class WriteAheadLog implements RaftLogStore {
         this.#storedCommitHint = index;
       }
       done(error);
+    });
+  }
+
+  /** Release 0.4.0 would skip an entry with several writes, so the mark that keeps it out is durable before the first one. */
+  #markAndWriteEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
+    const needsMark = !this.#hasFormatMark && group.some(({ batch }) => batch.entries.some(({ data }) => isBatch(data)));
+    if (!needsMark) {
+      this.#writeEntries(group, done);
+      return;
+    }
+    const { dir, disk, reserve } = this.#options;
+    const write = (next: ErrorFirstCallback): void => writeFileAtomically(disk, dir, FORMAT_FILE, encodeFormatMark(), next);
+    reserve.attempt(write, (error) => {
+      if (error !== null) return done(error);
+      this.#hasFormatMark = true;
+      this.#writeEntries(group, done);
     });
   }
 

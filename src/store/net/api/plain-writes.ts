@@ -1,0 +1,31 @@
+/** Turns the parameters of a put or a delete into a command, and the store's reply into its result. */
+import type { KvCommand, KvCommandReply, TransactionCommand } from '../../kv/commands.ts';
+import { isBinary } from '../../kv/memory/value-bytes.ts';
+import type { LogEntryId } from '../../raft/stored-state.ts';
+import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import { decodeRequestValue } from './byte-values.ts';
+import { expectStoreReplyType, extractSessionRequestId } from './replicated-calls.ts';
+
+type PutCommand = Extract<KvCommand, { readonly type: 'put' }> | TransactionCommand;
+
+/** A put with a lease, or with a value that is not UTF-8, becomes a transaction. */
+export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand {
+  const { key, lease = null } = params;
+  const value = decodeRequestValue(params);
+  const request = extractSessionRequestId(params);
+  if (lease === null && !isBinary(value)) return { type: 'put', key, value: value.toString(), request };
+  return { type: 'transaction', compares: [], success: [{ type: 'put', key, lease, value }], failure: [], request };
+}
+
+export function encodePutReply(command: PutCommand, reply: KvCommandReply, at: LogEntryId): RpcMethodResult<'kv.put'> {
+  return { revision: expectStoreReplyType(reply, command.type).revision, index: at.index, term: at.term };
+}
+
+export function toDeleteCommand(params: RpcMethodParams<'kv.delete'>): Extract<KvCommand, { readonly type: 'delete' }> {
+  return { type: 'delete', key: params.key, request: extractSessionRequestId(params) };
+}
+
+export function encodeDeleteReply(reply: KvCommandReply): RpcMethodResult<'kv.delete'> {
+  const { deleted, revision } = expectStoreReplyType(reply, 'delete');
+  return { deleted, revision };
+}

@@ -1,0 +1,231 @@
+import { describe, expect, it } from 'vitest';
+import { asLogIndex } from '../../../src/base/brand.ts';
+import { sleep } from '../../../src/base/clock.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { createSeededRandom } from '../../../src/base/random.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
+import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';
+import type { ConfigDifferences } from '../../../src/lab/sim/faults/differences.ts';
+import { SimCluster, type SimClusterOptions } from '../../../src/lab/sim/machine/cluster.ts';
+import { DATA_DIR } from '../../../src/lab/sim/machine/disk.ts';
+import { SIM_TOKENS } from '../../../src/lab/sim/machine/host.ts';
+import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
+import { simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
+import { WriteCounter } from '../../../src/ops/cluster/watch/write-counter.ts';
+import { isBatch } from '../../../src/store/kv/batch-text.ts';
+import { BATCH_FEATURE } from '../../../src/store/replica/features.ts';
+import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
+import { parseRpcResult } from '../../../src/store/wire/check.ts';
+
+interface World {
+  readonly kv: ClusterClient;
+  readonly cluster: SimCluster;
+  readonly leader: SimNode;
+  readonly follower: SimNode;
+  readonly pause: (ms: number) => Promise<void>;
+  /** Restarts a node as one of release 0.4.0. */
+  readonly downgrade: (node: SimNode, options?: { readonly losesDisk: boolean }) => Promise<void>;
+  /** Sends one call to a node, without retries. */
+  readonly callAt: (node: SimNode, method: string, params: object) => Promise<unknown>;
+}
+
+/** Runs `test` in virtual time, on three nodes whose client has its session. */
+async function inCluster(test: (world: World) => Promise<void>, options: Partial<SimClusterOptions> = {}): Promise<void> {
+  const random = createSeededRandom(1);
+  const differences: { -readonly [Name in keyof ConfigDifferences]: ConfigDifferences[Name] } = {
+    timeouts: 'none',
+    wrongList: null,
+  };
+  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1] } as const;
+  const common = { nodes: 3, segmentBytes: 1_048_576, valuesRepeat: true, differences, note: () => {} };
+  const cluster = new SimCluster({ random: random.fork('cluster'), ...timing, ...common, ...options });
+  const machine = new ClientMachine(cluster, 'client', random.fork('client'));
+  const kv = machine.connect();
+  const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
+  const downgrade: World['downgrade'] = async (node, { losesDisk } = { losesDisk: false }) => {
+    differences.older = { node: node.id, lacks: BATCH_FEATURE };
+    if (losesDisk) cluster.replaceDisk(node);
+    else node.crash();
+    node.start();
+    await pause(3_000);
+  };
+  const callAt: World['callAt'] = async ({ id }, method, params) => {
+    const listeners = { onNotification: () => {}, onClose: () => {} };
+    const connection = await machine.dial({
+      url: simUrlOf(id),
+      token: SIM_TOKENS.client,
+      ca: null,
+      timeoutMs: 1_000,
+      ...listeners,
+    });
+    return connection.request(method, params, 1_000);
+  };
+  let hasEnded = false;
+  cluster.start();
+  const ended = kv.openSession({}).then(async () => {
+    await pause(200);
+    const leader = cluster.leader() ?? expect.fail('there is no leader');
+    const follower = [...cluster.nodes.values()].find((node) => node !== leader) ?? leader;
+    await test({ kv, cluster, leader, follower, pause, downgrade, callAt });
+  });
+  void Promise.allSettled([ended]).then(() => {
+    hasEnded = true;
+  });
+  expect(await cluster.queue.advance(120_000, () => hasEnded), 'the test ends').toBe(true);
+  await ended;
+}
+
+const putMany = (kv: ClusterClient, count: number, value = 'v') =>
+  Promise.all(Array.from({ length: count }, (_, at) => kv.put(`k${at}`, value)));
+const countEntries = (written: readonly { readonly index: number }[]): number => new Set(written.map(({ index }) => index)).size;
+const logOf = ({ replica }: SimNode) => replica?.entries(asLogIndex(replica.coreStatus().compactedIndex + 1), 1_000) ?? [];
+const hasFormatMark = ({ disk }: SimNode): boolean => disk.files.exists(`${DATA_DIR}/format.json`);
+const put = (key: string, identity: object = {}) => ({ method: 'kv.put', params: { key, value: 'v', ...identity } });
+
+describe('writes that leave a client together', () => {
+  it('share a log entry, and keep their order, revisions, results and errors', () =>
+    inCluster(async ({ kv, leader }) => {
+      const outcomes = await Promise.allSettled([
+        kv.put('a', '1'),
+        kv.put('b', 'x', { lease: 999 }),
+        kv.delete('missing'),
+        kv.put('c', Uint8Array.of(0xff)),
+        kv.put('a', '2'),
+        kv.delete('a'),
+      ]);
+      expect(outcomes).toMatchObject([
+        { value: { revision: 1, index: 3 } },
+        { reason: { kind: 'LEASE_NOT_FOUND' } },
+        { value: { revision: 1, deleted: false } },
+        { value: { revision: 2, index: 3 } },
+        { value: { revision: 3, index: 3 } },
+        { value: { revision: 4, deleted: true } },
+      ]);
+      const seen: string[] = [];
+      for await (const { type, revision } of kv.watch({ key: 'a', fromRevision: 1 }))
+        if (seen.push(`${type} ${revision}`) === 3) break;
+      expect(seen).toEqual(['put 1', 'put 3', 'delete 4']);
+      expect(logOf(leader).map(formatRaftLogRow).slice(2)).toMatchObject([
+        { text: expect.stringMatching(/^6 writes: put a "1", put b "x" with lease 999, /), sequences: [1, 2, 3, 4, 5, 6] },
+      ]);
+    }));
+
+  it('are split at the limits of a batch', () =>
+    inCluster(async ({ kv }) => {
+      expect(countEntries(await putMany(kv, LIMITS.batchWrites + 2))).toBe(2);
+      expect(countEntries(await putMany(kv, 4, 'x'.repeat(LIMITS.batchUnits / 2 - 10)))).toBe(2);
+    }));
+
+  it('are applied once by retry(), whether it sends them alone or together', () =>
+    inCluster(async ({ kv, cluster, leader }) => {
+      const heals = [...cluster.nodes.keys()].map((id) => cluster.network.sever(id, 'client'));
+      const errors = await Promise.all(
+        ['a', 'b', 'c'].map((key) => kv.put(key, 'v', { deadlineMs: 100 }).catch((error) => error)),
+      );
+      for (const heal of heals) heal();
+      expect(await errors[1].retry()).toMatchObject({ revision: 2 });
+      expect(await Promise.all([errors[2].retry(), errors[0].retry()])).toMatchObject([{ revision: 3 }, { revision: 1 }]);
+      expect(leader.replica?.machine.revision).toBe(3);
+      const counts: number[] = [];
+      const counter = new WriteCounter(({ writes }) => counts.push(writes));
+      counter.rows(logOf(leader).map(formatRaftLogRow));
+      counter.applied(2, 0);
+      counter.applied(logOf(leader).length, 3);
+      expect(counts, 'the writes that the console counts').toEqual([3]);
+    }));
+
+  it('lose only the reply that the fault lose-reply selects', () =>
+    inCluster(async ({ kv, leader }) => {
+      const rule = { id: 'f', client: null, nodes: [leader.id], share: 1, count: null, until: null, prefix: 'b' };
+      leader.setClientRules([{ ...rule, effect: 'lose-reply' }]);
+      const outcomes = await Promise.allSettled(['a', 'b', 'c'].map((key) => kv.put(key, 'v', { deadlineMs: 300 })));
+      expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
+    }));
+
+  it('are judged one by one at a full quota', () =>
+    inCluster(
+      async ({ kv }) => {
+        await kv.put('large', 'x'.repeat(2_000));
+        const outcomes = await Promise.allSettled([kv.put('a', 'v', { deadlineMs: 5 }), kv.delete('large')]);
+        expect(outcomes).toMatchObject([{ reason: { kind: 'STORAGE_FULL' } }, { value: { deleted: true } }]);
+      },
+      { quotaBytes: 1_000 },
+    ));
+
+  it('count one by one towards the next snapshot, which is never taken for a restored one', () =>
+    inCluster(
+      async ({ kv, cluster, pause }) => {
+        // The revision equals the index after these writes.
+        await putMany(kv, 3);
+        await pause(200);
+        expect(cluster.snapshots.taken).toBe(0);
+        await kv.delete('missing');
+        await pause(200);
+        expect(cluster.snapshots.taken).toBe(3);
+      },
+      { snapshotPolicy: { entries: 5, share: 0, first: 1 } },
+    ));
+});
+
+describe('kv.batch', () => {
+  it('is forwarded by a follower, and answers an invalid or premature write with its own error', () =>
+    inCluster(async ({ callAt, follower }) => {
+      const identity = (sequence: number, after: number[] = []) => ({ session: 2, sequence, after });
+      const writes = [
+        put('a', identity(1)),
+        put(''),
+        put('b', identity(3, [2])),
+        put('c', identity(4, [1])),
+        put('a', identity(1)),
+      ];
+      expect(parseRpcResult('kv.batch', await callAt(follower, 'kv.batch', { writes })).responses).toMatchObject([
+        { result: { revision: 1 } },
+        { error: { data: { kind: 'INVALID_PARAMS' } } },
+        { error: { data: { kind: 'OVERLOADED' } } },
+        { result: { revision: 2 } },
+        { result: { revision: 1 } },
+      ]);
+      await expect(callAt(follower, 'kv.batch', { writes, forward: false })).rejects.toMatchObject({ kind: 'NOT_LEADER' });
+    }));
+
+  it('counts as one call for each write', () =>
+    inCluster(async ({ callAt, kv, leader }) => {
+      const counters = async () =>
+        (await kv.call('node.clients', {}, { node: leader.id })).clients[0] ?? expect.fail('no client');
+      const before = await counters();
+      await callAt(leader, 'kv.batch', { writes: [put('a'), put(''), put('b')] });
+      // The question for the counters is a call too.
+      expect(await counters()).toMatchObject({ calls: before.calls + 3 + 1, errors: before.errors + 1 });
+    }));
+});
+
+describe('beside a node of release 0.4.0', () => {
+  it('a folder is marked only when it gets its first batch', () =>
+    inCluster(async ({ kv, cluster, pause }) => {
+      await kv.put('alone', 'v');
+      expect([...cluster.nodes.values()].map(hasFormatMark)).toEqual([false, false, false]);
+      await putMany(kv, 2);
+      await pause(200);
+      expect([...cluster.nodes.values()].map(hasFormatMark)).toEqual([true, true, true]);
+    }));
+
+  it('each write has its own entry, whichever node leads', () =>
+    inCluster(async ({ kv, cluster, downgrade, follower, leader, pause }) => {
+      await downgrade(follower);
+      expect(countEntries(await putMany(kv, 5))).toBe(5);
+      leader.replica?.transferLeadership(follower.id);
+      await pause(1_000);
+      expect(cluster.leader()).toBe(follower);
+      expect(countEntries(await putMany(kv, 5))).toBe(5);
+    }));
+
+  it.each([{ losesDisk: true }, { losesDisk: false }])('that node gets a snapshot instead of earlier batches: %o', (how) =>
+    inCluster(async ({ kv, downgrade, follower, leader }) => {
+      if (!how.losesDisk) follower.crash();
+      expect(countEntries(await putMany(kv, 5))).toBe(1);
+      await downgrade(follower, how);
+      expect(logOf(follower).some(({ data }) => isBatch(data))).toBe(false);
+      expect(follower.replica?.machine.hash()).toBe(leader.replica?.machine.hash());
+    }),
+  );
+});
