@@ -1,6 +1,6 @@
 /**
- * Generates the load of one epoch of a torture test: each client sends one operation at a time, at a given rate, on keys that no
- * other epoch uses.
+ * Generates the load of one epoch of a torture test: each client sends one operation or one batch of writes at a time, at a given
+ * rate, on keys that no other epoch uses.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '../../base/random.ts';
@@ -19,6 +19,9 @@ const LONE_KEYS = 4;
 const LONG_DEADLINE_MS = 2_000;
 const SHORT_DEADLINE_MS = 80;
 const CLIENTS_PER_LEASE_HOLDER = 8;
+/** The share of steps in which a client makes several writes at once, which then travel as a batch. */
+const BATCH_SHARE = 0.05;
+const BATCH_WRITES = 3;
 /** Keeps immediate refusals from causing a busy loop. */
 const REFUSED_PAUSE_MS = 20;
 
@@ -82,14 +85,20 @@ export class TortureLoad {
     const mine = random.fork(`client ${at}`);
     const spacingMs = (1_000 * clients.length) / perSecond;
     const log = historyLog(recorder, `c${at}`, meter);
-    const kv = recordedClient(client, log, at % 4 === 3 ? SHORT_DEADLINE_MS : LONG_DEADLINE_MS);
+    const deadlineMs = at % 4 === 3 ? SHORT_DEADLINE_MS : LONG_DEADLINE_MS;
+    const kv = recordedClient(client, log, deadlineMs);
+    // A process of the history has one call at a time, so each write of a batch has a process of its own.
+    const batchWriters = Array.from({ length: BATCH_WRITES }, (_, place) =>
+      recordedClient(client, historyLog(recorder, `c${at}w${place}`, meter), deadlineMs),
+    );
     const seen = new Map<string, string | null>();
     let due = performance.now() + mine.next() * spacingMs;
     while (!this.#stopped) {
       const wait = due - performance.now();
       if (wait > 0) await sleep(wait);
       if (this.#stopped) return;
-      const answered = await this.#operation(kv, log, mine, seen).then(
+      const step = mine.next() < BATCH_SHARE ? this.#writeBatch(batchWriters, mine) : this.#operation(kv, log, mine, seen);
+      const answered = await step.then(
         () => true,
         () => false,
       );
@@ -117,6 +126,19 @@ export class TortureLoad {
       const prefix = groupPrefix(this.#options.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
       await kv.range({ prefix, limit: random.next() < 0.3 ? 2 : 0, reverse: random.next() < 0.3 });
     }
+  }
+
+  /** The keys are of one group, so two of the writes often have the same key. */
+  async #writeBatch(writers: readonly KvClient[], random: RandomSource): Promise<void> {
+    const prefix = groupPrefix(this.#options.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
+    const writes = writers.map(async (kv) => {
+      const key = `${prefix}${random.integer(0, KEYS_OF_A_GROUP)}`;
+      if (random.next() < 0.2) await kv.delete(key);
+      else this.#options.onWritten(await kv.put(key, this.#freshValue(random)));
+    });
+    // All writes must end before the next step, also if one of them fails.
+    await Promise.allSettled(writes);
+    await Promise.all(writes);
   }
 
   /** Writes two keys of a group in one transaction, if the first still has the last value seen. */

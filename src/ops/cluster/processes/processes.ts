@@ -16,7 +16,7 @@ import {
   type OsProcessInfo,
   recordWorkingDirectory,
 } from './process-table.ts';
-import { spawnDetachedCli, spawnDetachedProgram } from './program.ts';
+import { nodeProgramFile, spawnDetachedProgram } from './program.ts';
 
 export interface ClusterNodeProcess {
   readonly state: NodeProcessState;
@@ -79,9 +79,10 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
     folder: clusterFilePaths.node(dir, id),
   };
   const etcdConfig = resolve(clusterFilePaths.etcdConfig(dir, id));
+  const nodeArguments = launchArguments(resolve(clusterFilePaths.config(dir, id)), options.isNewCluster === true);
   const { pid } = existsSync(etcdConfig)
     ? await spawnDetachedProgram('etcd', ['--config-file', etcdConfig], settings)
-    : await spawnDetachedCli(launchArguments(resolve(clusterFilePaths.config(dir, id)), options.isNewCluster === true), settings);
+    : await spawnDetachedProgram(process.execPath, [nodeProgramFile(id), ...nodeArguments], settings);
   const facts = await inspectOsProcess(pid);
   const record = { pid, started: facts?.started ?? 'unknown', ...(await recordWorkingDirectory(settings.folder)) };
   // The process record `pid.json` may be missing: if the disk is full, the node runs without it and is found by the lock of its

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
-import { sep } from 'node:path';
+import { resolve as resolvePath, sep } from 'node:path';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -35,6 +35,12 @@ export interface DetachedCliOptions {
 export function programFile(name = 'cli/main'): string {
   const isFromSource = process.env['RAFTKV_FROM_SOURCE'] === '1';
   return fileURLToPath(isFromSource ? threadModuleUrl(name) : packageFileUrl(`dist/${name}.js`));
+}
+
+/** For tests beside another release: with RAFTKV_BUILD_n3=DIR, a local cluster's node n3 runs the build in that folder. */
+export function nodeProgramFile(id: string): string {
+  const build = process.env[`RAFTKV_BUILD_${id}`];
+  return build === undefined ? programFile() : resolvePath(build, 'dist/cli/main.js');
 }
 
 /**
