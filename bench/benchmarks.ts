@@ -11,6 +11,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['explore', 'explore.ts'],
   ['figures', 'figures.ts'],
   ['fleet', 'etcd/fleet.ts'],
+  ['goals', 'goals/run.ts'],
   ['limits', 'limits/run.ts'],
   ['messages', 'messages.ts'],
   ['million', 'million.ts'],

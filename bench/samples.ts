@@ -46,9 +46,13 @@ export function medianInterval(numbers: readonly number[]): readonly [low: numbe
   return below === 0 ? null : [sorted[below - 1] ?? 0, sorted[count - below] ?? 0];
 }
 
-/** The median of the ratios within each pair of rounds, with its interval. */
+/** The median of the ratios within each pair of rounds, with its interval. The range of five ratios is a 94 % interval. */
 export function formatRatios(first: readonly number[], second: readonly number[]): string {
   const ratios = first.map((value, round) => value / (second[round] ?? Number.NaN));
+  if (ratios.length === 5) {
+    const range = [Math.min(...ratios), Math.max(...ratios)].map((bound) => bound.toFixed(2));
+    return `${median(ratios).toFixed(2)} (${range.join(' to ')}, 94 %)`;
+  }
   const interval = medianInterval(ratios)?.map((bound) => bound.toFixed(2));
   return `${median(ratios).toFixed(2)} (${interval?.join(' to ') ?? 'too few rounds'})`;
 }

@@ -1,0 +1,184 @@
+/**
+ * The loads in which users wait, on three nodes: this build beside another one and beside etcd, as ratios of paired rounds.
+ * It takes about eight minutes, and needs Linux and etcd.
+ * Run with: npm run bench -- goals OTHER_CLONE [--only import,put,restart] [--rounds 5] [--records 200000] [--keys 1000000]
+ * - import: each round starts new clusters. It reads the leader's memory after 9,000 small puts to 1,000 keys, and then imports
+ *   records of 256 bytes with each build's own command. etcd gets them as transactions of the size of a batch, as many at a time.
+ * - put: 256 clients on 16 connections, and one client, in 12 short rounds. Both builds get the client of this one.
+ * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
+ */
+import { createReadStream, rmSync, writeFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { LIMITS } from '../../src/base/limits.ts';
+import { argumentsOf } from '../arguments.ts';
+import { Cleanup } from '../cleanup.ts';
+import { type Contender, startEtcd } from '../etcd/contenders.ts';
+import { EtcdClient } from '../etcd/etcd-client.ts';
+import { etcdMissing, etcdVersion } from '../etcd/etcd-cluster.ts';
+import { type Measurable, type Measured, measureInTurn, prepare, residentMiB } from '../etcd/measure.ts';
+import { keyAt, valueAt } from '../million/load.ts';
+import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
+import { BuildCluster } from './build-cluster.ts';
+
+const { values, positionals } = argumentsOf(import.meta.filename, {
+  only: { type: 'string', default: 'import,put,restart' },
+  rounds: { type: 'string', default: '5' },
+  records: { type: 'string', default: '200000' },
+  keys: { type: 'string', default: '1000000' },
+});
+const [rounds, records, keys] = [Number(values.rounds), Number(values.records), Number(values.keys)];
+const BUILDS = { own: resolve(import.meta.dirname, '../..'), other: resolve(positionals[0] ?? '') };
+const PARTS: Readonly<Record<string, () => Promise<void>>> = {
+  import: compareImports,
+  put: comparePuts,
+  restart: compareRestarts,
+};
+const PUT_ROUNDS = 12;
+const PUT_SECONDS = 0.4;
+const SMALL_PUTS = { count: 9_000, keys: 1_000, clients: 16 };
+/** The default of `import --in-flight`. */
+const IMPORT_IN_FLIGHT = 256;
+const FILLERS = 4;
+
+/** The figure of each round, by store. */
+type Figures = Readonly<Record<'own' | 'other' | 'etcd', number[]>>;
+
+const parts = values.only.split(',');
+const isUsageRight = positionals.length === 1 && parts.every((part) => Object.hasOwn(PARTS, part));
+const problem = isUsageRight ? etcdMissing() : 'Name the folder of the other build, and only import, put or restart. See --help.';
+if (problem !== null) {
+  console.error(problem);
+  process.exit(2);
+}
+
+const cleanup = new Cleanup();
+const home = cleanup.home('raftkv-goals-');
+try {
+  printMarkdown(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}.\n`);
+  printMarkdown(tableHead(['what', 'this build', 'other build', 'etcd', 'ratio to the other build', 'ratio to etcd']));
+  for (const part of parts) await PARTS[part]?.();
+  printMarkdown(
+    '\nFigures are medians. A ratio is the median over the pairs of rounds, with its 95 % interval unless it says otherwise.',
+  );
+} finally {
+  await cleanup.run();
+}
+
+async function compareImports(): Promise<void> {
+  const file = join(home, 'records.ndjson');
+  const lines = Array.from({ length: records }, (_, at) => JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }));
+  writeFileSync(file, `${lines.join('\n')}\n`);
+  const [rates, memory] = [noFigures(), noFigures()];
+  for (const side of inTurn(['own', 'other', 'etcd'] as const)) {
+    const store = side === 'etcd' ? await startEtcd(home, 3, cleanup) : await new BuildCluster(home, side).start(BUILDS[side]);
+    memory[side].push(await measureMemory(store));
+    rates[side].push(await (store instanceof BuildCluster ? store.import(file) : importIntoEtcd(store, file)));
+    await (store instanceof BuildCluster ? store.remove() : removeEtcd(store));
+  }
+  printRow(`import of ${formatFigure(records)} records, per second`, rates);
+  printRow(`the leader after ${formatFigure(SMALL_PUTS.count)} small puts, MiB`, memory);
+}
+
+async function measureMemory(store: Measurable): Promise<number> {
+  const client = await store.open();
+  await inParallel(SMALL_PUTS.clients, SMALL_PUTS.count, (at) => client.put(`small/${at % SMALL_PUTS.keys}`, `${at}`));
+  client.close();
+  return residentMiB((await store.servers()).leader);
+}
+
+/** Returns the records per second. */
+async function importIntoEtcd(etcd: Contender, file: string): Promise<number> {
+  const client = new EtcdClient((await etcd.leader()).url);
+  const startedAt = performance.now();
+  const inFlight: Promise<void>[] = [];
+  const batch: [key: string, value: string][] = [];
+  for await (const line of createInterface({ input: createReadStream(file) })) {
+    const { key, value } = JSON.parse(line);
+    if (batch.push([key, value]) < LIMITS.batchWrites) continue;
+    if (inFlight.length * LIMITS.batchWrites >= IMPORT_IN_FLIGHT) await inFlight.shift();
+    inFlight.push(client.putAll(batch.splice(0)));
+  }
+  await Promise.all([...inFlight, client.putAll(batch)]);
+  client.close();
+  return (1_000 * records) / (performance.now() - startedAt);
+}
+
+async function removeEtcd(etcd: Contender): Promise<void> {
+  await etcd.stop();
+  rmSync(join(home, 'etcd-3'), { recursive: true, force: true });
+}
+
+async function comparePuts(): Promise<void> {
+  const own = await new BuildCluster(home, 'own').start(BUILDS.own);
+  const other = await new BuildCluster(home, 'other').start(BUILDS.other);
+  const etcd = await startEtcd(home, 3, cleanup);
+  const stores = [own, other, etcd];
+  for (const store of stores) await prepare(store);
+  const loads = [
+    { what: '256 clients on 16 connections', clients: 256, connections: 16 },
+    { what: 'one client', clients: 1, connections: 1 },
+  ];
+  for (const { what, ...load } of loads) {
+    const trials = stores.map((store) => ({ store, ...load }));
+    const measured = await measureInTurn(trials, PUT_ROUNDS, PUT_SECONDS);
+    const figuresOf = (read: (round: Measured) => number): Figures => {
+      const [first = [], second = [], third = []] = measured.map((each) => each.map(read));
+      return { own: first, other: second, etcd: third };
+    };
+    printRow(
+      `put, ${what}, per second`,
+      figuresOf(({ perSecond }) => perSecond),
+    );
+    printRow(
+      'the same, µs of all processes for each put',
+      figuresOf(({ client, follower, leader }) => client + leader + 2 * follower),
+    );
+  }
+  await Promise.all([own.remove(), other.remove(), removeEtcd(etcd)]);
+}
+
+async function compareRestarts(): Promise<void> {
+  const cluster = await new BuildCluster(home, 'restart').start(BUILDS.other);
+  const filler = await cluster.open();
+  const size = LIMITS.transactionOperations;
+  await inParallel(FILLERS, Math.ceil(keys / size), (batch) => {
+    const places = Array.from({ length: Math.min(size, keys - batch * size) }, (_, at) => batch * size + at);
+    return filler.transaction({ success: places.map((at) => ({ put: keyAt(at, keys), value: valueAt(at) })) });
+  });
+  filler.close();
+  const times = noFigures();
+  for (const side of inTurn(['own', 'other'] as const)) {
+    await cluster.stop();
+    const startedAt = performance.now();
+    await using client = await (await cluster.start(BUILDS[side])).open();
+    await client.put('first', 'put');
+    times[side].push(performance.now() - startedAt);
+  }
+  await cluster.remove();
+  printRow(`restart with ${formatFigure(keys)} keys, ms to the first put`, times);
+}
+
+/** Yields each side once in every round. Their order alternates, so that a drift of the machine affects all alike. */
+function* inTurn<Side>(sides: readonly Side[]): Generator<Side> {
+  for (let round = 0; round < rounds; round += 1) yield* round % 2 === 0 ? sides : sides.toReversed();
+}
+
+async function inParallel(workers: number, count: number, run: (at: number) => Promise<unknown>): Promise<void> {
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < count) await run(next++);
+  };
+  await Promise.all(Array.from({ length: workers }, work));
+}
+
+function noFigures(): Figures {
+  return { own: [], other: [], etcd: [] };
+}
+
+function printRow(what: string, { own, other, etcd }: Figures): void {
+  const medians = [own, other, etcd].map((figures) => (figures.length === 0 ? '' : formatFigure(median(figures))));
+  const ratios = [other, etcd].map((figures) => (figures.length === 0 ? '' : formatRatios(own, figures)));
+  printMarkdown(tableRow([what, ...medians, ...ratios]));
+}
