@@ -153,6 +153,7 @@ export class Snapshotter {
     const head = log.snapshotHead(appliedIndex);
     if (head === null) return;
     const bytesBefore = this.#bytesSince;
+    const writesPerEntry = 1 + this.#batchedSince / Math.max(1, appliedIndex - this.#triedAt);
     const chunks = createSnapshotChunkSource(machine, this.#policy.chunkBytes);
     let hasFinished = false;
     const cancel = store.write(head, chunks, (error, snapshot) => {
@@ -161,7 +162,7 @@ export class Snapshotter {
       chunks[Symbol.dispose]();
       if (this.#stopped) return;
       if (error !== null) onSnapshotError(error);
-      else if (snapshot !== null) this.#onTaken(snapshot, bytesBefore);
+      else if (snapshot !== null) this.#onTaken(snapshot, bytesBefore, writesPerEntry);
     });
     this.#isRequested = false;
     this.#needsRewrite = false;
@@ -221,9 +222,9 @@ export class Snapshotter {
     return this.#bytesSince >= factor * share * Math.max(sizeBytes - historyBytes, historyBytes);
   }
 
-  #onTaken(snapshot: SnapshotWithHistory, bytesBefore: number): void {
+  #onTaken(snapshot: SnapshotWithHistory, bytesBefore: number, writesPerEntry: number): void {
     this.#bytesSince -= bytesBefore;
-    const upTo = this.#lastIndexToDrop(snapshot.last.index);
+    const upTo = this.#lastIndexToDrop(snapshot.last.index, writesPerEntry);
     this.#options.accept({ type: 'snapshot-taken', snapshot, upTo, ...(this.#dropsAll && { dropsAll: true }) });
     this.#dropsAll = false;
     this.#sender.replaced();
@@ -231,10 +232,10 @@ export class Snapshotter {
   }
 
   /** The last index to drop after a snapshot up to `index`. Later entries are kept for followers that lag a little. */
-  #lastIndexToDrop(index: LogIndex): LogIndex {
+  #lastIndexToDrop(index: LogIndex, writesPerEntry: number): LogIndex {
     const { tailBytes, tailEntries } = this.#policy;
     let at = index;
-    for (let units = 0; index - at < tailEntries; at = logIndexBefore(at)) {
+    for (let units = 0; (index - at) * writesPerEntry < tailEntries; at = logIndexBefore(at)) {
       const more = this.#options.log.unitsAt(at);
       if (more === null) break;
       units += more;
