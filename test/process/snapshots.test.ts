@@ -9,6 +9,8 @@ import { ids, leaderOf, testCluster, until } from './in-home.ts';
 
 const ENTRIES = 100;
 const KEYS = 600;
+/** The puts of a batch share a log entry. */
+const BATCH = 5;
 
 describe('a cluster that takes snapshots', () => {
   it('forgets its log, brings a node that was away up to date, and has every key after a restart', async () => {
@@ -17,8 +19,12 @@ describe('a cluster that takes snapshots', () => {
     const client = await cluster.client();
     /** Returns the index of the last entry. */
     const write = async (from: number, to: number): Promise<number> => {
-      const puts = Array.from({ length: to - from }, (_, i) => client.put(`key/${from + i}`, `value ${from + i}`));
-      return Math.max(...(await Promise.all(puts)).map(({ index }) => index));
+      let last = 0;
+      for (let first = from; first < to; first += BATCH) {
+        const puts = Array.from({ length: BATCH }, (_, i) => client.put(`key/${first + i}`, `value ${first + i}`));
+        last = Math.max(...(await Promise.all(puts)).map(({ index }) => index));
+      }
+      return last;
     };
     const leader = await leaderOf(client, ids(3));
     const away = ids(3).find((id) => id !== leader) ?? leader;
