@@ -77,7 +77,7 @@ export class RaftCore {
     return { self: id, members: hellos.peers, list: memberList, decidesAlone: isAlone && !emptyDisk.needsAnswers };
   }
 
-  /** Whether a peer's list proves that this node has begun a second history of its cluster. */
+  /** Whether this node acts as the only voter, although a peer's list proves a change of the members that its log lacks. */
   isOutgrownBy(peer: NodeId, list: VoterList): boolean {
     return this.peerView.decidesAlone && isOutgrown(this.#state.membership, peer, list);
   }
@@ -196,6 +196,7 @@ export class RaftCore {
       durability.confirm(input.seq);
       emptyDisk.onPersisted();
     }
+    // A new term or vote has reached the disk. The election timeout starts again, since the other voters must write theirs too.
     if (durability.hardState !== hardState && leaderHint === null) timer.allowForDisks(now, now - (oldestHandedAt ?? now));
     this.#role.onPersisted();
   }
@@ -391,6 +392,7 @@ export class RaftCore {
   /** Ends this node's part in elections, because its state has diverged or it has halted. */
   #withdraw(input: Extract<RaftCoreInput, { readonly type: 'state-diverged' | 'halted' }>): void {
     const reason = input.type === 'halted' ? 'it has stopped serving' : 'its state differs from the majority';
+    // A halted node sets this flag too, since it prevents both votes and campaigns.
     this.#state.hasDiverged = true;
     if (input.type === 'halted') this.#state.suspectLeader();
     if (input.type === 'halted' && input.appliesAll) this.#state.commitTo(this.lastIndex);

@@ -101,10 +101,10 @@ export class Progress {
     };
   }
 
-  maySendEntries(appends: number, bytes: number): boolean {
+  maySendEntries(maxAppends: number, maxBytes: number): boolean {
     if (this.#state === 'snapshot') return false;
     if (this.#state === 'probe') return !this.#isProbeInFlight;
-    return this.#inflight.length < appends && this.#inflightBytes < bytes;
+    return this.#inflight.length < maxAppends && this.#inflightBytes < maxBytes;
   }
 
   /** Whether this read round was not yet sent to the peer. */
@@ -160,8 +160,8 @@ export class Progress {
   /**
    * Processes the peer's answer that its log differs before `nextIndex`; the logs can agree up to `agree` at most. A peer never
    * rejects entries that it has acknowledged, unless it lost its disk since. So such an answer is either late or means a lost
-   * disk. A lost disk is certain if the answer belongs to a read round that began after the acknowledgement. Returns whether such
-   * a round is needed to decide.
+   * disk. A lost disk is certain if the answer belongs to a read round that began after the acknowledgement. Returns whether the
+   * leader must begin such a round to decide.
    */
   onRejected(agree: LogIndex, readRound: number): boolean {
     if (agree < this.#matchIndex) {
@@ -173,8 +173,8 @@ export class Progress {
       if (this.#state !== 'snapshot') this.becomeProbe(logIndexAfter(agree));
       return false;
     }
-    const isKnown = this.#state === 'snapshot' || (this.#state === 'probe' && agree >= logIndexBefore(this.#nextIndex));
-    if (!isKnown) this.becomeProbe(logIndexAfter(agree));
+    const isRedundant = this.#state === 'snapshot' || (this.#state === 'probe' && agree >= logIndexBefore(this.#nextIndex));
+    if (!isRedundant) this.becomeProbe(logIndexAfter(agree));
     return false;
   }
 
@@ -218,7 +218,7 @@ export class Progress {
   nextPiece(
     now: Millis,
     pieceBytes: number,
-    pieces: number,
+    maxPieces: number,
     timeoutMs: number,
   ): { readonly offset: number; readonly count: number } | null {
     const sending = this.#snapshotTransfer;
@@ -229,7 +229,7 @@ export class Progress {
       sending.sent = sending.acknowledged;
     }
     const { acknowledged, sent, snapshot } = sending;
-    if (sent >= snapshot.sizeBytes || sent >= acknowledged + pieces * pieceBytes) return null;
+    if (sent >= snapshot.sizeBytes || sent >= acknowledged + maxPieces * pieceBytes) return null;
     if (sent === acknowledged) sending.waitUntil = asMillis(now + timeoutMs);
     const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
     sending.sent += count;
