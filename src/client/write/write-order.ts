@@ -5,6 +5,7 @@
  * responses. Once they are all in flight, it is sent with their sequence numbers in `after`, and the leader refuses it unless they
  * precede it in the log. A write leaves through `finish` if it is in the log, or through `drop` if it never will be. One with an
  * unknown outcome stays through `suspend`, since it may still be on its way, until it is retried or a later write has it cancelled.
+ * `SessionWrite` makes these calls, and explains how a write is cancelled.
  */
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -22,7 +23,8 @@ export interface Place {
   readonly footprint: Footprint;
   /**
    * `dropped` and `cancelled` writes are not in the log. A dropped one stays only to lead later writes to its blockers, and a
-   * cancelled one to learn whether a later write supersedes it.
+   * cancelled one to learn whether a later write supersedes it. A `superseded` write is never sent again, since it would take
+   * effect after that later write.
    */
   state: 'active' | 'unknown' | 'dropped' | 'cancelled' | 'superseded' | 'finished';
   readonly blockers: Set<Place>;
@@ -84,7 +86,7 @@ export class WriteOrder {
 
   /**
    * Returns the sequence numbers that the write must name in `after`, or null if it must wait. `session` is null while it has none.
-   * Has the blockers with an unknown outcome cancelled.
+   * It also starts to cancel each blocker whose outcome is unknown.
    */
   predecessorsOf({ blockers }: Place, session: number | null, mayPipeline: boolean): readonly number[] | null {
     if (blockers.size === 0) return NONE;
@@ -99,7 +101,7 @@ export class WriteOrder {
   /** Called when an attempt of the write is sent. */
   send(place: Place, request: SessionRequestId): void {
     place.inFlight = request;
-    for (const dependent of place.dependents) wakeIfNear(dependent);
+    for (const dependent of place.dependents) wakeIfFewBlockers(dependent);
   }
 
   /** The write is in the log, and therefore its blockers are too. */
@@ -195,7 +197,7 @@ export class WriteOrder {
   /** Called when a write has lost a blocker. */
   #advance(place: Place): void {
     if (place.state === 'dropped' && place.blockers.size === 0) this.#remove(place);
-    else wakeIfNear(place);
+    else wakeIfFewBlockers(place);
   }
 
   #leaveBlockers(place: Place): void {
@@ -225,6 +227,6 @@ export class WriteOrder {
 }
 
 /** A write with thousands of blockers would otherwise examine them all whenever one makes progress. */
-function wakeIfNear({ blockers, wake }: Place): void {
+function wakeIfFewBlockers({ blockers, wake }: Place): void {
   if (blockers.size <= LIMITS.writePredecessors) wake?.();
 }
