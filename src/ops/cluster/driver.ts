@@ -1,6 +1,6 @@
 /**
- * The interface through which the console and the commands use a cluster. `ClusterDriver`, at the end of this file, has a small
- * required core and optional parts. Callers check whether a part is present, never which engine the cluster runs.
+ * The interface through which the console and the commands use a cluster. `ClusterDriver`, at the end of this file, has a few
+ * required parts and many optional ones. Callers check whether a part is present, never which engine the cluster runs.
  */
 
 import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
@@ -342,7 +342,7 @@ export interface ClientList {
   readonly unlisted: readonly { readonly node: NodeId; readonly reason: string }[];
 }
 
-/** Write protection of a cluster driver. While this gate is closed, the driver refuses all writes and actions. */
+/** Write protection of a cluster driver. While `isOpen` is false, the driver refuses all writes and actions. */
 export interface WriteProtection {
   readonly isOpen: boolean;
   /** Why writes to this cluster cannot be enabled: its configuration makes it read-only. Null if they can be enabled. */
@@ -414,9 +414,9 @@ export interface ClusterDriver {
   /** The groups that `act` has a handler for. */
   readonly actionGroups?: readonly ActionGroup[];
   readonly faultLimits?: FaultLimits | undefined;
-  /** A typed change of keys, members, the leader or the databases shows its effect first and waits for a yes. */
+  /** Whether a user's command that changes keys, members, the leader or the databases shows its effect and asks first. */
   readonly confirmsChanges?: boolean;
-  /** Absent if changes are always allowed. */
+  /** The switch for read-only use, which the gate of the commands consults. Absent if changes are always allowed. */
   readonly gate?: WriteProtection;
   readonly dialect?: Dialect;
   /** Calls `listener` after changes, at most once per event-loop turn. Returns a function that unsubscribes. */

@@ -15,7 +15,10 @@ import type { CancelFunction, RaftLogStore, ReplicaClock } from './ports.ts';
 const TRY_ROOM_EVERY_MS = asMillis(200);
 const NO_PEERS: readonly NodeId[] = [];
 
-/** `deletes-only`: the disk is full, a large write waits for it, and small ones would still fit. */
+/**
+ * `full`: the log's file cannot grow, but deletes may still fit into the space that it has. `deletes-only`: the disk is full and
+ * a large write waits for it. Small ones would still fit, but are refused until that write is stored or dropped.
+ */
 export const DISK_ROOMS = ['free', 'full', 'deletes-only'] as const;
 export type DiskRoom = (typeof DISK_ROOMS)[number];
 

@@ -228,6 +228,7 @@ export class Replica {
     if (hasFinishedStart && !this.#looksRestored) this.#snapshotter.takeIfDue(this.#state.machine, this.appliedIndex);
     this.#turns.arm(asMillis(Math.min(this.#core.deadline, this.leases.deadline)));
     this.#armExpiry();
+    // A follower that catches up leaves processor time to the nodes that serve clients.
     if (this.#followsLeader && isFarBehind) this.#turns.pause();
     if (this.#state.hasBacklog || this.#core.hasReady()) this.#turns.schedule();
   }
@@ -313,6 +314,7 @@ export class Replica {
     let feature: string = TRANSACTIONS_RAFT_FEATURE;
     if (needsWideFeature) feature = WIDE_RAFT_FEATURE;
     if (needsEtcdFeature) feature = ETCD_RAFT_FEATURE;
+    // A command that needs the etcd feature always has `needsTransactionFeature` too.
     const needs = needsWideFeature || needsTransactionFeature ? { feature, waitUntil } : null;
     // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
     const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
@@ -406,7 +408,8 @@ export class Replica {
 
   #withdraw(halt: Halt): void {
     this.#halted = halt;
-    // The stored commit index lags, so the last acknowledged writes may be beyond it, and no other node has them.
+    // After a log conflict, the entire log is applied for the backup. The stored commit index lags, so the last acknowledged
+    // writes may be beyond it, and no other node has them.
     this.#core.step(this.#options.clock.now(), { type: 'halted', appliesAll: halt.cause === 'log-conflict' });
     this.leases.setLeadership(null);
     this.#endWork('NOT_LEADER');

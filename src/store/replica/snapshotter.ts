@@ -21,8 +21,9 @@ import { SnapshotSender } from './snapshot-sender.ts';
 export interface SnapshotPolicy {
   readonly entries: number;
   readonly logBytes: number;
+  /** Besides reaching `entries` or `logBytes`, the log must grow by this fraction of the newest snapshot's size. */
   readonly share: number;
-  /** Share of the usual growth before the first snapshot. It differs between members, so they do not all write at once. */
+  /** Factor on `entries` and `logBytes` for the first snapshot. It differs between members, so they do not all write at once. */
   readonly first: number;
   readonly tailEntries: number;
   readonly tailBytes: number;
@@ -217,7 +218,8 @@ export class Snapshotter {
     const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
     const isLogLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
     if (!isLogLong) return false;
-    // Waiting for a share of both files together would leave a large store more entries to apply at a start.
+    // A snapshot has a state file and a history file, and only the larger one counts. Waiting for a share of both together would
+    // leave a large store more entries to apply at a start.
     const { sizeBytes = 0, historyBytes = 0 } = this.#options.store.newest ?? {};
     return this.#bytesSince >= factor * share * Math.max(sizeBytes - historyBytes, historyBytes);
   }

@@ -1,7 +1,8 @@
 /**
  * A node's write-ahead log. The replica calls `append` for each batch without waiting for earlier ones. Only one write is in
  * progress at a time, and the batches that arrive meanwhile are written together as the next group (group commit). Each `done` is
- * called after the sync of its group, in the order of the appends.
+ * called after the sync of its group, in the order of the appends. The records on the disk call such a group a batch, so
+ * `lastBatch` counts groups, not calls of `append`.
  *
  * If the disk is full, the entries are refused and the log stays usable. Any other error is final: all later appends fail with
  * it.
@@ -38,14 +39,17 @@ export interface WriteAheadLogOptions {
   readonly dir: string;
   readonly segment: SegmentWriter;
   readonly hardState: HardStateWriter;
+  /** Records the last synced group, so that recovery can tell damage from an unfinished write. */
   readonly mark: DurableMark;
   readonly syncTimes: SyncTimes;
   readonly room: DiskFullRetry;
+  /** Space that is freed if the hard state does not fit on a full disk. */
   readonly reserve: StorageReserve;
   readonly hasFormatMark: boolean;
-  /** Number of the last batch of log entries on the disk. */
+  /** Number of the last group of log entries on the disk. */
   readonly lastBatch: number;
   readonly last: LogEntryId;
+  /** The commit index that was recovered from the disk. It may lag behind the real one. */
   readonly commitHint: number;
 }
 
@@ -59,7 +63,7 @@ export class WriteAheadLog implements RaftLogStore {
   #buffer: GroupBuffer;
   #pending: PendingAppend[] = [];
   #isWriting = false;
-  /** True after log entries did not fit on the disk. Later ones are refused too, since they would leave a gap. */
+  /** True from when entries did not fit on the disk until no append waits. Those that wait are refused too, to avoid a gap. */
   #refusesEntries = false;
   #failure: StorageError | null = null;
   #onClosed: ErrorFirstCallback | null = null;
