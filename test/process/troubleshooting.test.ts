@@ -66,10 +66,12 @@ async function startDamaged(exitCode: number, damage: (dir: string) => Promise<u
   return lines.map((line) => JSON.parse(line).error).join('\n');
 }
 
-async function misspellDataDir(dir: string): Promise<void> {
-  const file = join(dir, 'node.json');
-  await writeFile(file, (await readFile(file, 'utf8')).replace('dataDir', 'dataDri'));
-}
+const replaceInConfig =
+  (old: string, replacement: string) =>
+  async (dir: string): Promise<void> => {
+    const file = join(dir, 'node.json');
+    await writeFile(file, (await readFile(file, 'utf8')).replace(old, replacement));
+  };
 
 async function refusedWith(kind: ErrorKind, data: ErrorData = {}): Promise<string> {
   const cluster = fakeCluster();
@@ -84,7 +86,8 @@ const CAUSES: Readonly<Record<string, () => Promise<string>>> = {
   'There is no cluster': () => run('get k --home no-such-folder'),
   'The cluster has another size': () => run('start 3 --detach'),
   'The cluster is stopped': () => run('get k'),
-  'The configuration is wrong': () => startDamaged(78, misspellDataDir),
+  'The configuration is wrong': () => startDamaged(78, replaceInConfig('dataDir', 'dataDri')),
+  'A variable is missing': () => startDamaged(78, replaceInConfig('"data"', `"\${NO_SUCH_VARIABLE}"`)),
   'A file cannot be read': () => startDamaged(78, (dir) => rm(join(dir, 'node.json'))),
   'A secret is open to others': () => startDamaged(78, (dir) => chmod(join(dir, 'peer.token'), 0o644)),
   'The port is taken': () => startDamaged(1, async () => {}),
