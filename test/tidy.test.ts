@@ -66,8 +66,8 @@ const WITH_IO = [
 /** The real host and what only it uses: sockets, the process, its configuration, and the faults of real machines. */
 const OUTSIDE_THE_SIMULATOR = new RegExp(
   [
-    'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn|member-relay)\\.ts)',
-    'node/(?:real-|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
+    'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn|member-relay|address-probes|probe-address)\\.ts)',
+    'node/(?:real-|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
     'node/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
     'node/(?:lazy-metrics|load-config|node-log|quiet-log|ready-descriptor|secret-file)\\.ts',
   ].join('|'),

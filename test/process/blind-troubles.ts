@@ -343,7 +343,7 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
     (site, _, text) => IDS.filter((id) => text.includes(`${site.host(id)}:`)).map((id) => site.unblock(id)),
   ],
   [
-    /^check that the machine is on, that n\d runs and is not paused/,
+    /^check that the machine is on, that n\d runs and is not paused|^check whether n\d is paused/,
     (site, ids) => ids.map((id) => [site.signal(id, 'SIGCONT'), site.unblock(id)]),
   ],
   [

@@ -37,11 +37,13 @@ export class DiagnosisCheck {
     this.#hasError = false;
   }
 
-  /** Findings that a healed cluster must not have. A failed snapshot is rightly reported until the next one is due. */
+  /** Findings that a healed cluster must not have. A failed snapshot and exits from disk faults are rightly reported for a while. */
   problems(): readonly Finding[] {
     const status = { ...this.#driver.status(), faults: [] };
     const findings = listFindings({ status, events: [], wall: Date.now(), now: performance.now() });
-    return findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding) && finding.kind !== 'snapshot');
+    return findings.filter(
+      (finding) => finding.severity !== 'info' && !isAdvice(finding) && !['snapshot', 'restarts'].includes(finding.kind),
+    );
   }
 
   #sample(): void {

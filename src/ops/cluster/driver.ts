@@ -11,6 +11,7 @@ import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../st
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
+import type { AddressAnswer } from '../../store/replica/health.ts';
 import type { ClusterSettings, LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
@@ -102,6 +103,8 @@ export interface ObservedNode {
   readonly exitReason?: string | undefined;
   /** Absent if the node is asked directly. */
   readonly route?: NodeRoute | undefined;
+  /** What this program has found at the node's address, while its connections fail. */
+  readonly answer?: AddressAnswer | undefined;
 }
 
 export interface ClusterAudit {

@@ -15,6 +15,9 @@ import type { NodeRoute } from './driver.ts';
 const HEAD_START_MS = 400;
 const NOT_TRIED = 'its address is not tried from here';
 
+/** Whether a connection has failed because the token must not be sent to that address. */
+export const isUntried = (failure: string): boolean => failure.includes(NOT_TRIED);
+
 /** A node that has answered at one of the URLs that the user named. */
 export interface EntryNode extends MemberAddress {
   /** Whether the members know it by another URL, as behind a forwarded port or a load balancer. */
@@ -88,9 +91,15 @@ export class MemberRoutes {
       return direct;
     }
     const relayed = enter((each) => this.#dialThrough(relay, id, each));
+    // A call may give up long before a silent direct attempt does, so the relay's answer is noted at once.
+    let isConnected = false;
+    relayed.catch((error: unknown) => {
+      if (!isConnected && !this.#options.failures.has(request.url)) this.#setRoute(id, routeAfter(error, relay.id));
+    });
     const connection = await Promise.any([direct, relayed]).catch(async () => {
       throw this.#chooseError(id, relay, request.url, await errorOf(direct), await errorOf(relayed));
     });
+    isConnected = true;
     const via = connection.relayedBy;
     this.#setRoute(id, via === undefined ? undefined : { via, directFailure: this.#options.failures.get(request.url) });
     if (via !== undefined && this.#options.failures.has(request.url)) void this.#confirmFailure(id, direct, request);
@@ -112,18 +121,14 @@ export class MemberRoutes {
   /** Chooses the error that says more about the member. An address that only the members use need not work from here. */
   #chooseError(id: NodeId, relay: EntryNode, url: string, directError: unknown, relayError: unknown): unknown {
     this.#entries = [...this.#entries.filter((each) => each !== relay), relay];
-    this.#setRoute(id, undefined);
-    if (this.#options.failures.has(url) || !isPathFailure(directError)) return directError;
-    const isTried = !errorMessageOf(directError).includes(NOT_TRIED);
-    if (lacksRelay(relayError)) {
-      this.#setRoute(id, { via: relay.id, isUnsupported: true });
+    if (this.#options.failures.has(url) || !isPathFailure(directError)) {
+      this.#setRoute(id, undefined);
       return directError;
     }
-    if (isAnswerOfRelay(relayError)) {
-      this.#setRoute(id, { via: relay.id });
-      return relayError;
-    }
-    return isTried ? directError : unreachableNode(url, `it is asked through ${relay.id}, which does not answer`);
+    if (lacksRelay(relayError)) return directError;
+    if (isAnswerOfRelay(relayError)) return relayError;
+    const isTried = !isUntried(errorMessageOf(directError));
+    return isTried ? directError : unreachableNode(url, `${NOT_TRIED}, and ${relay.id} does not answer`);
   }
 
   /** Errors name the member's URL, as those of a direct attempt do. */
@@ -169,6 +174,11 @@ async function needsRelay(direct: Promise<NodeConnection>): Promise<boolean> {
   return Promise.race([hasFailed, pause(HEAD_START_MS, settled.signal).then(() => true)]).finally(() => settled.abort());
 }
 
+function routeAfter(relayError: unknown, via: NodeId): NodeRoute | undefined {
+  if (lacksRelay(relayError)) return { via, isUnsupported: true };
+  return isAnswerOfRelay(relayError) ? { via } : undefined;
+}
+
 function errorOf(attempt: Promise<unknown>): Promise<unknown> {
   return attempt.then(
     () => null,
@@ -179,9 +189,7 @@ function errorOf(attempt: Promise<unknown>): Promise<unknown> {
 /** Whether nothing has answered at the address. */
 function isPathFailure(error: unknown): boolean {
   const text = errorMessageOf(error);
-  return (
-    text.includes(NOT_TRIED) || isSilentFailure(text) || ['not-listening', 'no-such-host'].includes(classifyConnectFailure(text))
-  );
+  return isUntried(text) || isSilentFailure(text) || ['not-listening', 'no-such-host'].includes(classifyConnectFailure(text));
 }
 
 const lacksRelay = (error: unknown): boolean => error instanceof RpcError && error.data.reason === NO_RELAY;

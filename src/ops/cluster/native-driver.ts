@@ -137,6 +137,7 @@ export class NativeDriver implements ClusterDriver {
     const { leader } = this.#statuses.status;
     const status = this.#statuses.status.nodes.find(({ id }) => id === leader)?.status ?? null;
     if (status !== null && (await this.#members.onStatus(status))) await this.#pollAll(timeoutMs);
+    await this.#watch.awaitAnswers('prompt');
   };
 
   async #pollAll(timeoutMs: number, isWanted: (node: ObservedNode) => boolean = () => true): Promise<void> {
@@ -155,6 +156,7 @@ export class NativeDriver implements ClusterDriver {
 
   readonly audit = async (timeoutMs: number): Promise<ClusterAudit> => {
     const { auditCluster } = await import('./audit.ts');
+    await this.#watch.awaitAnswers('all');
     return auditCluster(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this.#statuses.status, timeoutMs);
   };
 
@@ -244,7 +246,14 @@ export class NativeDriver implements ClusterDriver {
     if (isLastingFaultAction(action)) return this.#setFault(local, action);
     if (action.type === 'rot') return this.#rot(local, action);
     if (action.type === 'stall') return this.#stall(local, action.nodes, action.stallMs);
-    return local.faults.repair(action);
+    return action.type === 'restart' ? this.#restart(local, action.nodes) : local.faults.repair(action);
+  }
+
+  async #restart(local: LocalDriverOptions, nodes: readonly NodeId[]): Promise<ClusterActionResult> {
+    const result = await local.faults.restart(nodes);
+    const { waitForStart } = await import('./launch/wait-for-start.ts');
+    await waitForStart(local.dir, local.admin, nodes);
+    return result;
   }
 
   async #setFault(local: LocalDriverOptions, action: LastingFaultAction): Promise<ClusterActionResult> {

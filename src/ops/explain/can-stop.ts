@@ -6,7 +6,9 @@ import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { isServing } from './connectivity.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
 import { countTolerated, formatTolerated, hasBlockedDisk, hasQuorum, observeMargin, withoutNodes } from './diagnosis/margin.ts';
+import { listLossyLinks } from './diagnosis/packet-loss.ts';
 import { isReporting } from './diagnosis/reports.ts';
+import { describeRisk } from './diagnosis/risks.ts';
 
 export interface StopVerdict {
   readonly canStop: boolean;
@@ -22,10 +24,21 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
   const { leader } = cluster;
   const now = observeMargin(cluster);
   const leaderless = cluster.nodes.filter(({ status }) => leader !== null && status?.leader !== leader).map(({ id }) => id);
-  const after = withoutNodes(now, [...ids, ...leaderless]);
+  const risky = cluster.nodes.filter((node) => describeRisk(cluster, node) !== null).map(({ id }) => id);
+  const lossy = listLossyLinks(cluster).map(({ ends }) => ends);
+  const working = withoutNodes(now, [...ids, ...leaderless]);
+  const cuts = new Set([...now.cuts, ...lossy.map((pair) => pair.join('>'))]);
+  const after = withoutNodes({ ...working, cuts }, risky);
   const others = cluster.nodes.filter(({ id }) => !ids.includes(id) && now.quorums.flat().includes(id));
   const remaining = others.map(({ id }) => id).filter((id) => after.running.has(id));
-  const reasons = others.filter(({ id }) => !remaining.includes(id)).map((node) => `${node.id} ${describeUnfit(node, leader)}.`);
+  const describe = (node: ObservedNode): string =>
+    (working.running.has(node.id) && describeRisk(cluster, node)) || describeUnfit(node, leader);
+  const reasons = [
+    ...others.filter(({ id }) => !remaining.includes(id)).map((node) => `${node.id} ${describe(node)}.`),
+    ...lossy
+      .filter((pair) => pair.every((id) => remaining.includes(id)))
+      .map((pair) => `The network loses packets between ${list(pair)}.`),
+  ];
   const quorum = majority(now.voters.length);
   const verdict = { remaining, quorum, reasons };
   const [otherLife] = findOtherLives(cluster);
@@ -39,6 +52,10 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
   const unasked = others.filter(isOnlyHeard).map(({ id }) => id);
   if (!hasQuorum(after) && unasked.length > 0 && remaining.length + unasked.length >= quorum) {
     const text = `Do not stop ${list(ids)}: it is unknown whether ${list(unasked)} could take writes, and ${needed}.`;
+    return { ...verdict, canStop: false, text };
+  }
+  if (!hasQuorum(after) && hasQuorum(working)) {
+    const text = `Do not stop ${list(ids)}: writes would depend on a node or a link that is in trouble, since ${needed}.`;
     return { ...verdict, canStop: false, text };
   }
   if (!hasQuorum(after)) {

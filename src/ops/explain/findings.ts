@@ -7,6 +7,7 @@ import { joinWithConjunction } from '../../base/text/wording.ts';
 import { MAX_SILENT_MS } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
+import { findDisplacedNodes } from './diagnosis/answers.ts';
 import { findOutage } from './diagnosis/availability.ts';
 import { findClientFaults } from './diagnosis/client-faults.ts';
 import { findClientLimits } from './diagnosis/client-limits.ts';
@@ -14,8 +15,11 @@ import { findCredentialProblems } from './diagnosis/credentials.ts';
 import { findDrift } from './diagnosis/drift.ts';
 import { findHalts } from './diagnosis/halts.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
+import { findMachineProblems } from './diagnosis/machines.ts';
+import { findPacketLoss } from './diagnosis/packet-loss.ts';
 import { findReportedByPeers } from './diagnosis/peer-reports.ts';
 import { findUnreachableNodes } from './diagnosis/reachability.ts';
+import { findRestartLoops } from './diagnosis/restarts.ts';
 import { findStorageProblems } from './diagnosis/storage.ts';
 import { type DiagnosisContext, findUpkeep } from './diagnosis/upkeep.ts';
 import { isHealEvent } from './explanation-context.ts';
@@ -26,6 +30,7 @@ export type { DiagnosisContext };
 /** The kinds of faults on a node that can cause a kind of finding about it. */
 const CAUSED_BY: Partial<Record<FindingKind, readonly ActiveFault['kind'][]>> = {
   'node-down': ['kill', 'pause', 'power-loss', 'disk'],
+  restarts: ['disk'],
   'disk-full': ['disk'],
   'disk-stalled': ['disk'],
   'slow-disk': ['disk'],
@@ -45,10 +50,19 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   const isExplained = (id: string): boolean =>
     known.some(({ kind, nodes }) => kind !== 'old-disk' && nodes.includes(id)) &&
     status.nodes.some((node) => node.id === id && node.state === 'up');
-  const unreachable = findUnreachableNodes(status, [...refused, ...status.nodes.map(({ id }) => id).filter(isExplained)]);
+  const displaced = findDisplacedNodes(status);
+  const unreachable = findUnreachableNodes(status, [
+    ...refused,
+    ...displaced.flatMap(({ nodes }) => nodes),
+    ...status.nodes.map(({ id }) => id).filter(isExplained),
+  ]);
   const observed = [
     ...credentials,
     ...known,
+    ...displaced,
+    ...findRestartLoops(status),
+    ...findPacketLoss(status),
+    ...findMachineProblems(status),
     ...unreachable.map((finding) => excuseAfterHeal(finding, context)),
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),

@@ -1,4 +1,5 @@
 import { createHistogram } from 'node:perf_hooks';
+import { LATE_PING_MS } from '../replica/health.ts';
 
 const WINDOW_MS = 10_000;
 const RESOLUTION_MS = 20;
@@ -13,6 +14,7 @@ export class EventLoopDelayMonitor {
   readonly #timer: NodeJS.Timeout;
   #sampledAt = performance.now();
   #windowStartedAt = this.#sampledAt;
+  #stalledMs = 0;
   #last = { p99Ms: 0, maxMs: 0 };
 
   constructor(windowMs: number = WINDOW_MS) {
@@ -25,6 +27,11 @@ export class EventLoopDelayMonitor {
     return { p99Ms: Math.max(running.p99Ms, this.#last.p99Ms), maxMs: Math.max(running.maxMs, this.#last.maxMs) };
   }
 
+  /** The total time in which a ping would have waited long enough to be late. */
+  get stalledMs(): number {
+    return this.#stalledMs;
+  }
+
   stop(): void {
     clearInterval(this.#timer);
   }
@@ -32,6 +39,7 @@ export class EventLoopDelayMonitor {
   #sample(windowMs: number): void {
     const now = performance.now();
     this.#histogram.record(Math.max(1, Math.round((now - this.#sampledAt) * 1e6)));
+    this.#stalledMs += Math.max(0, now - this.#sampledAt - LATE_PING_MS);
     this.#sampledAt = now;
     if (now - this.#windowStartedAt < windowMs) return;
     this.#windowStartedAt = now;

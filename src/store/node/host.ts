@@ -26,6 +26,7 @@ import type { Resources } from './capacity.ts';
 import type { NodeConfig } from './config.ts';
 import type { FileReader } from './data/file-reader.ts';
 import type { NodeFaultInjector } from './faults/fault-injector.ts';
+import type { HealthMonitor, HealthMonitorOptions } from './health/health-monitor.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import type { MemoryLimitMonitor } from './memory-limit-monitor.ts';
 import type { NodeLogger } from './node-log.ts';
@@ -53,6 +54,8 @@ export interface NodeHost extends PeerHost {
   monitorMemory(config: NodeConfig): MemoryMonitor;
   /** Called after the node has loaded its data. */
   monitorProcess(config: NodeConfig, log: NodeLogger): ProcessMonitor;
+  /** Absent in the simulator: what it observes is only reported. */
+  monitorHealth?(options: HealthMonitorOptions): HealthMonitor;
 }
 
 export interface ClaimedFolder {
@@ -76,6 +79,8 @@ export type MemoryMonitor = Pick<MemoryLimitMonitor, 'fileBytes' | 'uses'>;
 export interface ProcessMonitor {
   readonly resources: Resources;
   readonly isOutOfFiles: boolean;
+  /** See `EventLoopDelayMonitor`. Absent in the simulator. */
+  readonly stalledMs?: number;
   usage(): Pick<MemberStatus, 'loopDelay' | 'memoryBytes' | 'processor'>;
   stop(): void;
 }

@@ -1,6 +1,7 @@
 import { InvariantViolation } from '../../base/assert.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { CredentialWatch } from './credential-watch.ts';
+import { RunHistory } from './health/run-history.ts';
 import { loadNodeConfig, NodeConfigError } from './load-config.ts';
 import { createNodeLogger, ignoreStreamErrors } from './node-log.ts';
 import type { NodeStartConfirmations } from './node-parts.ts';
@@ -17,12 +18,14 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   const stopped = Promise.withResolvers<number>();
   const credentials = Promise.withResolvers<CredentialWatch>();
   let node: RunningNode | null = null;
+  let runs: RunHistory | null = null;
   let isStopping = false;
   // Until its configuration is read, the node is known only by that file.
   let log = createNodeLogger(configFile);
   const fatal = (error: Error): void => {
     const bug = error instanceof InvariantViolation || error.name === 'TypeError';
     log('error', 'fatal', { error: error.message, stack: error.stack });
+    runs?.end(error);
     // Exits immediately, without closing anything: a node must acknowledge nothing more after a disk error or a bug.
     process.exit(bug ? EXIT.bug : EXIT.disk);
   };
@@ -35,6 +38,8 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
       // If the signal arrives while the node is still reading its store, the process ends immediately, since the node has
       // acknowledged nothing.
       if (node === null) return stopped.resolve(EXIT.ok);
+      // The lock of the folder is released later, and a supervisor may kill a node that is slow to stop.
+      if (!isStopping) runs?.end(null);
       if (!isStopping) drainAndStop(node).then(() => stopped.resolve(EXIT.ok), fatal);
       isStopping = true;
     });
@@ -47,8 +52,10 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
     log = createNodeLogger(config.config.id);
-    const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }).then((started) => {
+    runs = new RunHistory(config.dataDir);
+    const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }, runs).then((started) => {
       node = started;
+      runs?.begin();
       const watch = new CredentialWatch(configFile, config, started, log);
       watch.start();
       credentials.resolve(watch);

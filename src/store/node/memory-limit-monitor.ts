@@ -4,6 +4,7 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { readProcFile } from '../../base/platform.ts';
 import { MEMORY_WARNING_SHARE, type MemoryLimitUsage } from '../replica/growth-guard.ts';
+import { readMemoryLimitBytes } from './health/cgroup.ts';
 import { ReusableMemory } from './reusable-memory.ts';
 
 interface ProcessLimit {
@@ -25,6 +26,8 @@ const PROCESS_LIMITS = [
 const CRITICAL_SHARE = 0.95;
 /** A node that is short of memory collects garbage each time its data have shrunk by this share. */
 const COLLECT_SHARE = 0.05;
+/** The limit of a cgroup can change while the node runs, but reading it takes several files. */
+const GROUP_LIMIT_MS = 2_000;
 
 /** Create it before the node loads its data, since it measures what an empty node uses. */
 export class MemoryLimitMonitor {
@@ -36,6 +39,7 @@ export class MemoryLimitMonitor {
   readonly #reusable = new Map<string, ReusableMemory>();
   /** The largest size of the data since the last collection. */
   #uncollectedPeakBytes = 0;
+  #group = { limitBytes: 0, readAt: Number.NEGATIVE_INFINITY };
 
   constructor(nodesHere: number) {
     this.#nodesHere = nodesHere;
@@ -51,8 +55,8 @@ export class MemoryLimitMonitor {
   /** The used memory and the expected file size, each with its limit. A snapshot stores `dataBytes` in one file. */
   uses(dataBytes: number): readonly MemoryLimitUsage[] {
     const machineBytes = totalmem();
-    const groupBytes = process.constrainedMemory();
-    const isConstrained = groupBytes > 0 && groupBytes < machineBytes;
+    const groupBytes = this.#readGroupLimit();
+    const isConstrained = groupBytes < machineBytes;
     const heap = getHeapStatistics();
     const status = readProcFile('self/status').toString();
     const { arrayBuffers } = process.memoryUsage();
@@ -76,6 +80,12 @@ export class MemoryLimitMonitor {
     ];
     this.#collectDeletedData(dataBytes, uses);
     return uses;
+  }
+
+  #readGroupLimit(): number {
+    const now = performance.now();
+    if (now - this.#group.readAt >= GROUP_LIMIT_MS) this.#group = { limitBytes: readMemoryLimitBytes(), readAt: now };
+    return this.#group.limitBytes;
   }
 
   #withoutFreeMemory(use: MemoryLimitUsage, bufferBytes: number): MemoryLimitUsage {

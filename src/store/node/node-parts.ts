@@ -44,6 +44,7 @@ import { closeNodeStorage, type NodeStorageHandles, type RecoveredNodeStorage } 
 import { isNodeStateEmpty } from './data/recovered-state.ts';
 import { DiskGuard } from './disk-guard.ts';
 import { PublishedFaults } from './faults/published-faults.ts';
+import type { HealthMonitor } from './health/health-monitor.ts';
 import type { ClaimedFolder, MemoryMonitor, NodeHost, NodeListener, ProcessMonitor } from './host.ts';
 import { LazyMetrics } from './lazy-metrics.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
@@ -101,6 +102,7 @@ export class NodeParts {
   readonly #publisher: NodePublisher;
   readonly #trace: TracePublisher;
   readonly #process: ProcessMonitor;
+  readonly #health: HealthMonitor | undefined;
   readonly #limits: ClientLimits;
   readonly #clients: ClientTable;
   readonly #faults: PublishedFaults;
@@ -141,6 +143,8 @@ export class NodeParts {
     this.#hooks = hooks;
     this.#credentials = new NodeCredentials(loaded, log, clock);
     this.#process = host.monitorProcess(config, log);
+    const stalledMs = (): number => this.#process.stalledMs ?? 0;
+    this.#health = host.monitorHealth?.({ dataDir: loaded.dataDir, neededFiles: opened.neededFiles, stalledMs, log });
     this.#limits = createClientLimits(config, this.#process.resources, this.#wireLog, clock);
     this.#trace = new TracePublisher(this.id, host.traceClock);
     this.#reporter = new ReplicaReporter({ id: this.id, dataDir: loaded.dataDir, opened, log, metrics: this.#metrics });
@@ -217,11 +221,13 @@ export class NodeParts {
       log: this.#wireLog,
       pages,
       onConnection: (socket, identity, isInternal) => {
-        if (identity.role === 'peer') this.#peers.accept(identity.node, socket, identity.route);
-        else this.#serveClient(socket, identity, isInternal, admission);
+        if (identity.role !== 'peer') return this.#serveClient(socket, identity, isInternal, admission);
+        this.#peers.accept(identity.node, socket, identity.route);
+        if (identity.route.claim !== null) this.#health?.links.noteProcess(identity.node, identity.route.claim.process);
       },
     });
     if (config.etcdApi !== undefined) await this.#openEtcdPort(config.etcdApi, this.#server, { admission, pages });
+    this.#health?.start();
     this.#peers.start();
     this.#transport.start(this.#host.onClientWork);
     if (this.#host.hasMetrics)
@@ -325,6 +331,7 @@ export class NodeParts {
     this.#publisher.stop();
     this.#trace.stop();
     this.#process.stop();
+    this.#health?.stop();
     this.#clients.stop();
     this.#forwarder.close();
     this.#peers.close();
@@ -373,7 +380,7 @@ export class NodeParts {
       dataDir: this.#loaded.dataDir,
       replica: this.#replica,
       logStore: this.#opened.logStore,
-      links: () => this.#peers.links(),
+      links: () => this.#peers.links().map((link) => ({ ...link, ...this.#health?.links.describe(link) })),
       urlOf: (peer) => this.#peers.urlOf(peer),
       host: this.#host,
       process: this.#process,
@@ -390,6 +397,7 @@ export class NodeParts {
     return () => ({
       ...collectMemberStatus(parts),
       ...defined({ life: this.#guard.life.savedId }),
+      ...this.#health?.report(),
       settings,
       connections: this.#limits.connections.limit.status(),
       watches: this.#limits.watches.status(),
@@ -467,9 +475,15 @@ export class NodeParts {
       onReached: (peers) => this.#beginCluster(peers),
       onPeerClosed: (peer) => this.#replica.peerClosed(peer),
       isCut: (peer) => this.#opened.faults.links.isCut(peer),
-      onRoundTrip: (peer, ms) => this.#metrics.loaded?.observeRoundTrip(peer, ms),
+      onRoundTrip: (peer, ms) => {
+        this.#metrics.loaded?.observeRoundTrip(peer, ms);
+        this.#health?.links.noteRoundTrip(peer, ms);
+      },
       isOutOfFiles: () => this.#process.isOutOfFiles,
-      onDialFailed: (peer) => this.#metrics.loaded?.countPeerFailure(peer),
+      onDialFailed: (peer, url, failure) => {
+        this.#metrics.loaded?.countPeerFailure(peer);
+        this.#health?.links.noteFailure(peer, url, failure);
+      },
     });
   }
 

@@ -2,7 +2,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { realClock } from '../../base/clock.ts';
 import { openFileLimit } from '../../base/platform.ts';
@@ -19,6 +18,9 @@ import { realFiles } from './data/file-reader.ts';
 import { EventLoopDelayMonitor } from './event-loop-delay-monitor.ts';
 import { OperationLog } from './faults/operation-log.ts';
 import { RecordedDisk } from './faults/recorded-disk.ts';
+import { readMemoryLimitBytes } from './health/cgroup.ts';
+import { HealthMonitor } from './health/health-monitor.ts';
+import type { RunHistory } from './health/run-history.ts';
 import type { ClaimedFolder, NodeHost, ProcessMonitor } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import { MemoryLimitMonitor } from './memory-limit-monitor.ts';
@@ -27,7 +29,7 @@ import { OpenFileMonitor } from './open-file-monitor.ts';
 import { systemClock } from './real-clock.ts';
 import { createTraceClock } from './trace/trace-clock.ts';
 
-export function createRealHost(): NodeHost {
+export function createRealHost(runs: RunHistory | null = null): NodeHost {
   return {
     clock: { ...realClock, soon: systemClock.soon },
     traceClock: createTraceClock(),
@@ -44,6 +46,7 @@ export function createRealHost(): NodeHost {
     onClientWork,
     monitorMemory: (config) => new MemoryLimitMonitor(countNodesHere(config)),
     monitorProcess,
+    monitorHealth: (options) => new HealthMonitor(options, runs),
   };
 }
 
@@ -64,15 +67,17 @@ async function claimFolder({ dataDir, operationLog }: LoadedNodeConfig, log: Nod
 function monitorProcess(config: NodeConfig, log: NodeLogger): ProcessMonitor {
   const loop = new EventLoopDelayMonitor();
   const openFiles = new OpenFileMonitor(log);
-  const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
   return {
     resources: {
       files: openFileLimit(),
-      memoryBytes: machineBytes / Math.max(1, countNodesHere(config)),
+      memoryBytes: readMemoryLimitBytes() / Math.max(1, countNodesHere(config)),
       heapBytes: getHeapStatistics().heap_size_limit,
     },
     get isOutOfFiles() {
       return openFiles.isExhausted;
+    },
+    get stalledMs() {
+      return loop.stalledMs;
     },
     usage: () => {
       const { user, system } = process.cpuUsage();

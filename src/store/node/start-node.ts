@@ -6,6 +6,7 @@ import { writeFirstStartMark } from './data/first-start-mark.ts';
 import { closeNodeStorage, openNodeStorage } from './data/open-disk.ts';
 import { logDamageFoundInStorage, refuseNewClusterWithData } from './data/recovered-state.ts';
 import { setDataAside } from './data/set-aside.ts';
+import type { RunHistory } from './health/run-history.ts';
 import type { NodeHost } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import { NodeParts, type NodeStartOptions, type PartsOptions } from './node-parts.ts';
@@ -27,8 +28,12 @@ export interface RunningNode {
   stop(): Promise<void>;
 }
 
-export function startNodeInThisProcess(loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
-  return startNode(createRealHost(), loaded, hooks);
+export function startNodeInThisProcess(
+  loaded: LoadedNodeConfig,
+  hooks: NodeStartOptions,
+  runs: RunHistory | null = null,
+): Promise<RunningNode> {
+  return startNode(createRealHost(runs), loaded, hooks);
 }
 
 /**

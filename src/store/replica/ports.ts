@@ -2,12 +2,14 @@
  * The interfaces of a replica to disk, network and clock. They use callbacks, not promises: the simulator is then a synchronous loop, and
  * steps of the hot path need no allocation.
  */
+
 import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { SnapshotChunkSource } from '../kv/snapshot.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
 import type { RaftMessage, RaftPersistBatch } from '../raft/messages.ts';
 import type { HardState, LogEntryId, SnapshotContentId, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
+import type { LinkHealth } from './health.ts';
 
 export type ErrorFirstCallback<T = void> = (error: Error | null, value: T) => void;
 /** An error-first callback that receives either an error or a value; the other one is null. */
@@ -138,7 +140,7 @@ export interface ReplicaClock {
 }
 
 /** State of a node's connection with one peer, as the node's status reports it. */
-export interface PeerConnectionStatus {
+export interface PeerConnectionStatus extends LinkHealth {
   readonly peer: NodeId;
   readonly connected: boolean;
   readonly rttMs: number | null;

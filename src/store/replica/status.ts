@@ -2,6 +2,7 @@ import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from '..
 import type { RaftEvent, RaftStatus } from '../raft/messages.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import type { HaltStatus } from './halt.ts';
+import type { ProcessHealth } from './health.ts';
 import type { PeerConnectionStatus } from './ports.ts';
 import type { StateDivergence } from './state-comparison.ts';
 
@@ -73,7 +74,7 @@ export interface ClusterSettings {
 }
 
 /** The answer to `node.status`: everything one member knows of itself. Times are milliseconds, sizes bytes. */
-export interface MemberStatus extends RaftStatus {
+export interface MemberStatus extends RaftStatus, ProcessHealth {
   readonly cluster: string;
   readonly appliedIndex: LogIndex;
   readonly revision: Revision;
@@ -154,6 +155,7 @@ export function problemSignature(status: MemberStatus): string {
       link.refusedCopy,
       link.isFull,
     ]),
+    [status.fileCheck?.damaged, links.map((link) => link.answer)],
     [status.halted?.cause, status.outdatedDisk, status.life],
     [status.connections?.hasRefusedLately, status.watches?.hasRefusedLately],
   ]);

@@ -17,6 +17,7 @@ import {
 import { lazyValue } from '../../base/once.ts';
 import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
 import { HALT_CAUSES } from '../replica/halt.ts';
+import { ADDRESS_ANSWER_KINDS } from '../replica/health.ts';
 
 const roleField = z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'learner']);
 const refusalField = z.enum(VOTE_REFUSAL_REASONS);
@@ -51,6 +52,8 @@ export const haltSchema = lazyValue(() =>
   }),
 );
 
+export const addressAnswerSchema = () => z.object({ kind: z.enum(ADDRESS_ANSWER_KINDS), text: shortTextSchema });
+
 const linkStatus = lazyValue(() =>
   z.object({
     peer: nodeIdSchema,
@@ -68,6 +71,12 @@ const linkStatus = lazyValue(() =>
       .optional()
       .describe("A second or older copy of the peer that was refused in the last seconds, and where the member's disk is."),
     isFull: z.boolean().optional().describe('Only while the peer reports that its disk is full.'),
+    pings: z
+      .object({ count: nonNegativeIntSchema, late: nonNegativeIntSchema })
+      .optional()
+      .describe('The pings of the last half minute, and how many took much longer than the fastest.'),
+    shortRuns: nonNegativeIntSchema.optional().describe('How many processes of the peer in a row have ended within 30 s.'),
+    answer: addressAnswerSchema().optional().describe("What answers at the peer's address, while connections to it fail."),
   }),
 );
 
@@ -115,7 +124,58 @@ const problemFields = () => ({
     .object({ error: shortTextSchema, count: nonNegativeIntSchema })
     .optional()
     .describe('The last error of a snapshot, and the number of errors since one succeeded.'),
+  ...healthFields(),
   reloadFailure: shortTextSchema.optional().describe('Why the last SIGHUP could not read the tokens and certificates again.'),
+});
+
+export const endedRunSchema = () =>
+  z.object({
+    startedAt: finiteNumberSchema,
+    end: z.enum(['stopped', 'failed', 'killed']),
+    isOutOfMemory: z.boolean().optional(),
+  });
+
+export const fatalErrorSchema = () => z.object({ time: finiteNumberSchema, error: shortTextSchema });
+
+/** Sizes are not limited to safe integers, since some file systems report the largest number that they can. */
+const healthFields = () => ({
+  restarts: z
+    .object({
+      count: nonNegativeIntSchema,
+      runs: z.array(endedRunSchema()).max(64),
+      startedAt: finiteNumberSchema,
+      lastFatal: fatalErrorSchema().optional(),
+    })
+    .optional()
+    .describe('The number of former processes with this data folder, how the latest have ended, and the last fatal error.'),
+  space: z
+    .object({
+      dir: shortTextSchema,
+      freeBytes: finiteNumberSchema,
+      totalBytes: finiteNumberSchema,
+      freeInodes: finiteNumberSchema.optional(),
+      totalInodes: finiteNumberSchema.optional(),
+    })
+    .optional()
+    .describe('The file system of the data folder.'),
+  fileCheck: z
+    .object({
+      checkedAt: finiteNumberSchema.optional(),
+      damaged: z.array(z.object({ file: shortTextSchema, detail: shortTextSchema })),
+    })
+    .optional()
+    .describe("The result of the background check of the node's files."),
+  groupMemory: z
+    .object({ group: shortTextSchema, usedBytes: finiteNumberSchema, limitBytes: finiteNumberSchema })
+    .optional()
+    .describe('The cgroup with the lowest memory limit, if there is one, and the memory of all its processes.'),
+  tcp: z
+    .object({ sent: nonNegativeIntSchema, resent: nonNegativeIntSchema, outOfOrder: nonNegativeIntSchema })
+    .optional()
+    .describe('The TCP segments that the machine has sent, repeated, and received after a gap in the last ten seconds.'),
+  stalledShare: finiteNumberSchema
+    .optional()
+    .describe('The share of the last half minute in which the process would have made a ping late.'),
 });
 
 const clocks = {

@@ -1,9 +1,10 @@
 /** Finds, starts and signals the node processes of a local cluster. A signal is sent only if the process id still belongs to the node. */
-import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { constants, existsSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { poll } from '../../../base/wait.ts';
+import { RUNS_FILE } from '../../../store/node/health/runs-file.ts';
 import type { NodeProcessState } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';
@@ -112,7 +113,9 @@ function launchArguments(config: string, isNewCluster: boolean): readonly string
 /** Kills the node with SIGKILL and waits until its process is gone. Returns its pid, or null if the node was already down. */
 export async function killNode(dir: string, id: string): Promise<number | null> {
   const pid = await signalNode(dir, id, 'SIGKILL');
-  if (pid !== null) await waitUntilDown(dir, id, STOP_TIMEOUT_MS);
+  if (pid === null) return null;
+  await waitUntilDown(dir, id, STOP_TIMEOUT_MS);
+  await forgetRuns(dir, id);
   return pid;
 }
 
@@ -122,9 +125,15 @@ export async function stopNode(dir: string, id: string): Promise<boolean> {
   const pid = await signalNode(dir, id, 'SIGTERM');
   if (pid === null) return false;
   await signalNode(dir, id, 'SIGCONT');
-  if (await waitUntilDown(dir, id, STOP_TIMEOUT_MS)) return true;
-  await killNode(dir, id);
+  if (await waitUntilDown(dir, id, STOP_TIMEOUT_MS)) await forgetRuns(dir, id);
+  else await killNode(dir, id);
   return true;
+}
+
+/** An end that a command has caused must not count as a crash. The file stays, since a full disk may have no room for a new one. */
+async function forgetRuns(dir: string, id: string): Promise<void> {
+  const flags = constants.O_WRONLY | constants.O_NOFOLLOW;
+  await writeFile(join(clusterFilePaths.data(dir, id), RUNS_FILE), ' ', { flag: flags }).catch(() => undefined);
 }
 
 /** Marks the node as stopped deliberately. A node that is down but still has its `pid.json` crashed or was killed. */

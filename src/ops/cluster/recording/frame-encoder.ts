@@ -59,6 +59,7 @@ export class FrameEncoder {
         ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
         ...(old?.exitReason === node.exitReason ? {} : { exitReason: node.exitReason ?? null }),
         ...(old?.route === node.route ? {} : { route: node.route ?? null }),
+        ...(old?.answer === node.answer ? {} : { answer: node.answer ?? null }),
         ...(gone.length === 0 ? {} : { gone }),
       },
     ];

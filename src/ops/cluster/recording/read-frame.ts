@@ -11,7 +11,7 @@ import {
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
-import { memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
+import { addressAnswerSchema, memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';
@@ -78,6 +78,7 @@ const nodeChange = lazyValue(() =>
       .object({ via: shortTextSchema, isUnsupported: z.boolean().optional(), directFailure: words.optional() })
       .nullable()
       .optional(),
+    answer: addressAnswerSchema().nullable().optional(),
     /** Optional fields that the node's status has lost. */
     gone: z.array(shortTextSchema).max(64).optional(),
   }),
@@ -152,7 +153,7 @@ const NO_TERM = raftTermSchema.parse(0);
 function applyChange(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
   const { id, url, pid, state, seen, status } = change;
   const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
-  const { exitReason = old?.exitReason, route = old?.route, gone = [] } = change;
+  const { answer = old?.answer, exitReason = old?.exitReason, route = old?.route, gone = [] } = change;
   const unchanged = Object.fromEntries(Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)));
   const parsed = status == null ? null : memberStatusSchema().parse({ ...unchanged, ...status });
   return {
@@ -168,5 +169,6 @@ function applyChange(old: ObservedNode | null, change: RecordedNodeChange): Obse
     ...(unknown == null ? {} : { unknown }),
     ...(exitReason == null ? {} : { exitReason }),
     ...(route == null ? {} : { route }),
+    ...(answer == null ? {} : { answer }),
   };
 }

@@ -3,11 +3,13 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { classifyConnectFailure } from '../../../store/net/connect-problem.ts';
+import { AddressProbes } from '../../../store/net/address-probes.ts';
+import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults } from '../faults/ledger.ts';
+import { isUntried } from '../member-routes.ts';
 import { findCrashReasonLine, findNodeExitError, readLastLogFileLines } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 import { EventFormatter } from './event-formatter.ts';
@@ -46,6 +48,7 @@ export class ClusterWatch {
   readonly #words = new EventFormatter();
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #nodes = new Map<NodeId, NodeWatch>();
+  readonly #probes = new AddressProbes((id) => this.#noteAnswer(id));
   #folder: FolderWatch | null = null;
   #timer: NodeJS.Timeout | null = null;
   #polling: Promise<void> | null = null;
@@ -97,6 +100,7 @@ export class ClusterWatch {
 
   stop(): void {
     this.#stopped = true;
+    this.#probes.stop();
     this.#folder?.stop();
     if (this.#timer !== null) clearTimeout(this.#timer);
     for (const node of this.#nodes.values()) node.stop();
@@ -113,7 +117,14 @@ export class ClusterWatch {
   noteStatus(id: NodeId, status: MemberStatus): void {
     const { dir, routeOf, statuses } = this.#options;
     const state = dir === null ? ({ state: 'up', route: routeOf?.(id) } as const) : {};
-    statuses.updateNode(id, { ...state, status, seenAt: performance.now(), silence: undefined, unknown: undefined });
+    statuses.updateNode(id, {
+      ...state,
+      status,
+      seenAt: performance.now(),
+      silence: undefined,
+      unknown: undefined,
+      answer: undefined,
+    });
     this.#judgeSilentNodes();
   }
 
@@ -122,11 +133,27 @@ export class ClusterWatch {
     const silence = describeSilence(id, statuses.node(id)?.url ?? '', error);
     // A process on this machine that does not listen is starting or has ended.
     const isExplained = dir !== null && classifyConnectFailure(silence) === 'not-listening';
-    if (!isExplained) this.#noteSilence(id, silence);
+    if (isExplained) return;
+    this.#noteSilence(id, silence);
+    // The peers probe an address that only they reach.
+    const node = statuses.node(id);
+    if (dir === null && node !== null && node.route === undefined && !isUntried(silence))
+      this.#probes.noteFailure(id, node.url, silence);
+  }
+
+  /** Waits until it is known what answers at the failing addresses. For a silent one, that takes over a second. */
+  awaitAnswers(which: 'all' | 'prompt'): Promise<void> {
+    return this.#probes.settle((failure) => which === 'all' || !isSilentFailure(failure));
+  }
+
+  #noteAnswer(id: NodeId): void {
+    const { statuses } = this.#options;
+    statuses.updateNode(id, { answer: this.#probes.answerOf(id, statuses.node(id)?.silence ?? '') });
   }
 
   #noteSilence(id: NodeId, silence: string): void {
     this.#options.statuses.updateNode(id, { silence, route: this.#options.routeOf?.(id) });
+    this.#noteAnswer(id);
     this.#judgeSilentNodes();
   }
 

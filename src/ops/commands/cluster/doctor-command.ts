@@ -1,5 +1,6 @@
 /** The `doctor` command: lists the problems of a cluster, the worst first, each with its remedy. */
 import { listUncompared } from '../../explain/diagnosis/drift.ts';
+import { describeFatalErrors } from '../../explain/diagnosis/restarts.ts';
 import { describeSecondHand } from '../../explain/diagnosis/second-hand.ts';
 import { isOutage } from '../../explain/finding.ts';
 import { defineCommand } from '../command.ts';
@@ -21,7 +22,8 @@ export const DOCTOR_COMMAND = defineCommand({
     const audit = await context.driver.audit?.(3 * REFRESH_MS);
     await context.driver.compareData?.(context.signal);
     const problems = listProblems({ ...readDiagnosisContext(context.driver, context.wall), audit });
-    const notes = [...describeSecondHand(context.driver.status()), ...listUncompared(context.driver.status(), audit)];
+    const status = context.driver.status();
+    const notes = [...describeFatalErrors(status), ...describeSecondHand(status), ...listUncompared(status, audit)];
     const target = remedyTargetOf(context);
     const lines = formatFindings(problems, target);
     const hasFailed = problems.some(({ kind, severity }) => severity === 'error' || kind === 'uncompared');

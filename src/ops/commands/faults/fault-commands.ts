@@ -82,7 +82,7 @@ const kill = defineNodeSetFault('kill');
 const restart = defineFault(
   {
     name: 'restart',
-    summary: 'Start killed nodes again; running nodes are stopped first.',
+    summary: 'Start killed nodes again; running nodes are stopped first. Fails if a node cannot start.',
     params: [NODES_PARAM],
     examples: ['restart n2', 'restart all'],
     needs: 'process-faults',

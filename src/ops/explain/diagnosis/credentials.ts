@@ -6,6 +6,7 @@ import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { isRefusedFailure } from '../node-texts.ts';
+import { describeAnswers, isDisplaced, listAnswers } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
 import { CERTIFICATE_FILES, isLocal, onMachines, renewCertificates, replaceFiles } from './remedies.ts';
@@ -22,7 +23,7 @@ interface FailedConnection {
 }
 
 export function findCredentialProblems(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
-  const failed = listFailedConnections(cluster);
+  const failed = listFailedConnections(cluster).filter((connection) => reachesNode(cluster, connection));
   const findings: Finding[] = [];
   for (const find of [findInvalidCertificates, findUntrustedCertificates, findWrongTokens, findRefusals]) {
     const blamed = findings.flatMap(({ nodes }) => nodes);
@@ -35,6 +36,13 @@ export function findCredentialProblems(cluster: ClusterStatus, audit: ClusterAud
     );
   }
   return findings;
+}
+
+/** False if the error comes from something else that answers at the node's address. */
+function reachesNode(cluster: ClusterStatus, { from, to }: FailedConnection): boolean {
+  if (cluster.nodes.some((node) => node.id === to && isDisplaced(cluster, node))) return false;
+  const seen = listAnswers(cluster, to).find((answer) => answer.from === (from === SELF ? 'this machine' : from));
+  return seen?.kind !== 'other-program';
 }
 
 function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnection[] {
@@ -69,6 +77,9 @@ const describe = ({ from, to, reason }: FailedConnection): string =>
 
 const describeAll = (failed: readonly FailedConnection[]): readonly string[] => [...new Set(failed.map(describe))];
 
+const describeAllAnswers = (cluster: ClusterStatus, ids: readonly string[]): readonly string[] =>
+  ids.flatMap((id) => describeAnswers(cluster, id));
+
 const INVALID = {
   expired: 'has expired',
   'not-yet-valid': 'is not valid yet',
@@ -85,7 +96,16 @@ function findInvalidCertificates(cluster: ClusterStatus, failed: readonly Failed
         ? [byHand('set the clocks of all machines (NTP)'), ...renewCertificates(cluster, nodes)]
         : renewCertificates(cluster, nodes);
     const text = `The certificate of ${list(nodes)} ${words}.`;
-    return [{ kind: 'certificate', severity: 'error', nodes, text, evidence: describeAll(found), remedy }];
+    return [
+      {
+        kind: 'certificate',
+        severity: 'error',
+        nodes,
+        text,
+        evidence: [...describeAllAnswers(cluster, nodes), ...describeAll(found)],
+        remedy,
+      },
+    ];
   });
 }
 
@@ -107,8 +127,18 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
       const text = 'This program does not trust the certificates of the nodes.';
       return { ...finding, nodes: [], text, remedy: [byHand('use the ca.crt of this cluster')] };
     }
-    const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority.`;
-    return { ...finding, nodes, text, remedy: [replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart')] };
+    const answers = describeAllAnswers(cluster, nodes);
+    const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority`;
+    const replace = replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart');
+    // A node that this program does not trust either cannot prove which cluster it belongs to.
+    if (cluster.nodes.some((node) => nodes.includes(node.id) && isReporting(node)) || answers.length === 0)
+      return { ...finding, nodes, text: `${text}.`, evidence: [...answers, ...evidence], remedy: [replace] };
+    const stop = {
+      ...onMachines(cluster, nodes, `stop that node, and start ${list(nodes)}`),
+      when: 'if it is a node of another cluster',
+    };
+    const either = `${text}, or a node of another cluster has its address.`;
+    return { ...finding, nodes, text: either, evidence: [...answers, ...evidence], remedy: [replace, stop] };
   });
 }
 
@@ -126,7 +156,13 @@ function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnecti
       peers.length === 0
         ? `The peer tokens of ${list(nodes)} differ.`
         : `The peer token of ${list(nodes)} differs from that of ${list(peers)}.`;
-    return { ...finding, nodes, text, evidence, remedy: repair(nodes, 'peer.token') };
+    return {
+      ...finding,
+      nodes,
+      text,
+      evidence: [...describeAllAnswers(cluster, nodes), ...evidence],
+      remedy: repair(nodes, 'peer.token'),
+    };
   });
   if (foreignEngineOf(cluster) !== null) return ofPeers;
   const unknownTo = (
@@ -139,7 +175,16 @@ function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnecti
     return nodes.length === 0 ? [] : [{ ...finding, nodes, text, evidence, remedy: repair(nodes, ...files) }];
   };
   const own = found.filter(({ from }) => from === SELF);
-  const [nodes, evidence] = [own.map(({ to }) => to), own.map(describe)];
+  const [nodes, evidence] = [
+    own.map(({ to }) => to),
+    [
+      ...describeAllAnswers(
+        cluster,
+        own.map(({ to }) => to),
+      ),
+      ...own.map(describe),
+    ],
+  ];
   const refusingAdmin = cluster.nodes.map(({ id }) => id).filter((id) => audit?.errors.get(id) === 'UNAUTHENTICATED');
   // A token from --token-file may have either role.
   const isClient = isLocal(cluster) || cluster.operatorDir !== undefined;

@@ -10,6 +10,7 @@ import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { exitCause, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
+import { describeAnswers, listAnswers } from './answers.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -29,7 +30,7 @@ export function findUnreachableNodes(cluster: ClusterStatus, explained: readonly
 function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, exitReason, silence, state, status, unknown } = node;
   if (isReporting(node)) return findBypassedPath(cluster, node);
-  const evidence = cluster.nodes.flatMap((other) => describeLink(cluster, other, node));
+  const evidence = [...describeAnswers(cluster, id), ...cluster.nodes.flatMap((other) => describeLink(cluster, other, node))];
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
   if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   if (state === 'up' && silence !== undefined) {
@@ -98,6 +99,12 @@ function describeUnknown(cluster: ClusterStatus, node: ObservedNode, unknown: st
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
   const isHeard = links.some((link) => link.connected && !isPeerSilent(link));
   if (isHeard || !isSilentFailure(unknown)) return { text, remedy: [restoreRoute(cluster, node, unknown)] };
+  const answers = listAnswers(cluster, id);
+  if (answers.length > 0 && answers.every(({ kind }) => kind === 'mute')) {
+    const inspect = `check whether ${id} is paused or hangs, and resume it (SIGCONT) or restart it; if it does not run, end the program on its port`;
+    const sign = 'Its port accepts connections, but nothing responds, as when a process is paused or hangs.';
+    return { text: `${text} ${sign}`, remedy: [onMachines(cluster, [id], inspect)] };
+  }
   const check = `check that the machine is on, that ${id} runs and is not paused, and that ${addressOf(cluster, id)} can be reached`;
   return { text, remedy: [onMachines(cluster, [id], check)] };
 }
@@ -143,9 +150,10 @@ function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNo
       severity: 'warn',
       nodes: isPair ? ends : blamed.nodes,
       text: describeCut(blamed, broken),
-      evidence: nodes.flatMap((node) =>
-        nodes.flatMap((peer) => (isBetween(node, peer) ? describeLink(cluster, node, peer) : [])),
-      ),
+      evidence: [
+        ...[...new Set(broken.map(([, to]) => to))].flatMap((id) => describeAnswers(cluster, id)),
+        ...nodes.flatMap((node) => nodes.flatMap((peer) => (isBetween(node, peer) ? describeLink(cluster, node, peer) : []))),
+      ],
       remedy: checkLinks(cluster, blamed, broken),
       faults: cluster.faults.filter((fault) => broken.some(([from, to]) => isOnLink(cluster, fault, from, to))),
     };

@@ -1,6 +1,7 @@
 /** Finds problems of the nodes' disks, memory, logs and data. */
 
 import { majority } from '../../../base/majority.ts';
+import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isFork } from '../../../store/replica/state-comparison.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -49,19 +50,27 @@ function findDivergence(cluster: ClusterStatus, { id, status: { divergence } }: 
   return { ...finding, text, evidence, remedy: [runCommand('refill', id)] };
 }
 
-function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk } }: ReportingNode): Finding | null {
+function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk, space } }: ReportingNode): Finding | null {
   if (fullDisk === undefined) return null;
+  const lacksInodes = space?.freeInodes === 0;
+  const isFull = lacksInodes ? 'is full: it has no free inodes' : 'is full';
   const voters = listVoters(cluster);
   const withRoom = cluster.nodes.filter((node) => voters.includes(node.id) && isUp(node) && node.status?.fullDisk === undefined);
   const isNeeded = cluster.leader !== null && voters.includes(id) && withRoom.length < majority(voters.length);
   const text =
     id === cluster.leader || isNeeded
-      ? `Writes are refused: the disk of ${id} is full (${fullDisk.dir}).`
-      : `The disk of ${id} is full (${fullDisk.dir}): it cannot store new writes.`;
+      ? `Writes are refused: the disk of ${id} ${isFull} (${fullDisk.dir}).`
+      : `The disk of ${id} ${isFull} (${fullDisk.dir}): it cannot store new writes.`;
   const isStuck = (findLeaderNode(cluster)?.status?.commitWaitMs ?? 0) >= MAX_WAIT_MS;
   const evidence =
     cluster.leader === null ? [] : [isStuck ? 'Deletes also wait until there is free space.' : 'Reads and deletes continue.'];
-  const remedy = [onMachines(cluster, [id], `free space on that disk; ${id} continues by itself`)];
+  const remedy = [
+    onMachines(
+      cluster,
+      [id],
+      `${lacksInodes ? 'delete files of other programs from' : 'free space on'} that disk; ${id} continues by itself`,
+    ),
+  ];
   return { kind: 'disk-full', severity: 'error', nodes: [id], text, evidence, remedy };
 }
 
@@ -100,21 +109,38 @@ function findShortage(cluster: ClusterStatus, nodes: readonly ReportingNode[]): 
     first.id === cluster.leader
       ? `Writes are refused: the ${limit} is reached.`
       : `${list(ids)} reached the ${limit}, and as leader would refuse writes.`;
-  const raise = isQuota ? 'raise quotaBytes in node.json, and restart the nodes one at a time' : `give ${list(ids)} more memory`;
+  const raise = isQuota ? raiseQuota(cluster) : onMachines(cluster, ids, `give ${list(ids)} more memory`);
   return [
     {
       kind: 'shortage',
       severity: first.refusesWrites ? 'error' : 'warn',
       nodes: ids,
       text: first.refusesWrites ? reached : `The data of ${list(ids)} are near the ${limit}, at which writes are refused.`,
-      evidence: short.map(({ detail }) => `${detail}.`),
+      evidence: [
+        ...short.map(({ detail }) => `${detail}.`),
+        ...(isQuota ? [] : nodes.filter(({ id }) => ids.includes(id)).flatMap(describeGroup)),
+      ],
       remedy: [
         runCommand('usage'),
         byHand('delete keys under the prefixes that the command usage shows'),
-        { ...onMachines(cluster, ids, raise), when: 'if all keys are needed' },
+        { ...raise, when: 'if all keys are needed' },
       ],
     },
   ];
+}
+
+function describeGroup({ id, status: { groupMemory } }: ReportingNode): readonly string[] {
+  return groupMemory === undefined
+    ? []
+    : [`The cgroup ${groupMemory.group} limits the memory of ${id} to ${formatByteSize(groupMemory.limitBytes)}.`];
+}
+
+/** Each node.json is written from the file that the step names. */
+function raiseQuota({ dir, operatorDir = "the operator's folder" }: ClusterStatus): RemedyStep {
+  if (dir !== null) return byHand(`raise quotaBytes in ${dir}/cluster.json, then stop and start the cluster`);
+  return byHand(
+    `raise quotaBytes in access.json of ${operatorDir}, run sync, copy each node.json, and restart the nodes one at a time`,
+  );
 }
 
 /** One slow disk beside fast ones delays no write until another node fails. */

@@ -28,6 +28,9 @@ const ADVICE: readonly FindingKind[] = [
   'faults',
 ];
 
+/** With these, a node that counts for the quorum now may fail at any moment. */
+const RISKS: readonly FindingKind[] = ['restarts', 'packet-loss', 'memory'];
+
 export const isAdvice = ({ kind, severity }: Finding): boolean => severity !== 'error' && ADVICE.includes(kind);
 
 type RemedyFormat = (steps: readonly RemedyStep[]) => string;
@@ -53,7 +56,8 @@ export function summarizeHealth(
       texts: [`${describeFinding(first)} ${next}`, `${first.text} ${next}`, describeFinding(first), first.text],
     };
   }
-  const margin = describeMargin(cluster, first !== undefined);
+  const isAtRisk = findings.some(({ kind }) => RISKS.includes(kind));
+  const margin = isAtRisk ? { text: '', short: '' } : describeMargin(cluster, first !== undefined);
   if (first === undefined) {
     const text = cluster.nodes.length === 1 ? margin.text : `${describeLeadership(cluster)} ${margin.text}`;
     const routes = describeSecondHand(cluster).join(' ');

@@ -44,7 +44,7 @@ export interface PeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut
   readonly log: NetworkLogger;
   readonly onOpen: () => void;
   readonly onLost: () => void;
-  readonly onDialFailed?: () => void;
+  readonly onDialFailed?: (url: string, failure: string) => void;
   readonly pingMs: number;
   readonly disks?: DiskHandshake | undefined;
   /** Returns the URLs of this node that the handshake announces. */
@@ -205,7 +205,7 @@ export class PeerLink {
       this.#isDialling = false;
       this.#failures += 1;
       this.#failure = haltReason ?? describeDialFailure(this.#dialledUrl, error);
-      this.#options.onDialFailed?.();
+      this.#options.onDialFailed?.(this.#dialledUrl, this.#failure);
       this.#reportFailure(haltReason ?? errorMessageOf(error));
       this.#retryLater();
     }

@@ -68,7 +68,7 @@ export interface PeerTransportOptions {
   /** Whether an injected fault drops everything that this node sends to the peer. */
   readonly isCut?: (peer: NodeId) => boolean;
   readonly onRoundTrip?: (peer: NodeId, ms: number) => void;
-  readonly onDialFailed?: (peer: NodeId) => void;
+  readonly onDialFailed?: (peer: NodeId, url: string, failure: string) => void;
   readonly isOutOfFiles?: () => boolean;
 }
 
@@ -321,9 +321,9 @@ export class PeerTransport implements RaftTransport {
       ...defined({ memberList, onPeerMembers: onPeerMembers }),
       isCut: () => options.isCut?.(peer.id) === true,
       onRoundTrip: (ms) => options.onRoundTrip?.(peer.id, ms),
-      onDialFailed: () => {
+      onDialFailed: (url, failure) => {
         this.#votes.dialEnded(peer.id);
-        options.onDialFailed?.(peer.id);
+        options.onDialFailed?.(peer.id, url, failure);
       },
       onOpen: () => {
         this.#votes.dialEnded(peer.id);

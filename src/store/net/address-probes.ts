@@ -1,0 +1,59 @@
+import type { NodeId } from '../../base/brand.ts';
+import type { AddressAnswer } from '../replica/health.ts';
+import { classifyConnectFailure } from './connect-problem.ts';
+
+/** While an address keeps failing in the same way, it is probed again after this long. */
+const REPEAT_MS = 10_000;
+
+interface Probe {
+  readonly failure: string;
+  readonly startedAt: number;
+  /** Null once the probe has ended. */
+  running: Promise<void> | null;
+  answer: AddressAnswer | undefined;
+}
+
+/**
+ * Remembers what answers at the addresses of the nodes to which connections fail. The owner calls `noteFailure` after each failed
+ * attempt, which may start a probe. An answer holds only for the failure that led to it.
+ */
+export class AddressProbes {
+  readonly #onAnswer: (node: NodeId) => void;
+  readonly #probes = new Map<NodeId, Probe>();
+  readonly #stopped = new AbortController();
+
+  constructor(onAnswer: (node: NodeId) => void) {
+    this.#onAnswer = onAnswer;
+  }
+
+  noteFailure(node: NodeId, url: string, failure: string): void {
+    const { signal } = this.#stopped;
+    if (signal.aborted || ['not-listening', 'no-such-host'].includes(classifyConnectFailure(failure))) return;
+    const known = this.#probes.get(node);
+    if (known?.running || (known?.failure === failure && performance.now() - known.startedAt < REPEAT_MS)) return;
+    const probe: Probe = { failure, startedAt: performance.now(), running: null, answer: this.answerOf(node, failure) };
+    this.#probes.set(node, probe);
+    probe.running = import('./probe-address.ts')
+      .then(({ probeAddress }) => probeAddress(url, signal))
+      .catch(() => null)
+      .then((answer) => {
+        probe.running = null;
+        probe.answer = answer ?? undefined;
+        this.#onAnswer(node);
+      });
+  }
+
+  answerOf(node: NodeId, failure: string): AddressAnswer | undefined {
+    const probe = this.#probes.get(node);
+    return probe?.failure === failure ? probe.answer : undefined;
+  }
+
+  /** Resolves when the running probes have ended, as far as they are for a failure that matches. */
+  async settle(matches: (failure: string) => boolean = () => true): Promise<void> {
+    await Promise.all([...this.#probes.values()].filter(({ failure }) => matches(failure)).map(({ running }) => running));
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+  }
+}

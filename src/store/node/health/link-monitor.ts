@@ -1,0 +1,75 @@
+import type { NodeId } from '../../../base/brand.ts';
+import { defined } from '../../../base/defined.ts';
+import { AddressProbes } from '../../net/address-probes.ts';
+import { classifyConnectFailure } from '../../net/connect-problem.ts';
+import { LATE_PING_MS, type LinkHealth, SHORT_RUN_MS } from '../../replica/health.ts';
+import type { PeerConnectionStatus } from '../../replica/ports.ts';
+
+export const LINK_WINDOW_MS = 30_000;
+const RESTART_WINDOW_MS = 600_000;
+
+interface PeerRecord {
+  pings: readonly { readonly at: number; readonly ms: number }[];
+  process: string | null;
+  /** When that process first connected; null once it has ended. */
+  connectedAt: number | null;
+  shortRuns: number;
+  endedAt: number;
+}
+
+/** Collects the recent history of a node's links: late pings, restarts of the peers, and what answers where a peer should. */
+export class LinkMonitor {
+  readonly #peers = new Map<NodeId, PeerRecord>();
+  readonly #probes = new AddressProbes(() => {});
+
+  noteRoundTrip(peer: NodeId, ms: number): void {
+    const record = this.#recordOf(peer);
+    const at = performance.now();
+    record.pings = [...record.pings.filter((ping) => at - ping.at < LINK_WINDOW_MS), { at, ms }];
+  }
+
+  /** `process` is the random id in a peer's handshake. */
+  noteProcess(peer: NodeId, process: string): void {
+    const record = this.#recordOf(peer);
+    if (record.process === process) return;
+    endRun(record);
+    record.process = process;
+    record.connectedAt = performance.now();
+    record.pings = [];
+  }
+
+  noteFailure(peer: NodeId, url: string, failure: string): void {
+    if (classifyConnectFailure(failure) === 'not-listening') endRun(this.#recordOf(peer));
+    this.#probes.noteFailure(peer, url, failure);
+  }
+
+  describe({ failure, peer }: PeerConnectionStatus): LinkHealth {
+    const record = this.#recordOf(peer);
+    const now = performance.now();
+    const times = record.pings.filter(({ at }) => now - at < LINK_WINDOW_MS).map(({ ms }) => ms);
+    const fastestMs = Math.min(...times);
+    const late = times.filter((ms) => ms > 2 * fastestMs + LATE_PING_MS).length;
+    return defined({
+      pings: times.length === 0 ? undefined : { count: times.length, late },
+      shortRuns: (now - record.endedAt < RESTART_WINDOW_MS && record.shortRuns) || undefined,
+      answer: failure === undefined ? undefined : this.#probes.answerOf(peer, failure),
+    });
+  }
+
+  stop(): void {
+    this.#probes.stop();
+  }
+
+  #recordOf(peer: NodeId): PeerRecord {
+    const record = this.#peers.get(peer) ?? { pings: [], process: null, connectedAt: null, shortRuns: 0, endedAt: 0 };
+    this.#peers.set(peer, record);
+    return record;
+  }
+}
+
+function endRun(record: PeerRecord): void {
+  if (record.connectedAt === null) return;
+  record.endedAt = performance.now();
+  record.shortRuns = record.endedAt - record.connectedAt < SHORT_RUN_MS ? record.shortRuns + 1 : 0;
+  record.connectedAt = null;
+}

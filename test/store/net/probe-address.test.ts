@@ -1,0 +1,47 @@
+import { readFileSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { probeAddress } from '../../../src/store/net/probe-address.ts';
+import { create, setUpRealNodes, urlOf } from '../node/real-nodes.ts';
+
+setUpRealNodes();
+
+const fixture = (name: string): Buffer => readFileSync(new URL(`fixtures/${name}`, import.meta.url));
+const probe = (url: string) => probeAddress(url, new AbortController().signal);
+const ignoreErrors = (socket: Socket): Socket => socket.on('error', () => {}).resume();
+
+it.each<readonly [string, () => Server, string, RegExp]>([
+  [
+    'an HTTP server',
+    () => createHttpServer((_, response) => response.writeHead(401, { Server: 'nginx' }).end()),
+    'other-program',
+    /\("nginx"\).*401.*without TLS/,
+  ],
+  [
+    'an HTTPS server',
+    () => createHttpsServer({ cert: fixture('n1.pem'), key: fixture('n1.key.pem') }, (_, response) => response.end()),
+    'other-program',
+    /200 OK", with a certificate for/,
+  ],
+  [
+    'a greeting',
+    () => createServer((socket) => ignoreErrors(socket).end('SSH-2.0-x\u001b\r\n')),
+    'other-program',
+    /"SSH-2.0-x\?"/,
+  ],
+  ['a proxy without a target', () => createServer((socket) => socket.destroy()), 'closed', /closes them/],
+  ['a silent listener', () => createServer(ignoreErrors), 'mute', /does not respond/],
+])('describes %s', async (_, createListener, kind, text) => {
+  const server = createListener();
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  const answer = await probe(`wss://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+  expect(answer).toEqual({ kind, text: expect.stringMatching(text) });
+});
+
+it('recognizes a node', async () => {
+  await create(['n1']);
+  expect(await probe(urlOf('n1'))).toEqual({ kind: 'node', text: 'a node of raftkv-tui answers' });
+});
