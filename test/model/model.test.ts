@@ -25,12 +25,17 @@ const CLUSTERS = {
 
 type Cluster = keyof typeof CLUSTERS;
 
-async function verify(settings: Readonly<Record<string, number>>): Promise<string> {
+/** Flags of the C compiler. Optimizing pays off only for the searches that visit millions of states. */
+const FOR_ALL_STATES = [RUNS_FULL_SEARCHES ? '-O2' : '-O0'];
+/** If Spin tries the processes in reverse order, it meets each violation among its first 100,000 states. */
+const FOR_FIRST_VIOLATION = ['-O0', '-DP_REVERSE'];
+
+async function verify(settings: Readonly<Record<string, number>>, flags: readonly string[]): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), 'raftkv-model-'));
   const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
   try {
     await run('spin', '-a', ...Object.entries(settings).map(([name, value]) => `-D${name}=${value}`), MODEL);
-    await run('cc', RUNS_FULL_SEARCHES ? '-O1' : '-O0', '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');
+    await run('cc', ...flags, '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');
     return (await run(join(cwd, 'pan'), '-E', '-w22')).stdout;
   } finally {
     await rm(cwd, { recursive: true });
@@ -40,7 +45,7 @@ async function verify(settings: Readonly<Record<string, number>>): Promise<strin
 describe.runIf(HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () => {
   const names = Object.keys(CLUSTERS) as Cluster[];
   it.each(searchCases<Cluster>(names, ['two voters stay']))('has no violation when %s', async (name) => {
-    const report = await verify(CLUSTERS[name]);
+    const report = await verify(CLUSTERS[name], FOR_ALL_STATES);
     expect(report).toContain('errors: 0');
     expect(report).not.toMatch(/Search not completed|depth too small|out of memory/);
     expect(Number(/(\d+) states, stored/.exec(report)?.[1])).toBeGreaterThan(10_000);
@@ -52,6 +57,6 @@ describe.runIf(HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () =>
     ['REFUSAL', LEADER_OF_FOUR_LEAVES],
     ['COVER', CLUSTERS['three voters stay']],
   ])('has a violation with WITHOUT_%s', async (rule, settings) => {
-    expect(await verify({ ...settings, [`WITHOUT_${rule}`]: 1 })).toContain('assertion violated');
+    expect(await verify({ ...settings, [`WITHOUT_${rule}`]: 1 }, FOR_FIRST_VIOLATION)).toContain('assertion violated');
   });
 });
