@@ -155,11 +155,14 @@ const UNIT = new RegExp(`\\s+|[${OPENING}]*(?:\\p{sc=Han}|[^\\s\\p{sc=Han}${OPEN
 export function wrapMultilingualText(text: string, width: number, ellipsis: string): readonly string[] {
   const lines: string[] = [];
   let line = '';
+  let lineWidth = 0;
   for (const unit of text.match(UNIT) ?? []) {
-    if (measureTextWidth(line) + measureTextWidth(unit) <= width) line += unit;
+    lineWidth += measureTextWidth(unit);
+    if (lineWidth <= width) line += unit;
     else {
       lines.push(line.trimEnd());
       line = truncateTextToWidth(unit.trimStart(), width, ellipsis);
+      lineWidth = measureTextWidth(line);
     }
   }
   const last = line.trimEnd();
