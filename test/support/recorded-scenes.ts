@@ -52,8 +52,16 @@ const WALL_TIMES = new Set(['time', 'since', 'until', 'lastAt', 'wallTime']);
 
 export type LoadedScene = Omit<Scene, 'frames'> & { readonly frames: readonly SceneFrame[]; readonly status: ClusterStatus };
 
-/** The scene happens at `FAKE_NOW`, which is 0 on the monotonic clock. */
+const sceneTexts = new Map<string, string>();
+
+/** The scene happens at `FAKE_NOW`, which is 0 on the monotonic clock. Each caller gets a copy of its own. */
 export function loadScene(name: string): LoadedScene {
+  const text = sceneTexts.get(name) ?? serializeScene(name);
+  sceneTexts.set(name, text);
+  return JSON.parse(text);
+}
+
+function serializeScene(name: string): string {
   const scene = file().scenes[name];
   const frames = file().runs[scene?.run ?? -1]?.slice(0, scene?.frames) ?? [];
   const last = frames.at(-1);
@@ -63,7 +71,7 @@ export function loadScene(name: string): LoadedScene {
     if (field === 'seenAt') return value - last.time;
     return WALL_TIMES.has(field) ? Math.floor(value - last.time) + FAKE_NOW : value;
   };
-  return JSON.parse(JSON.stringify({ ...scene, frames, status: last.status }, shift));
+  return JSON.stringify({ ...scene, frames, status: last.status }, shift);
 }
 
 /** A cluster that stands still in the scene, and repeats its events to a new listener. */
