@@ -14,7 +14,7 @@ import {
   startCluster,
 } from '../../ops/cluster/launch/lifecycle.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
-import { nodeSettings } from '../../ops/commands/program-commands.ts';
+import { nodeSettings } from '../../ops/commands/node-flags.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
 import { clusterSelectionFromOptions } from '../../ops/manage/stop.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';

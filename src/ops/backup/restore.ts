@@ -10,7 +10,7 @@ import { createMachineFolders } from '../cluster/files/machine-folders.ts';
 import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
 import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
-import { nodeSettings } from '../commands/program-commands.ts';
+import { nodeSettings } from '../commands/node-flags.ts';
 import { describeMachineFolders } from '../manage/init.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';

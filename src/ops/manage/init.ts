@@ -9,7 +9,7 @@ import { applyCommands, type Deployment } from '../cluster/deployment/deployment
 import { podAddresses, serviceNames } from '../cluster/deployment/kubernetes.ts';
 import { type MachineAddress, parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createMachineFolders, type MachineFolders, type MachineFoldersOptions } from '../cluster/files/machine-folders.ts';
-import { nodeSettings } from '../commands/program-commands.ts';
+import { nodeSettings } from '../commands/node-flags.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 
