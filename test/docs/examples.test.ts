@@ -16,6 +16,10 @@ it('reads files and commands in the order of the page, and skips other blocks', 
   ]);
 });
 
+it('reads an unseen command, which may print anything', () => {
+  expect(parseExamples('text\n<!-- unseen: kill $pid -->\ntext')).toMatchObject([{ line: 'kill $pid', output: ['…'] }]);
+});
+
 it('reads the steps of a tour', () => {
   const page = '<!-- tour -->\n| type | see |\n|---|---|\n| `:get x` `Enter` | It is `"1"`. |\n\n| `other` | `table` |\n';
   expect(parseTours(page)).toEqual([[{ inputs: [':get x', 'Enter'], texts: ['"1"'] }]]);

@@ -20,11 +20,13 @@ export interface TourStep {
 }
 
 const BLOCK = /^(?: *<!-- (numbers vary|numbers and order vary) -->\n)?( *)```(\w*)(?: title="([^"]+)")?\n(.*?)^\2```$/gms;
+/** A command that the reader does not see, such as one that causes the trouble which the page then repairs. */
+const UNSEEN = /^<!-- unseen: (.*) -->$/gm;
 const NUMBER = String.raw`\d+(?:[.,]\d+)*(?: ?m?s\b)?`;
 
 /** The files and commands of a page, in its order. */
 export function parseExamples(page: string): readonly (ExampleFile | ExampleCommand)[] {
-  return [...page.matchAll(BLOCK)].flatMap(
+  return [...page.replace(UNSEEN, '```console\n$$ $1\n…\n```').matchAll(BLOCK)].flatMap(
     ([, varies, indent = '', language, name, body = '']): (ExampleFile | ExampleCommand)[] => {
       const text = body.replace(new RegExp(`^${indent}`, 'gm'), '');
       if (name !== undefined) return [{ name, text }];

@@ -3,14 +3,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
 import { type ExampleCommand, isAsShown, parseExamples } from '../docs/examples.ts';
 import { ROOT, readPage } from '../docs/pages.ts';
 
 /** These describe a cluster that may still be settling, so they are repeated until they print what the page shows. */
-const REPORTS = /^raftkv-tui (?:status|why|doctor)\b/;
+const REPORTS = /^raftkv-tui (?:status|why|doctor|member ls)\b|^curl |\bjournalctl /;
 const SETTLE_MS = 15_000;
 
 interface Result {
@@ -23,8 +23,18 @@ interface Shell {
   run(line: string): Promise<Result>;
 }
 
-async function openShell(home: string, program: string): Promise<Shell> {
+export interface ShellSetting {
+  /** The words before `bash`, which may take it to another computer. It must stay in the same folder. */
+  readonly enter: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly cwd: string;
+  /** Absolute, or relative to `cwd`. */
+  readonly outputFile: string;
+}
+
+async function prepareFolder(home: string, program: string): Promise<ShellSetting> {
   const folder = await mkdtemp(join(tmpdir(), 'raftkv-examples-'));
+  onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const [bin, modules, cwd, outputFile] = [
     join(folder, 'bin'),
     join(folder, 'node_modules'),
@@ -44,12 +54,16 @@ async function openShell(home: string, program: string): Promise<Shell> {
     FORCE_COLOR: undefined,
     LC_ALL: 'C',
   };
-  const bash = spawn('bash', [], { cwd, env, stdio: ['pipe', 'pipe', 'inherit'] });
+  return { enter: [], env, cwd, outputFile };
+}
+
+function openShell({ enter, env, cwd, outputFile }: ShellSetting): Shell {
+  const [program = '', ...args] = [...enter, 'bash'];
+  const bash = spawn(program, args, { cwd, env, stdio: ['pipe', 'pipe', 'inherit'] });
   const exited = once(bash, 'exit');
   onTestFinished(async () => {
     bash.kill();
     await exited;
-    await rm(folder, { recursive: true, force: true });
   });
   const exitCodes = createInterface(bash.stdout)[Symbol.asyncIterator]();
   return {
@@ -58,7 +72,7 @@ async function openShell(home: string, program: string): Promise<Shell> {
       // The output goes to a file, because a process that stays in the background would keep a pipe open.
       bash.stdin.write(`{ ${line}\n} >'${outputFile}' 2>&1 </dev/null; echo $?\n`);
       const exitCode = Number((await exitCodes.next()).value);
-      return { exitCode, printed: await readFile(outputFile, 'utf8') };
+      return { exitCode, printed: await readFile(resolve(cwd, outputFile), 'utf8') };
     },
   };
 }
@@ -78,7 +92,7 @@ async function findMismatch(shell: Shell, command: ExampleCommand): Promise<stri
 export async function expectExamples(page: string, home: string, program = join(ROOT, 'bin/raftkv-tui.js')): Promise<void> {
   const examples = parseExamples(readPage(page));
   expect(examples, `the examples of ${page}`).not.toEqual([]);
-  const shell = await openShell(home, program);
+  const shell = openShell(await prepareFolder(home, program));
   const mismatches: (string | null)[] = [];
   for (const example of examples) {
     if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
@@ -86,4 +100,16 @@ export async function expectExamples(page: string, home: string, program = join(
   }
   const report = mismatches.filter((mismatch) => mismatch !== null).join('\n\n');
   if (report !== '') expect.fail(`${page} does not show what its commands print.\n\n${report}`);
+}
+
+/** Runs several pages in one shell. Each step builds on those before it, so the first difference ends the run. */
+export async function followPages(pages: readonly string[], setting: ShellSetting): Promise<void> {
+  const shell = openShell(setting);
+  for (const [page, examples] of pages.map((page) => [page, parseExamples(readPage(page))] as const)) {
+    for (const example of examples) {
+      if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
+      const mismatch = 'name' in example ? null : await findMismatch(shell, example);
+      if (mismatch !== null) expect.fail(`${page} does not show what its commands print.\n\n${mismatch}`);
+    }
+  }
 }
