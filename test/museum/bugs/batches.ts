@@ -9,20 +9,20 @@ export const BATCH_BUGS: readonly Bug[] = [
     title: 'Every write of a batch gets the reply to its first write',
     source: 'decision 19: each write keeps its own result',
     edits: [{ file: 'store/replica/pending-replies.ts', find: 'replies[position];', replace: 'replies[0];' }],
-    caught: { by: 'test', file: TESTS, name: 'writes that leave a client together share a log entry' },
+    caught: { by: 'test', file: TESTS, name: 'writes that leave a client together > share a log entry' },
   },
   {
     name: 'batch-before-all-support-it',
     title: 'The leader appends a batch although a member runs an older release',
     source: 'decision 19: batches wait for all members',
     edits: [{ file: 'store/replica/call-queue.ts', find: 'this.#core.memberWithout(BATCH_FEATURE) === null', replace: 'true' }],
-    caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 each write has its own entry' },
+    caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 > each write has its own entry' },
   },
   {
     name: 'batch-sent-to-an-older-node',
     title: 'A node that has gone back to an older release is refilled with entries that it would skip',
     source: 'decision 19: an older member gets a snapshot',
     edits: [{ file: 'store/replica/batch-gate.ts', find: 'return { ...message, entries: [] };', replace: 'return message;' }],
-    caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 that node gets a snapshot' },
+    caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 > that node gets a snapshot' },
   },
 ];
