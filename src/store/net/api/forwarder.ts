@@ -3,6 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import { connectRpcSocket, type DialHost, REAL_DIAL_HOST, type WebSocketDialOptions } from '../connect.ts';
 import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -49,7 +50,8 @@ export class Forwarder {
     const { self, fate } = this.#options;
     const there = fate(self, leader.id);
     if (there === 'drop') return timeOutDropped(clock, until);
-    const socket = await this.#socketTo(leader, deadlineMs);
+    // A machine that loses power during the handshake never answers it, and later calls would wait for the same connection.
+    const socket = await this.#socketTo(leader, Math.min(deadlineMs, LIMITS.handshakeMs));
     await sleep(clock, delayOf(there));
     const reply = socket.request(method, params, Math.max(1, until - clock.now()));
     // A refusal travels over the same link as a result.
