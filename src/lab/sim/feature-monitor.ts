@@ -19,7 +19,8 @@ export class FeatureMonitor {
     this.#unread = this.#unread.filter(({ to }) => to !== id);
   }
 
-  diskLost(id: NodeId): void {
+  /** Called when a node has lost its disk, or may have failed to store the reports on it. */
+  mayForget(id: NodeId): void {
     this.#heard.delete(id);
   }
 

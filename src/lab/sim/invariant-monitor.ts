@@ -114,7 +114,7 @@ export class SimInvariantMonitor {
     this.#votes.delete(id);
     this.#acknowledgements.delete(id);
     this.#checker.diskLost(id);
-    this.features.diskLost(id);
+    this.features.mayForget(id);
   }
 
   /** Allows the snapshots that exist now to lose their history. */

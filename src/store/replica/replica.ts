@@ -309,7 +309,9 @@ export class Replica {
       done({ ok: false, error: refusal });
       return;
     }
-    const waitUntil = asMillis(Math.min(deadline - 1, this.#options.clock.now() + FEATURE_REPORT_TIMEOUT_MS));
+    const now = this.#options.clock.now();
+    // The refusal names the member, so it must reach the caller before the deadline.
+    const waitUntil = asMillis(now + Math.min(((deadline - now) * 3) / 4, FEATURE_REPORT_TIMEOUT_MS));
     // Each of these features implies the ones before it, so the command needs only the last one that applies.
     let feature: string = TRANSACTIONS_RAFT_FEATURE;
     if (needsWideFeature) feature = WIDE_RAFT_FEATURE;

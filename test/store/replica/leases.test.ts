@@ -94,6 +94,10 @@ describe('a lease of a cluster', () => {
     early.run(200);
     const detail = `${away} has not reported whether it understands transactions and leases: start it or update it, or remove it first.`;
     expect(refused.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
+    const grant = encodeKvCommand({ type: 'grant-lease', ttlMs: TTL_MS, request: null });
+    const hurried = early.propose(leader, grant, 1_010, { needsTransactionFeature: true });
+    early.run(950);
+    expect(hurried.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
     const waiting = propose(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null }, leader);
     early.run(1_000);
     early.cut.clear();

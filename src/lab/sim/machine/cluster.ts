@@ -497,6 +497,7 @@ export class SimCluster {
     this.#options.note(id, `down: ${why}`);
     this.network.flights?.ended(id, why);
     this.#ends += 1;
+    if (node.disk.failed) this.referee.features.mayForget(id);
     this.referee.ended(id);
     this.#options.onDown?.(node, byItself);
   }
