@@ -96,9 +96,11 @@ type Outcome =
   /** Outcome of an attempt: the request was sent, and no response has arrived. A write may have been applied. */
   | { readonly type: 'silent' }
   /** Outcome of an attempt: the write must wait for earlier ones, and the node has not accepted it. */
-  | { readonly type: 'held' };
+  | { readonly type: 'held' }
+  /** Outcome of an attempt: the deadline passed before it could be sent. */
+  | { readonly type: 'late' };
 
-type Failure = Exclude<Outcome, { readonly type: 'answer' | 'held' }>;
+type Failure = Exclude<Outcome, { readonly type: 'answer' | 'held' | 'late' }>;
 
 export class Caller {
   readonly #pool: ConnectionPool;
@@ -136,6 +138,7 @@ export class Caller {
         ? this.#connect(endpoint, call, silenceMs)
         : this.#send(endpoint, open, call, silenceMs));
       if (outcome.type === 'answer') return outcome.value;
+      if (outcome.type === 'late') break;
       if (outcome.type === 'held') {
         await call.gate?.wait();
         continue;
@@ -176,7 +179,7 @@ export class Caller {
   async #send(endpoint: NodeEndpoint, connection: NodeConnection, call: ClientCall, silenceMs: number): Promise<Outcome> {
     const { deadline, gate } = call;
     const remainingMs = Math.min(Math.ceil(deadline.remainingMs), LIMITS.maxRequestDeadlineMs);
-    if (remainingMs === 0) return unreachable(endpoint, 'no time left');
+    if (remainingMs === 0) return { type: 'late' };
     const after = gate?.begin();
     if (after === null) return { type: 'held' };
     const isPipelined = after !== undefined && after.length > 0;
@@ -222,9 +225,10 @@ export class Caller {
   }
 }
 
-/** Whether a node of an older release answers a parameter that it does not know with this error. */
-export function mayMeanUnknownParameter({ kind }: RpcError): boolean {
-  return kind === 'INVALID_PARAMS' || kind === 'UPGRADE_NEEDED';
+/** Whether a node of an older release answers the parameter `after` with this error. */
+export function mayMeanUnknownParameter({ kind, data }: RpcError): boolean {
+  // Every release names a parameter that it does not know.
+  return kind === 'UPGRADE_NEEDED' || (kind === 'INVALID_PARAMS' && data.detail?.includes('"after"') !== false);
 }
 
 /**

@@ -12,7 +12,7 @@ import { type LeaderSurveyResult, SURVEY_MS, surveyNodesForLeader } from './surv
 
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 80;
-/** An election takes less than this. In a longer outage, surveys are spaced by a quarter of its length, up to the next value. */
+/** An election takes less than this. In a longer outage, surveys are spaced by a sixteenth of its length, up to the next value. */
 const LONG_OUTAGE_MS = 1_200;
 const LONGEST_SURVEY_GAP_MS = 600;
 /** A single call pauses at least this long anyway. Many waiting calls would each start a survey after their own pause. */
@@ -320,8 +320,9 @@ export class LeaderFinder {
   get #surveyGapMs(): number {
     const outageMs = this.#surveyedAt - (this.#searchingSince ?? this.#surveyedAt);
     if (outageMs <= 0 || this.#survey !== null) return 0;
-    const longestMs = outageMs < LONG_OUTAGE_MS ? ELECTION_SURVEY_GAP_MS : LONGEST_SURVEY_GAP_MS;
-    return this.#surveyedAt + Math.min(outageMs / 4, longestMs) - this.#clock.now();
+    const gapMs =
+      outageMs < LONG_OUTAGE_MS ? Math.min(outageMs / 4, ELECTION_SURVEY_GAP_MS) : Math.min(outageMs / 16, LONGEST_SURVEY_GAP_MS);
+    return this.#surveyedAt + gapMs - this.#clock.now();
   }
 
   /** Asks all nodes for the leader. A client runs only one such survey at a time; all waiting calls share it. */

@@ -36,7 +36,7 @@ export async function surveyNodesForLeader(
   endpoints: readonly NodeEndpoint[],
   notAwaited: ReadonlySet<NodeEndpoint> = new Set(),
 ): Promise<LeaderSurveyResult> {
-  const responses: RoleAnswer[] = [];
+  let responses: RoleAnswer[] = [];
   let isOver = false;
   const isComplete = (): boolean =>
     endpoints.every((each) => notAwaited.has(each) || responses.some(({ endpoint }) => endpoint === each));
@@ -48,13 +48,21 @@ export async function surveyNodesForLeader(
       resolve();
     };
     let isLate = false;
-    let cancelTimer = clock.after(SURVEY_MS, () => {
+    const endsAt = clock.now() + pool.stretch(LONGEST_SURVEY_MS);
+    const onTimeout = (): void => {
       isLate = true;
-      if (hasStatus()) resolve();
-      else cancelTimer = clock.after(pool.stretch(LONGEST_SURVEY_MS) - SURVEY_MS, resolve);
-    });
+      if (hasStatus() || clock.now() >= endsAt) {
+        resolve();
+        return;
+      }
+      // A node that has refused the connection may be back before a silent one answers.
+      const failed = responses.filter(({ problem }) => refusalOf(problem) === null);
+      for (const { endpoint } of failed) ask(endpoint);
+      cancelTimer = clock.after(Math.min(pool.stretch(SURVEY_MS), endsAt - clock.now()), onTimeout);
+    };
+    let cancelTimer = clock.after(SURVEY_MS, onTimeout);
     const onAnswer = (answer: RoleAnswer): void => {
-      responses.push(answer);
+      responses = [...responses.filter(({ endpoint }) => endpoint !== answer.endpoint), answer];
       if (isComplete() || isConclusive(responses, endpoints.length)) end();
       else if (isLate && answer.status !== null) {
         // All nodes are far away. The others get as long after the first response as they would on a short link.
@@ -63,7 +71,8 @@ export async function surveyNodesForLeader(
         cancelTimer = clock.after(SURVEY_MS, resolve);
       }
     };
-    for (const endpoint of endpoints) void probes.ask(endpoint).then((answer) => isOver || onAnswer(answer));
+    const ask = (endpoint: NodeEndpoint): void => void probes.ask(endpoint).then((answer) => isOver || onAnswer(answer));
+    for (const endpoint of endpoints) ask(endpoint);
   });
   isOver = true;
   const silent = endpoints.filter(

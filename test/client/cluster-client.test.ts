@@ -110,6 +110,25 @@ describe('finding the leader', () => {
     expect(message).toBe('Time ran out before the write was sent. Last error: n1 has lost its data.');
   });
 
+  for (const kind of ['NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED'] as const)
+    itInFakeTime(`waits for its session until the deadline of the write while nodes answer ${kind}`, async () => {
+      const { nodes, dial } = fakeCluster(1);
+      at(nodes, 0).script = () => (performance.now() < recoversAt ? { type: 'error', kind } : { type: 'serve' });
+      const recoversAt = performance.now() + 8_000;
+      expect(await clientOf(nodes, dial).put('a', '1', { deadlineMs: 20_000 })).toMatchObject({ revision: 1 });
+    });
+
+  itInFakeTime('finds nodes that come back while the only other one stays silent', async () => {
+    const { nodes, dial } = fakeCluster(3);
+    const restarted = nodes.slice(0, 2);
+    for (const node of restarted) node.crash();
+    at(nodes, 2).unreachable = true;
+    const startedAt = performance.now();
+    void pause(1_200).then(() => restarted.map((node) => Object.assign(node, { up: true })));
+    await clientOf(nodes, dial).get('a');
+    expect(performance.now() - startedAt).toBeLessThan(1_900);
+  });
+
   itInFakeTime('asks the nodes no more often when many calls wait for a leader', async () => {
     const { nodes, store, dial } = fakeCluster(1);
     Object.assign(at(nodes, 0), { role: 'follower', hint: { leader: null, url: null } });

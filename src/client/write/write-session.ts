@@ -2,7 +2,7 @@
  * Assigns a session and sequence numbers to a client's writes, and tells the store which responses it may forget (Raft
  * dissertation §6.3).
  */
-import { RpcError } from '../../base/errors.ts';
+import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { SessionNumbers, type WriteTicket } from '../../store/wire/session-numbers.ts';
 import { type ClientDeadline, TIMED_OUT } from '../deadline.ts';
@@ -77,7 +77,8 @@ export class ClientWriteSession {
       await deadline.within(this.#opening);
     } catch (error) {
       // The shared attempt to open a write session failed, but this write has time left and tries again.
-      if (error instanceof RpcError && error.kind === 'NO_QUORUM' && deadline.remainingMs > 0 && !this.#isClosed()) return;
+      const isOutage = error instanceof RpcError && isTransient(error) && !isClientLimit(error);
+      if (isOutage && deadline.remainingMs > 0 && !this.#isClosed()) return;
       throw error;
     }
   }

@@ -12,7 +12,9 @@ afterEach(() => void vi.restoreAllMocks());
 const older =
   (network: Network): Network =>
   (serve, params) =>
-    'after' in params ? Promise.reject(new RpcError('INVALID_PARAMS')) : network(serve, params);
+    'after' in params
+      ? Promise.reject(new RpcError('INVALID_PARAMS', { detail: 'params: Unrecognized key: "after"' }))
+      : network(serve, params);
 
 describe('under faults', () => {
   const KEYS = ['a/1', 'a/2', 'b/1', 'b/2'];
@@ -106,6 +108,17 @@ describe('writes to one key', () => {
     await vi.advanceTimersByTimeAsync(150);
     expect(store.applied).toHaveLength(21);
     await settle(calls);
+  });
+
+  it('do not send a write again that a node has refused for another parameter than `after`', async () => {
+    let attempts = 0;
+    const { kv } = connect((serve, params) => {
+      if (params['value'] !== 'bad') return slow(100)(serve, params);
+      attempts += 1;
+      return Promise.reject(new RpcError('INVALID_PARAMS', { detail: 'value: is not valid' }));
+    });
+    expect(await settle([kv.put('k', '#0'), kv.put('k', 'bad')].map(outcomeOf))).toEqual(['applied', 'definite']);
+    expect(attempts).toBe(1);
   });
 
   it('are not offered to an older node with `after` again and again', async () => {
