@@ -31,7 +31,8 @@ function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { movesTo, url } = links[0] ?? {};
   // A single peer may just know the node by another name, and so may all of them if it answers at the announced address.
   if (url === undefined || movesTo === undefined || links.some((link) => link.movesTo === undefined)) return null;
-  if (isReporting(node) && sameUrl(node.url, movesTo)) return null;
+  // A relay reaches the node at its old address too.
+  if (isReporting(node) && node.route === undefined && sameUrl(node.url, movesTo)) return null;
   const [from, to] = [hostOf(url), hostOf(movesTo)];
   const update =
     cluster.operatorDir === undefined
