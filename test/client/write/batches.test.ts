@@ -113,7 +113,7 @@ describe('writes that leave a client together', () => {
   it('are split at the limits of a batch', () =>
     inCluster(async ({ kv }) => {
       expect(countEntries(await putMany(kv, LIMITS.batchWrites + 2))).toBe(2);
-      expect(countEntries(await putMany(kv, 4, 'x'.repeat(LIMITS.batchUnits / 2 - 10)))).toBe(2);
+      expect(countEntries(await putMany(kv, 6, 'x'.repeat(LIMITS.batchUnits / 2 - 10)))).toBe(3);
     }));
 
   it('are applied once by retry(), whether it sends them alone or together', () =>
@@ -130,8 +130,9 @@ describe('writes that leave a client together', () => {
       const counter = new WriteCounter(({ writes }) => counts.push(writes));
       counter.rows(logOf(leader).map(formatRaftLogRow));
       counter.applied(2, 0);
+      counter.applied(3, 3);
       counter.applied(logOf(leader).length, 3);
-      expect(counts, 'the writes that the console counts').toEqual([3]);
+      expect(counts, 'the writes that the console counts').toEqual([3, 0]);
     }));
 
   it('lose only the reply that the fault lose-reply selects', () =>
