@@ -65,8 +65,8 @@ export class RpcError extends Error {
    */
   declare retry?: WriteRetry;
 
-  constructor(kind: ErrorKind, data: ErrorData = {}) {
-    super(data.detail ?? RPC_ERRORS[kind].message);
+  constructor(kind: ErrorKind, data: ErrorData = {}, options?: { readonly cause: unknown }) {
+    super(data.detail ?? RPC_ERRORS[kind].message, options);
     this.kind = kind;
     this.data = data;
   }

@@ -30,7 +30,7 @@ export function toAbortError(error: RpcError): RpcError {
  */
 export function forCaller(error: unknown, retry?: WriteRetry): unknown {
   if (!(error instanceof RpcError)) return error;
-  const copy = new RpcError(error.kind, error.data);
+  const copy = new RpcError(error.kind, error.data, error.cause === undefined ? undefined : { cause: error.cause });
   if (error.name !== copy.name) toAbortError(copy);
   if (retry !== undefined && copy.outcome === 'unknown') setRetry(copy, retry);
   return copy;

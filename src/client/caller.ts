@@ -375,9 +375,8 @@ class Attempts {
     if (!this.#call.changes) return error;
     if (error.kind === 'SESSION_EXPIRED') return this.#maybeApplied ? error : new WriteSessionExpiredError();
     if (!this.#maybeApplied || isConclusive(this.#call, error)) return error;
-    return new RpcError('UNKNOWN_OUTCOME', {
-      detail: `An earlier attempt may have been applied; the last one said: ${error.message}`,
-    });
+    const detail = `An earlier attempt may have been applied; the last one said: ${error.message}`;
+    return new RpcError('UNKNOWN_OUTCOME', { detail }, { cause: error });
   }
 
   /** Returns how the client reacts to an error kind. NOT_LEADER is final for a call that was not addressed to the leader. */

@@ -31,12 +31,18 @@ export class CallJudge {
     const graceMs = DEADLINE_TOLERANCE_MS + (ended instanceof ClaimTimeoutError && method === 'lock' ? WITHDRAW_WAIT_MS : 0);
     assert(now <= Math.max(dueAt, this.pausedUntil) + graceMs, 'a call ends by its deadline', facts);
     if (!(ended instanceof Error)) return ended;
-    const isTimeout = ended instanceof ClaimTimeoutError || (ended instanceof RpcError && isTransient(ended));
+    const isTimeout = ended instanceof ClaimTimeoutError || (ended instanceof RpcError && isOutage(ended));
     assert(!isTimeout || now >= dueAt - DEADLINE_TOLERANCE_MS, 'a call waits out an outage until its deadline', facts);
     const hadPathMs = this.pathSince === null ? 0 : now - Math.max(this.pathSince, calledAt);
     assert(hadPathMs < this.#longEnoughMs, 'a call succeeds if it has a path to a majority for long enough', facts);
     return ended;
   }
+}
+
+/** A write whose feature is refused ends at once. After an unanswered attempt, its outcome is then unknown. */
+function isOutage(error: RpcError): boolean {
+  const isRefused = error.cause instanceof RpcError && error.cause.kind === 'UPGRADE_NEEDED';
+  return isTransient(error) && !isRefused;
 }
 
 function isCallError(error: unknown): error is Error {
