@@ -37,12 +37,21 @@ export interface LoadedNodeConfig {
   readonly warnings?: readonly string[];
 }
 
+interface LoadOptions {
+  readonly env?: NodeJS.ProcessEnv;
+  /** For commands, which may run as another user than the node. */
+  readonly anyOwner?: boolean;
+}
+
 /**
  * Reads and checks a node's configuration and the secret files that it names. Throws a NodeConfigError with all
  * errors. It reads synchronously, because nothing else runs yet, and loading Node's promise-based file system API
  * would take longer than all these reads.
  */
-export async function loadNodeConfig(file: string, env: NodeJS.ProcessEnv = process.env): Promise<LoadedNodeConfig> {
+export async function loadNodeConfig(
+  file: string,
+  { env = process.env, anyOwner = false }: LoadOptions = {},
+): Promise<LoadedNodeConfig> {
   const folder = dirname(resolve(file));
   const at = (path: string): string => resolve(folder, path);
   const { value, problem } = expandVariables(parseJson(file, readText(file)), env);
@@ -50,7 +59,7 @@ export async function loadNodeConfig(file: string, env: NodeJS.ProcessEnv = proc
   // Checks the node's configuration. `jitless` stops Zod from generating code for the schema, which pays off only from about the
   // hundredth value on.
   const checked = NodeConfig.safeParse(value, { jitless: true });
-  const files = new ConfigFileReader();
+  const files = new ConfigFileReader(anyOwner);
   const accessTokens = readTokens(value, at, files);
   const tls = readTls(value, at, files);
   const etcdTls = readTls(checked.data?.etcdApi, at, files);
@@ -85,6 +94,11 @@ class ConfigFileReader {
   readonly versions = new Map<string, string>();
   readonly #problems: string[] = [];
   readonly #openToOthers: string[] = [];
+  readonly #anyOwner: boolean;
+
+  constructor(anyOwner: boolean) {
+    this.#anyOwner = anyOwner;
+  }
 
   /** Files that other users may read come first, in one message with the command that corrects them. */
   problems(): readonly string[] {
@@ -111,7 +125,7 @@ class ConfigFileReader {
   /** Reads a file with an access token or a private key; null if it is unusable. */
   secret(path: string): string | null {
     this.versions.set(path, versionOfFile(path));
-    const found = readSecretFile(path);
+    const found = readSecretFile(path, { anyOwner: this.#anyOwner });
     if (found.warning !== null) this.warnings.push(found.warning);
     if (found.problem === 'open-to-others') this.#openToOthers.push(path);
     else if (found.problem !== null) this.add(found.problem);

@@ -1,4 +1,4 @@
-import { chmodSync, copyFileSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, copyFileSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -47,11 +47,11 @@ describe('loadConfig', () => {
       members: [{ id: variable('NAME'), url: `ws://127.0.0.1:${variable('PORT')}/` }],
       dataDir: `${variable('STATE')}/data`,
     });
-    expect(await loadNodeConfig(file, { NAME: '7', PORT: '7005', STATE: '/var/lib/a"b' })).toMatchObject({
+    expect(await loadNodeConfig(file, { env: { NAME: '7', PORT: '7005', STATE: '/var/lib/a"b' } })).toMatchObject({
       config: { id: '7', listen: { port: 7005 }, members: [{ id: '7', url: 'ws://127.0.0.1:7005/' }] },
       dataDir: '/var/lib/a"b/data',
     });
-    await expect(loadNodeConfig(file, { PORT: '7005', STATE: '' })).rejects.toThrow(/not set or empty: NAME, STATE$/);
+    await expect(loadNodeConfig(file, { env: { PORT: '7005', STATE: '' } })).rejects.toThrow(/not set or empty: NAME, STATE$/);
   });
 
   it.each([
@@ -70,6 +70,12 @@ describe('loadConfig', () => {
   it('refuses a secret that others may read, and says how to mend it', async () => {
     chmodSync(join(folder, 'admin.token'), 0o644);
     await expect(loadNodeConfig(write(config))).rejects.toThrow('chmod 600');
+  });
+
+  it.runIf(process.getuid?.() === 0)("refuses another user's secret for a node, but not for a command", async () => {
+    chownSync(join(folder, 'admin.token'), 54_321, 54_321);
+    await expect(loadNodeConfig(write(config))).rejects.toThrow('belongs to another user');
+    expect((await loadNodeConfig(write(config), { anyOwner: true })).tokens.admin).toBe(tokenOf('admin'));
   });
 
   it('refuses several such secrets at once', async () => {

@@ -24,7 +24,7 @@ const LOOPBACK_FOR: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1',
 
 /** The node itself is asked where it listens, since its public address may not lead back into its container. */
 export async function readNodeFolderAccess(dir: string): Promise<NodeFolderAccess> {
-  const { config, tls, tokens } = await loadNodeConfig(join(dir, 'node.json')).catch((error: unknown) => {
+  const { config, tls, tokens } = await loadNodeConfig(join(dir, 'node.json'), { anyOwner: true }).catch((error: unknown) => {
     throw new ClusterError(errorMessageOf(error));
   });
   const host = LOOPBACK_FOR[config.listen.host] ?? config.listen.host;
