@@ -9,10 +9,10 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
+import { DESK, Network } from './network.ts';
 import { createShellSite } from './shell-site.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const DESK = 'desk';
 export const IDS = ['n1', 'n2', 'n3'] as const;
 
 /** Whether this process may create namespaces with firewalls, and mount file systems. */
@@ -31,6 +31,7 @@ export class Site {
     XDG_CONFIG_HOME: this.root,
     XDG_STATE_HOME: this.root,
   });
+  readonly #network = new Network(`${basename(ROOT)}-${basename(this.root)}`, IDS);
   readonly #mounts: string[] = [];
 
   constructor(kind: 'local' | 'machines') {
@@ -42,7 +43,7 @@ export class Site {
   async open(): Promise<void> {
     if (this.isLocal)
       return void (await this.must(`raftkv-tui start 3 --detach --quota 1MiB --snapshot-entries 20 ${this.flags}`));
-    if (this.#isIsolated) this.#connect();
+    if (this.#isIsolated) this.#network.open();
     const ports = await findFreePorts(IDS.length);
     await this.must(`raftkv-tui init --out prod ${IDS.map((id, i) => `--node ${id}=${this.host(id)}:${ports[i]}`).join(' ')}`);
     for (const id of IDS) this.#machines.copy(id);
@@ -53,12 +54,12 @@ export class Site {
     if (this.isLocal) await this.run(`raftkv-tui stop ${this.flags}`);
     await this.#machines.close();
     for (const path of this.#mounts) sh(`umount --lazy '${path}'`);
-    if (this.#isIsolated) for (const id of [DESK, ...IDS]) spawnSync('ip', ['netns', 'del', this.#namespace(id)]);
+    if (this.#isIsolated) this.#network.close();
     rmSync(this.root, { recursive: true, force: true });
   }
 
   host(id: string): string {
-    return this.#isIsolated ? `10.77.0.${id === DESK ? 100 : id.slice(1)}` : '127.0.0.1';
+    return this.#isIsolated ? this.#network.address(id) : '127.0.0.1';
   }
 
   /** A path in the folder of a node, on its machine. */
@@ -132,27 +133,7 @@ export class Site {
     sh(`mount -o remount,${mode} '${this.path(id, 'data')}'`);
   }
 
-  #connect(): void {
-    const desk = this.#namespace(DESK);
-    sh(
-      `ip netns add ${desk}; ip -n ${desk} link add name hub type bridge; ip -n ${desk} addr add ${this.host(DESK)}/24 dev hub; ip -n ${desk} link set hub up`,
-    );
-    for (const id of IDS) {
-      const machine = this.#namespace(id);
-      sh(`ip netns add ${machine}
-        ip -n ${desk} link add name to-${id} type veth peer name eth0 netns ${machine}
-        ip -n ${desk} link set to-${id} master hub up
-        ip -n ${machine} addr add ${this.host(id)}/24 dev eth0
-        ip -n ${machine} link set eth0 up
-        ip -n ${machine} link set lo up`);
-    }
-  }
-
-  #namespace(id: string): string {
-    return `${basename(ROOT)}-${basename(this.root)}-${id}`;
-  }
-
   #enter(id: string): readonly string[] {
-    return this.#isIsolated ? ['nsenter', `--net=/run/netns/${this.#namespace(id)}`] : [];
+    return this.#isIsolated ? this.#network.enter(id) : [];
   }
 }

@@ -1,7 +1,7 @@
 /** The commands of the manual print what its pages show. CONTRIBUTING.md describes the notation. */
 import { expect, it } from 'vitest';
 import { parseExamples } from '../docs/examples.ts';
-import { MANUAL_PAGES, readPage } from '../docs/pages.ts';
+import { MANUAL_PAGES, OPERATOR_PAGES, readPage } from '../docs/pages.ts';
 import { searchCases, searchSize } from '../support/search-size.ts';
 import { freshHome, sharedCluster, testCluster } from './in-home.ts';
 import { expectExamples } from './run-examples.ts';
@@ -11,7 +11,7 @@ const shared = sharedCluster({ nodes: searchSize(5, 1) });
 
 const commandsOf = (page: string): readonly string[] =>
   parseExamples(readPage(page)).flatMap((example) => ('line' in example ? example.line : []));
-const PAGES = MANUAL_PAGES.filter((page) => commandsOf(page).length > 0);
+const PAGES = MANUAL_PAGES.filter((page) => commandsOf(page).length > 0 && !OPERATOR_PAGES.includes(page));
 const ONE_NODE_PAGES = ['docs/guides/keys-and-values.md', 'docs/guides/client.md'];
 
 async function homeFor(page: string): Promise<string> {

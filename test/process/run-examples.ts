@@ -10,7 +10,7 @@ import { type ExampleCommand, isAsShown, parseExamples } from '../docs/examples.
 import { ROOT, readPage } from '../docs/pages.ts';
 
 /** These describe a cluster that may still be settling, so they are repeated until they print what the page shows. */
-const REPORTS = /^raftkv-tui (?:status|why|doctor|member ls)\b|^curl |\bjournalctl /;
+const REPORTS = /^raftkv-tui (?:status|why|doctor|member ls|can-stop)\b|^curl |\bjournalctl /;
 const SETTLE_MS = 15_000;
 
 interface Result {
