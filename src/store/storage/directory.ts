@@ -6,7 +6,7 @@ import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { DirectoryContext } from './directory-context.ts';
 import { type Disk, type DiskFile, writeAndSyncFile } from './disk.ts';
 import { DURABLE_MARK_FILE, encodeDurableMark } from './durable-mark.ts';
-import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
+import { checkFormatMark, encodeFormatMark, FORMAT_FILE } from './format-mark.ts';
 import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from './hard-state.ts';
 import { type Procedure, run, thenClose, wait, waitForAll } from './sequence.ts';
 import { loadNewestSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
@@ -36,10 +36,13 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
   const [inDir = [], inWal = []] = yield* waitForAll<string, readonly string[]>([dir, walDir], (path, done) =>
     disk.list(path, done),
   );
-  const hasFormatMark = inDir.includes(FORMAT_FILE);
-  if (hasFormatMark) {
+  let hasFormatMark = false;
+  if (inDir.includes(FORMAT_FILE)) {
     const path = `${dir}/${FORMAT_FILE}`;
-    const refusal = checkFormatMark(yield* wait<Buffer>((done) => disk.read(path, done)), path);
+    const bytes = yield* wait<Buffer>((done) => disk.read(path, done));
+    // A damaged or older mark is written again before the next batch.
+    hasFormatMark = bytes.equals(encodeFormatMark());
+    const refusal = checkFormatMark(bytes, path);
     if (refusal !== null) throw refusal;
   }
   const [a = EMPTY, b = EMPTY, mark = EMPTY] = yield* waitForAll<string, Buffer>(SMALL_FILES, (name, done) =>

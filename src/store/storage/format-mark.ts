@@ -1,6 +1,6 @@
 /**
  * A release that stores something which older ones would skip or take for damage first writes format.json into the data
- * directory: `{"format":5}`, optionally with its `release`. This release does so before its first batch of writes, which 0.4.0 would
+ * directory: `{"format":5}`, and from format 6 on with its `release`. This release does so before its first batch of writes, which 0.4.0 would
  * skip. A directory without the file is readable.
  */
 import { z } from 'zod';
@@ -12,8 +12,17 @@ const STORED_FORMAT = 5;
 
 export const encodeFormatMark = (): Buffer => Buffer.from(`${JSON.stringify({ format: STORED_FORMAT })}\n`);
 
+/** A flipped bit must not keep a node from starting. Later marks name their release, so none is this close to ours. */
+function isOwnMarkWithFlippedBit(bytes: Buffer): boolean {
+  const own = encodeFormatMark();
+  const [difference, ...others] = [...own].map((byte, at) => byte ^ (bytes[at] ?? 0)).filter((bits) => bits !== 0);
+  const isOneBit = difference !== undefined && (difference & (difference - 1)) === 0;
+  return bytes.length === own.length && isOneBit && others.length === 0;
+}
+
 /** Returns why this release must not open a directory with this mark; null if it may. */
 export function checkFormatMark(bytes: Buffer, file: string): StorageError | null {
+  if (isOwnMarkWithFlippedBit(bytes)) return null;
   const refuse = (detail: string): StorageError => new StorageError({ kind: 'version', file, offset: null, detail });
   let mark: { readonly format: number; readonly release?: string | undefined };
   try {

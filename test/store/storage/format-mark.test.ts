@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { checkFormatMark, encodeFormatMark } from '../../../src/store/storage/format-mark.ts';
+
+it('takes its own mark with any one flipped bit for its own', () => {
+  const refused = [];
+  for (let bit = 0; bit < 8 * encodeFormatMark().length; bit += 1) {
+    const bytes = encodeFormatMark();
+    bytes.writeUInt8(bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
+    if (checkFormatMark(bytes, 'format.json') !== null) refused.push(bit);
+  }
+  expect(refused).toEqual([]);
+});
+
+it.each(['{"format":6}\n', '{"format":7,"release":"0.7.0"}\n', 'format = 8', ''])('refuses the mark %j', (text) => {
+  expect(checkFormatMark(Buffer.from(text), 'format.json')).toBeInstanceOf(Error);
+});
