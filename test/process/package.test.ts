@@ -75,7 +75,8 @@ describe('the installed package', () => {
   });
 
   it('runs its threads', async () => {
-    expect(await raftkv('simulate', '--seed', '1', '--seeds', '2', '--jobs', '2')).toContain('no invariant was violated');
+    const output = await raftkv('simulate', '--seed', '1', '--seeds', '2', '--jobs', '2', '--seconds', '1', '--nodes', '3');
+    expect(output).toContain('no invariant was violated');
   });
 
   it('imports only what is packed or built into Node, but for tools that Ink does without', async () => {
