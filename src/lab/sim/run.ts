@@ -285,7 +285,7 @@ class Simulation {
     const limitMs = Math.max(...leases.values()) + LIMITS.electionMs * this.#slowdown + queueMs;
     // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time counts from the last one.
     const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
-    await this.#cluster.until(() => leases.size === 0 || isOver(), TIMEOUT_MS);
+    await this.#cluster.until(() => leases.size === 0 || isOver(), limitMs + TIMEOUT_MS);
     assert(leases.size === 0, 'a lease outlives its time by an election and its TTL at most', () => ({
       limitMs,
       leases: [...leases],
