@@ -27,7 +27,7 @@ if (process.env['TEST_BUNDLES'] !== '1') process.env['RAFTKV_FROM_SOURCE'] = '1'
 
 /** These take minutes in a full search, or else much longer than their size suggests. */
 const SLOW_FILES = RUNS_FULL_SEARCHES
-  ? /\/(model|kept-seeds|crash-points|simulation|sim\/leases|walks|storms|install|operate|toolchain|manual|expiring-leases)\.test\.ts$/
+  ? /\/(model|kept-seeds|crash-points|simulation|sim\/leases|walks|storms|install|operate|toolchain|guides-in-order|help-examples|expiring-leases)\.test\.ts$/
   : /\/(long-turn|kept-seeds|simulation|sim\/leases|shrink|install|limits|expiring-leases|manual|readme|tour)\.test\.ts$/;
 
 const IS_SHUFFLED = process.argv.some((word) => word.startsWith('--sequence.shuffle'));

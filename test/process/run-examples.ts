@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
@@ -18,7 +18,7 @@ interface Result {
   readonly exitCode: number;
 }
 
-interface Shell {
+export interface Shell {
   readonly cwd: string;
   run(line: string): Promise<Result>;
 }
@@ -32,7 +32,7 @@ export interface ShellSetting {
   readonly outputFile: string;
 }
 
-async function prepareFolder(home: string, program: string): Promise<ShellSetting> {
+export async function prepareFolder(home: string, program = join(ROOT, 'bin/raftkv-tui.js')): Promise<ShellSetting> {
   const folder = await mkdtemp(join(tmpdir(), 'raftkv-examples-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const [bin, modules, cwd, outputFile] = [
@@ -47,7 +47,9 @@ async function prepareFolder(home: string, program: string): Promise<ShellSettin
   const env = {
     ...process.env,
     PATH: [bin, dirname(process.execPath), process.env['PATH']].join(delimiter),
+    HOME: folder,
     RAFTKV_HOME: home,
+    XDG_CACHE_HOME: process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),
     XDG_CONFIG_HOME: join(folder, 'config'),
     XDG_STATE_HOME: join(folder, 'state'),
     NO_COLOR: '1',
@@ -57,7 +59,7 @@ async function prepareFolder(home: string, program: string): Promise<ShellSettin
   return { enter: [], env, cwd, outputFile };
 }
 
-function openShell({ enter, env, cwd, outputFile }: ShellSetting): Shell {
+export function openShell({ enter, env, cwd, outputFile }: ShellSetting): Shell {
   const [program = '', ...args] = [...enter, 'bash'];
   const bash = spawn(program, args, { cwd, env, stdio: ['pipe', 'pipe', 'inherit'] });
   const exited = once(bash, 'exit');
@@ -78,7 +80,7 @@ function openShell({ enter, env, cwd, outputFile }: ShellSetting): Shell {
 }
 
 /** Resolves with a description of the difference from the page, or with null. */
-async function findMismatch(shell: Shell, command: ExampleCommand): Promise<string | null> {
+export async function findMismatch(shell: Shell, command: ExampleCommand): Promise<string | null> {
   const deadline = performance.now() + SETTLE_MS;
   for (;;) {
     const { printed, exitCode } = await shell.run(command.line);
@@ -89,7 +91,7 @@ async function findMismatch(shell: Shell, command: ExampleCommand): Promise<stri
 }
 
 /** `home` is the RAFTKV_HOME of the commands. `program` is the built program unless an installed one is given. */
-export async function expectExamples(page: string, home: string, program = join(ROOT, 'bin/raftkv-tui.js')): Promise<void> {
+export async function expectExamples(page: string, home: string, program?: string): Promise<void> {
   const examples = parseExamples(readPage(page));
   expect(examples, `the examples of ${page}`).not.toEqual([]);
   const shell = openShell(await prepareFolder(home, program));

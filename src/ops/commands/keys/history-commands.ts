@@ -194,7 +194,7 @@ const compact = defineCommand({
     },
   ],
   flags: CALL_FLAGS,
-  examples: ['compact', 'compact 1200'],
+  examples: ['compact 1200', 'compact'],
   effect: 'irreversible',
   preview: async ({ driver }, args) =>
     predictEtcdDatabaseAction(driver.status(), { type: 'compact', revision: compactionRevision(args) }).text,

@@ -35,7 +35,7 @@ export const RANGE_COMMAND = defineCommand({
     count: flag.switch('only the number of keys'),
     ...READ_FLAGS,
   },
-  examples: ['range', 'range user: user;', 'range --prefix user: --limit 10 --reverse', 'range --prefix city: --count'],
+  examples: ['range', "range user: 'user;'", 'range --prefix user: --limit 10 --reverse', 'range --prefix city: --count'],
   effect: 'reads',
   run: (context, args) => {
     const query = {
