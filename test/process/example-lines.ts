@@ -18,7 +18,7 @@ const NOT_RUN: Table<string> = [
   [/\/var\/lib\/|--home \/backup/, 'it names a folder outside of the test'],
   [/ (defragment|disarm)\b/, 'it needs etcd; etcd-operate.test.ts runs it'],
   [/ explore .*(python3|go test|\.\/sell)/, "it runs the reader's own program; explore.test.ts runs others"],
-  [/ claim \w+ --(owner|listen)/, 'it needs another program that holds the claim'],
+  [/ claim \w+ --(owner|listen)| locks \w/, 'it needs another program that holds the name'],
   [/ torture\b|--seeds 1000|scenarios\/\*/, 'it takes minutes; the proofs of CI run it'],
   [/ replay |--config n1/, 'it needs a recording or a machine; the tests of the console and of the operator pages run it'],
 ];
