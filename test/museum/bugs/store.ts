@@ -183,7 +183,12 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'NO_QUORUM' });",
       },
     ],
-    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 56 },
+    // The client's own deadline nearly always ends the call before this answer arrives, so few seeds see it.
+    caught: {
+      by: 'test',
+      file: 'store/replica/pending-replies.test.ts',
+      name: 'replies owed to proposals > calls it unknown at the deadline, and answers once',
+    },
   },
   {
     name: 'newest-sequence-alone',
