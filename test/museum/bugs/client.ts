@@ -9,7 +9,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     title: 'retryUnknown() repeats the newest write, whichever its caller means',
     source: 'release 0.4.0',
     edits: [{ file: 'client/write/exactly-once-writer.ts', find: '{ takesNewest = false,', replace: '{ takesNewest = true,' }],
-    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: 17, programs: 'none' },
+    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: 24, programs: 'none' },
   },
   {
     name: 'read-without-a-relay',
@@ -44,7 +44,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'await grant();',
       },
     ],
-    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: 3, programs: 'outage' },
+    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: 2, programs: 'outage' },
   },
   {
     name: 'lease-lost-at-its-grant',
@@ -64,6 +64,6 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'else if (after.length > 0 || after.every(isInLog)) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /in the order of its calls/, seed: 20, programs: 'none' },
+    caught: { by: 'simulation', breaks: /in the order of its calls/, seed: 27, programs: 'none' },
   },
 ];

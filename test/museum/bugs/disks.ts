@@ -29,7 +29,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "'current'",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 201 },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 62 },
   },
   {
     name: 'older-disk-admitted',
@@ -42,7 +42,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "return 'current';",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 70 },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 96 },
   },
   {
     name: 'verdict-never-ends',
@@ -67,7 +67,7 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'A node continues to acknowledge writes after its folder is gone',
     source: 'release 0.3.0',
     edits: [{ file: 'store/node/disk-guard.ts', find: 'if (halt !== null) this.#replica.halt(halt);', replace: '' }],
-    caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true, seed: 19 },
+    caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true, seed: 34 },
   },
   {
     name: 'full-leader-tries-once',
@@ -92,7 +92,7 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'A leader whose snapshot is damaged sends it again and again, although it has the data in memory',
     source: 'release 0.4.0',
     edits: [{ file: 'store/replica/snapshot-sender.ts', find: 'this.#damaged = snapshot.last;', replace: '' }],
-    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 11 },
+    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 3 },
   },
   {
     name: 'elections-faster-than-disks',

@@ -13,7 +13,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'asLogIndex(majorityValue(configuration.voters, match))',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters commits/, seed: 5 },
+    caught: { by: 'simulation', breaks: /new voters commits/, seed: 28 },
   },
   {
     name: 'elected-by-new-voters-alone',
@@ -65,7 +65,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 82 },
+    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 45 },
   },
   {
     name: 'joint-left-half-done',
@@ -131,6 +131,6 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'answer.lastIndex + last.index >= 0',
       },
     ],
-    caught: { by: 'simulation', breaks: /holds everything committed/, seed: 62 },
+    caught: { by: 'simulation', breaks: /holds everything committed/, seed: 4 },
   },
 ];

@@ -127,7 +127,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'incarnation !== -1;',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 55 },
+    caught: { by: 'simulation', breaks: LOST, seed: 51 },
   },
   {
     name: 'empty-disk-asks-one',

@@ -227,7 +227,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'void waitsForDisk;\n    outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^entries are on the disk/, seed: 47 },
+    caught: { by: 'simulation', breaks: /^entries are on the disk/, seed: 23 },
   },
   {
     name: 'acks-counted-per-round',
@@ -400,7 +400,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'this.answered({ from: to, index: this.#state.commitIndex, read } as ReadIndexReply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 6 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 19 },
   },
   {
     name: 'follower-read-before-applied',

@@ -125,7 +125,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a snapshot|the state does not match the snapshot|^the same applied/,
-      seed: 55,
+      seed: 3,
     },
   },
   {
@@ -239,7 +239,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'runInSequence(steps, (error) => {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/, seed: 51 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/, seed: 10 },
   },
   {
     name: 'interrupted-snapshot-waits',

@@ -130,7 +130,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a log|^\/data|^what the disk acknowledged|^a node with an intact disk does not halt/,
-      seed: 4,
+      seed: 163,
     },
   },
   {

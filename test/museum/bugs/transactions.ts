@@ -29,7 +29,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'confirmLeadership: (_deadline, done) => done({ ok: true }),',
       },
     ],
-    caught: { by: 'simulation', breaks: EARLY_END, seed: 168, transactions: true },
+    caught: { by: 'simulation', breaks: EARLY_END, seed: 13, transactions: true },
   },
   {
     name: 'two-revisions-in-a-transaction',
@@ -60,6 +60,6 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'if (held === undefined) return this.#put({ ...put, lease: null });',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 1, transactions: true },
+    caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 3, transactions: true },
   },
 ];
