@@ -285,10 +285,10 @@ function drawAims({
   return { quotaBytes, aimsFaults, cutsAreFirewalls: random.next() < 0.5 };
 }
 
-const MANY_CLIENTS = 32;
+const MANY_CLIENTS = 16;
 const MIN_WRITES_FOR_MANY = 8;
 
-/** Drops the limits that allow one or two writes per round trip, since the cluster could never keep up with dozens of clients. */
+/** Drops the limits that allow one or two writes per round trip, since the cluster could never keep up with so many callers. */
 function fitLogToClients(options: SimOptions): SimOptions {
   if (options.clients < MANY_CLIENTS) return options;
   const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
