@@ -287,6 +287,7 @@ function drawAims({
 
 const MANY_CLIENTS = 16;
 const MIN_WRITES_FOR_MANY = 8;
+const MIN_PIECE_FOR_MANY = 300;
 
 /** Drops the limits that allow one or two writes per round trip, since the cluster could never keep up with so many callers. */
 function fitLogToClients(options: SimOptions): SimOptions {
@@ -294,6 +295,9 @@ function fitLogToClients(options: SimOptions): SimOptions {
   const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
   if (limits.uncommittedEntries !== undefined)
     limits.uncommittedEntries = Math.max(limits.uncommittedEntries, options.clients >> 2);
+  // Their sessions make snapshots large.
+  if (limits.snapshotPieceBytes !== undefined)
+    limits.snapshotPieceBytes = Math.max(limits.snapshotPieceBytes, MIN_PIECE_FOR_MANY);
   const { sessionLimits, queueLimits } = options.memberLimits;
   const memberLimits = {
     ...options.memberLimits,
