@@ -30,6 +30,8 @@ export interface SimNetworkOptions {
 const TEXT_EVERY = 8;
 /** Keeps the frames of a link in order, although the sums of their times are rounded. */
 const GAP_MS = 1e-6;
+/** A message that occupies its link for longer than this arrives in parts. */
+const PART_MS = 500;
 const LARGE_UNITS = 64 * 1_024;
 
 /** The links between simulated machines. Like TCP, they deliver everything in order, unless a fault is injected. */
@@ -94,11 +96,12 @@ export class SimNetwork implements SimCarrier {
     const arrive = (): void => {
       if (isOpen()) deliver(decode());
     };
-    const travelMs = this.#travelMs(
-      link,
-      this.latency(),
-      link.distanceMs === 0 ? 0 : sendTimeOf(this.#options.distances, message),
-    );
+    const sendMs = link.distanceMs === 0 ? 0 : sendTimeOf(this.#options.distances, message);
+    const travelMs = this.#travelMs(link, this.latency(), sendMs);
+    const arriveInPart = (): void => {
+      if (isOpen()) other.bytesRead += 1;
+    };
+    for (let leftMs = sendMs - PART_MS; leftMs > 0; leftMs -= PART_MS) queue.after(travelMs - leftMs, arriveInPart);
     if (this.flights === null) queue.after(travelMs, arrive);
     else this.flights.carry(message, { isOpen, decode, deliver }, travelMs);
     if (this.echo !== null && random.next() < this.echo.probability) queue.after(drawMs(random, this.echo.delayMs), arrive);

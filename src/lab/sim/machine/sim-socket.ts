@@ -48,6 +48,8 @@ export class SimSocket implements FrameSocket {
   readonly CLOSED = STATE.closed;
   readonly bufferedAmount = 0;
   readyState: number = STATE.connecting;
+  /** Grows while a large message is arriving over a slow link, as that of a TCP socket does. */
+  bytesRead = 0;
   /** The link on which this end sends. */
   readonly link: SimLink;
   /** Null until a port has taken the handshake. */

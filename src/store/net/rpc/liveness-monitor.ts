@@ -1,5 +1,6 @@
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { FrameSocket } from '../socket.ts';
+import { connectionFeatures } from './connection-features.ts';
 
 /** Number of unanswered pings after which a connection counts as dead. */
 const MAX_MISSED_PINGS = 2;
@@ -32,6 +33,7 @@ export class LivenessMonitor {
   #cancelRounds: CancelTimer | undefined;
   #roundMs = 0;
   #heard = true;
+  #bytesRead = 0;
   /** Number of pings that the other end has not answered since it was last heard from. */
   #unanswered = 0;
   #pings = 0;
@@ -83,7 +85,10 @@ export class LivenessMonitor {
     this.#arm();
     this.#pings = 0;
     if (this.#options.paused()) return;
-    if (this.#heard) this.#unanswered = 0;
+    // On a slow link, one large frame can take longer than the pings allow, and the answers to them wait behind it.
+    const bytesRead = bytesReadFrom(this.#socket);
+    if (this.#heard || bytesRead !== this.#bytesRead) this.#unanswered = 0;
+    this.#bytesRead = bytesRead;
     if (this.#unanswered >= MAX_MISSED_PINGS) {
       this.#options.onDead('no answer to pings');
       return;
@@ -121,4 +126,9 @@ export class LivenessMonitor {
     this.#pings += 1;
     if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('too many pings');
   }
+}
+
+function bytesReadFrom(socket: FrameSocket): number {
+  const source = connectionFeatures(socket).stream ?? socket;
+  return 'bytesRead' in source ? Number(source.bytesRead) : 0;
 }

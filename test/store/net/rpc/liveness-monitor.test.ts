@@ -1,7 +1,9 @@
 import { EventEmitter } from 'node:events';
+import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { WebSocket } from 'ws';
 import { realClock } from '../../../../src/base/clock.ts';
+import { rememberConnectionFeatures } from '../../../../src/store/net/rpc/connection-features.ts';
 import { LivenessMonitor } from '../../../../src/store/net/rpc/liveness-monitor.ts';
 
 const EVERY_MS = 10;
@@ -33,6 +35,21 @@ describe('a sign of life', () => {
       liveness.heard();
       expect(round()).toBe(pings);
     }
+    liveness.stop();
+  });
+
+  it('is any part of a large frame, and pings continue meanwhile, so that the sender hears this end', () => {
+    const { liveness, onDead, round, socket } = watched(false);
+    const stream = Object.assign(new PassThrough(), { bytesRead: 0 });
+    rememberConnectionFeatures(socket as unknown as WebSocket, stream, {});
+    for (let rounds = 1; rounds <= 6; rounds += 1) {
+      stream.bytesRead += 1_000;
+      expect(round()).toBe(rounds);
+    }
+    round();
+    expect(onDead).not.toHaveBeenCalled();
+    round();
+    expect(onDead).toHaveBeenCalledOnce();
     liveness.stop();
   });
 
