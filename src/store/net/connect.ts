@@ -6,6 +6,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { type Clock, realClock } from '../../base/clock.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
 import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
 import { NO_RELAY, parseRelayPath, RELAY_FAILED, RELAY_FAILURE_HEADER } from './relay-protocol.ts';
 import { CLIENT_FEATURE_HEADERS, LIMIT_HEADER, rememberConnectionFeatures } from './rpc/connection-features.ts';
@@ -90,17 +91,20 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
     let status = 0;
     socket.once('unexpected-response', (request, response) => {
       status = response.statusCode ?? 0;
-      const end = (): void => {
+      const end = (reason?: string): void => {
         request.destroy();
         settled();
-        reject(relayError(url, response) ?? refusalError(url, status, response.headers[LIMIT_HEADER]?.toString()));
+        reject(relayError(url, response) ?? refusalError(url, status, response.headers[LIMIT_HEADER]?.toString(), reason));
       };
-      if (onRefused === undefined || status !== FORBIDDEN) end();
-      else
+      if (status !== FORBIDDEN) end();
+      else if (onRefused !== undefined)
         readReason(response, (reason) => {
           onRefused(reason, response.headers);
           end();
         });
+      else if (response.headers['content-type']?.startsWith('text/plain'))
+        readReason(response, (reason) => end(escapeForTerminal(reason.trim()) || undefined));
+      else end();
     });
     socket.on('error', (error) => {
       settled();
@@ -153,9 +157,9 @@ const REASON_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [503, 'it cannot accept more connections'],
 ]);
 
-export function refusalError(url: string, status: number, limit?: string): RpcError {
+export function refusalError(url: string, status: number, limit?: string, givenReason?: string): RpcError {
   const kind = KIND_BY_STATUS.get(status) ?? 'NO_QUORUM';
-  const reason = limit?.slice(0, MAX_REASON_LENGTH) ?? REASON_BY_STATUS.get(status);
+  const reason = limit?.slice(0, MAX_REASON_LENGTH) ?? givenReason ?? REASON_BY_STATUS.get(status);
   const detail = `${url} refused the connection (HTTP ${status})${reason === undefined ? '' : `: ${reason}`}`;
   return new RpcError(kind, limit === undefined ? { detail } : { detail, reason: 'client-limit' });
 }

@@ -88,6 +88,7 @@ export interface HandshakeAuthConfig {
 export const ADMIN_CERTIFICATE_UNIT = 'raftkv-tui admin';
 
 const LOOPBACK_NAMES: readonly string[] = ['127.0.0.1', '[::1]', 'localhost'];
+const UNKNOWN_HOST = "unknown host name; add it to hostNames in this node's node.json, and restart the node";
 const PROBE_PATH = /^\/(?:livez|readyz|health)(?:\?|$)/;
 const MAX_HEADERS = 100;
 const VISIBLE = /^[!-~]{1,64}$/;
@@ -149,8 +150,7 @@ export class HandshakeAuthenticator {
     const isBareProbe = headers.host === undefined && PROBE_PATH.test(url);
     // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and unlike a name it cannot be
     // redirected by DNS rebinding.
-    if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
-      return refuse(403, "unknown host name; add it to hostNames in this node's node.json");
+    if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0) return refuse(403, UNKNOWN_HOST);
     if (isCrossOrigin(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
     return { ok: true, role: this.roleOf(headers.authorization) };
   }
@@ -160,7 +160,7 @@ export class HandshakeAuthenticator {
     if (rawHeaders.length > 2 * MAX_HEADERS) return refuse(431, 'too many headers');
     // Rejects requests that call this node by an unknown host name: an attacker can make a domain point to this machine (DNS
     // rebinding).
-    if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, 'unknown host name');
+    if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, UNKNOWN_HOST);
     // Rejects web pages of other origins: any page may open a WebSocket to this machine, and browsers send its origin.
     if (!isOwnPage(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
     if (method !== 'GET') return refuse(405, 'a WebSocket handshake is a GET');
