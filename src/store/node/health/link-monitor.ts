@@ -11,7 +11,7 @@ const RESTART_WINDOW_MS = 600_000;
 interface PeerRecord {
   pings: readonly { readonly at: number; readonly ms: number }[];
   process: string | null;
-  /** When that process first connected; null once it has ended. */
+  /** When that process first connected; null once it has ended, or if it may be older than this node's process. */
   connectedAt: number | null;
   shortRuns: number;
   endedAt: number;
@@ -33,8 +33,8 @@ export class LinkMonitor {
     const record = this.#recordOf(peer);
     if (record.process === process) return;
     endRun(record);
+    record.connectedAt = record.process === null ? null : performance.now();
     record.process = process;
-    record.connectedAt = performance.now();
     record.pings = [];
   }
 

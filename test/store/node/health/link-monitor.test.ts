@@ -23,7 +23,8 @@ it("counts a peer's short runs until one lasts", () => {
     vi.advanceTimersByTime(ms);
     for (let attempt = 0; attempt < 2; attempt += 1) monitor.noteFailure(peer, '', 'nothing listens (ECONNREFUSED)');
   };
-  for (const process of ['a', 'b', 'c']) runFor(process, 4_000);
+  // The first process may have run long before this node started.
+  for (const process of ['first', 'a', 'b', 'c']) runFor(process, 4_000);
   expect(monitor.describe(LINK).shortRuns).toBe(3);
   runFor('d', 60_000);
   expect(monitor.describe(LINK)).toEqual({});
