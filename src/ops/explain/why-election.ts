@@ -82,15 +82,19 @@ function endOfLeadership(
   term: number,
   candidacy: ClusterEventOfRaftType<'election'>,
 ): readonly string[] {
-  const before = findNewestRaftEvent(
-    context,
-    'role',
-    (event) => event.raft.role === 'leader' && event.raft.term < term && event.time <= candidacy.time,
-  );
-  if (before === null) return [];
-  const previous = `${before.node} led term ${before.raft.term} before.`;
+  // A leader's own events are lost when it restarts, but those of its followers also name it.
+  const [before] = context.events
+    .filter((event) => isRaftEventOfType(event, 'role'))
+    .filter(({ raft, time }) => raft.leader !== null && raft.term < term && time <= candidacy.time)
+    .toSorted((a, b) => b.raft.term - a.raft.term || a.time - b.time);
+  const leader = before?.raft.leader ?? null;
+  if (before === undefined || leader === null) return [];
+  const next = before.raft.term + 1;
+  const gap = next === term - 1 ? `term ${next}` : `terms ${next} to ${term - 1}`;
+  const led = `${leader} led term ${before.raft.term}`;
+  const previous = next === term ? `${led} before.` : `${led}. No leader of ${gap} is recorded.`;
   const end = context.events.findLast(
-    (event) => event.time >= before.time && event.time <= candidacy.time && endsLeadership(event, before.node),
+    (event) => event.time >= before.time && event.time <= candidacy.time && endsLeadership(event, leader),
   );
   if (end === undefined) return [previous];
   const description = end.node === null ? end.text : `${end.node} ${end.text}`;

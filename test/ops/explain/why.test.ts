@@ -92,6 +92,15 @@ describe('why leader', () => {
     expect(text).toContain('It keeps leading because n2, n3, n4 and n5 follow it: 5 of 5 nodes, 3 are needed.');
   });
 
+  it('does not pass off an earlier leader as the previous one', () => {
+    const status = fakeClusterStatus(5, [5, 8], 2);
+    const events = [role(90_000, 'n2', 'leader', 6, 'n2'), ...succession.slice(3)];
+    expect(ask('leader', status, events)).toContain('n2 led term 6. No leader of term 7 is recorded.');
+    // The events of n3 were lost with its process, but a follower remembers it.
+    const followed = events.toSpliced(1, 0, role(60_000, 'n4', 'follower', 7, 'n3'));
+    expect(ask('leader', status, followed)).toContain('n3 led term 7 before.');
+  });
+
   it('says which term had no winner', () => {
     const events = [stood(60, 'n1', 8, true, 'nobody won the election'), stood(50, 'n1', 8, false, 'encouraged by n3')];
     const text = ask('leader', fakeClusterStatus(5, [5, 8], 2), [...events, role(10, 'n1', 'leader', 8, 'n1')]);
