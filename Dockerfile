@@ -1,8 +1,10 @@
-# docker build --tag raftkv-tui:VERSION .
+# Run this in a clone or in the installed package: docker build --tag raftkv-tui:VERSION .
 FROM node:24-slim AS build
 WORKDIR /source
 COPY . .
-RUN npm ci --no-audit --no-fund && node build/package.mjs /tmp
+# The package has no sources, and is already built.
+RUN if [ -d src ]; then npm ci --no-audit --no-fund && node build/package.mjs /tmp; \
+  else npm pkg delete scripts && npm pack --pack-destination /tmp; fi
 
 FROM node:24-slim
 COPY --from=build /tmp/raftkv-tui-*.tgz /tmp/

@@ -10,7 +10,10 @@ export interface ListedMember extends MemberAddress {
 }
 
 export interface AdminRpcMethodResults {
-  readonly 'node.credentials': { readonly credentials: readonly CredentialFingerprint[] };
+  readonly 'node.credentials': {
+    readonly credentials: readonly CredentialFingerprint[];
+    readonly hostNames?: readonly string[] | undefined;
+  };
   readonly 'fault.set': { readonly rules: number };
   readonly 'fault.clear': object;
   readonly 'fault.stall': object;

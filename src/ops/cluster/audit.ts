@@ -1,33 +1,46 @@
 /** Collects what only `doctor` compares: the credentials that each node accepts, and what the operator's folder expects. */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import type { AdminRpcMethodResults } from '../../client/admin-results.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CredentialFingerprint } from '../../store/net/api/service.ts';
 import { parseAccessTokens } from '../../store/node/access-tokens.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/fingerprints.ts';
-import type { ClusterAudit, ClusterStatus } from './driver.ts';
+import type { ClusterAudit, ClusterStatus, OwnNode } from './driver.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
 import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile, TOKEN_ROLES } from './files/operator-folder.ts';
+import { inspectOwnDisk } from './own-disk.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
 const MAX_ATTEMPTS = 4;
 
-export async function auditCluster(admin: ClusterClient, cluster: ClusterStatus, timeoutMs: number): Promise<ClusterAudit> {
+export async function auditCluster(
+  admin: ClusterClient,
+  cluster: ClusterStatus,
+  timeoutMs: number,
+  ownNode?: OwnNode,
+): Promise<ClusterAudit> {
   const answering = cluster.nodes.filter(({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined);
   const credentials = new Map<NodeId, readonly CredentialFingerprint[]>();
+  const hostNames = new Map<NodeId, readonly string[]>();
   const errors = new Map<NodeId, RpcError['kind']>();
   await Promise.all(
     answering.map(async ({ id }) => {
       const response = await fetchCredentials(admin, id, timeoutMs);
-      if (response instanceof RpcError) errors.set(id, response.kind);
-      else credentials.set(id, response);
+      if (response instanceof RpcError) {
+        errors.set(id, response.kind);
+        return;
+      }
+      credentials.set(id, response.credentials);
+      if (response.hostNames !== undefined) hostNames.set(id, response.hostNames);
     }),
   );
   const dir = cluster.operatorDir;
-  if (dir === undefined) return { credentials, errors };
+  if (dir === undefined) return { credentials, errors, ownDisk: ownNode && (await inspectOwnDisk(ownNode)) };
   const statuses = answering.flatMap(({ status }) => status ?? []);
-  const { adopted, settings } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
-  return { credentials, errors, folder: { adopted, settings, credentials: await readFolderCredentials(dir) } };
+  const { adopted, hostNames: wanted, settings } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
+  const folder = { adopted, settings, hostNames: wanted, credentials: await readFolderCredentials(dir) };
+  return { credentials, errors, hostNames, folder };
 }
 
 /** The client's own retries would also repeat a refused token until the deadline. */
@@ -35,10 +48,10 @@ async function fetchCredentials(
   admin: ClusterClient,
   id: NodeId,
   deadlineMs: number,
-): Promise<readonly CredentialFingerprint[] | RpcError> {
+): Promise<AdminRpcMethodResults['node.credentials'] | RpcError> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return (await admin.admin(id, 'node.credentials', {}, { deadlineMs, retry: false })).credentials;
+      return await admin.admin(id, 'node.credentials', {}, { deadlineMs, retry: false });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (error.kind !== 'NO_QUORUM' || attempt === MAX_ATTEMPTS) return error;

@@ -11,8 +11,9 @@ import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../st
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
-import type { AddressAnswer } from '../../store/replica/health.ts';
+import type { AddressAnswer, DiskSpace } from '../../store/replica/health.ts';
 import type { ClusterSettings, LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { Deployment } from './deployment/platform.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
 
@@ -111,12 +112,28 @@ export interface ClusterAudit {
   readonly credentials: ReadonlyMap<NodeId, readonly CredentialFingerprint[]>;
   /** Why a running node did not list its credentials. */
   readonly errors: ReadonlyMap<NodeId, ErrorKind>;
+  /** The `hostNames` that each node runs with. Releases up to 0.4.0 do not report them. */
+  readonly hostNames?: ReadonlyMap<NodeId, readonly string[]>;
+  readonly ownDisk?: OwnDisk | undefined;
   /** The settings that the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
   readonly folder?: {
     readonly settings: ClusterSettings;
     readonly adopted: readonly (keyof ClusterSettings)[];
     readonly credentials: readonly CredentialFingerprint[];
+    readonly hostNames?: ReadonlyMap<string, readonly string[]>;
   };
+}
+
+/** The node through whose own folder a cluster was opened. */
+export interface OwnNode {
+  readonly id: NodeId;
+  readonly dataDir: string;
+}
+
+/** The file system of that node's data, as this program sees it. */
+export interface OwnDisk extends DiskSpace {
+  readonly id: NodeId;
+  readonly isReadOnly: boolean;
 }
 
 /** An active fault as ledgers, recordings and `--json` have it. */
@@ -154,6 +171,8 @@ export interface ClusterStatus {
   readonly dir: string | null;
   /** The folder of `init` through which the cluster was opened, as the user named it. */
   readonly operatorDir?: string | undefined;
+  /** The platform that runs the nodes, if it is known. */
+  readonly deployment?: Deployment | undefined;
   /** The life of the cluster that this folder has used. */
   readonly expectedLife?: string;
   readonly nodes: readonly ObservedNode[];

@@ -13,6 +13,8 @@ import type { NodeRoute } from './driver.ts';
 
 /** A direct attempt gets this head start. It is shorter than the deadline of a call for a node's status. */
 const HEAD_START_MS = 400;
+/** A connection through a relay takes two handshakes, one after the other. */
+const RELAY_HANDSHAKES = 2;
 const NOT_TRIED = 'its address is not tried from here';
 
 /** Whether a connection has failed because the token must not be sent to that address. */
@@ -41,6 +43,7 @@ export interface MemberRoutesOptions {
 export class MemberRoutes {
   readonly #options: MemberRoutesOptions;
   readonly #routes = new Map<NodeId, NodeRoute>();
+  readonly #relayAttempts = new Map<NodeId, Promise<unknown>>();
   /** The first one relays. After a failure it moves to the end. */
   #entries: readonly EntryNode[];
 
@@ -52,6 +55,12 @@ export class MemberRoutes {
   /** Undefined if the member is reached directly. */
   routeOf(id: NodeId): NodeRoute | undefined {
     return this.#routes.get(id);
+  }
+
+  /** Waits for the latest attempt to reach the member through a relay. False if it fails, or if there is none. */
+  async awaitRelay(id: NodeId): Promise<boolean> {
+    const attempt = this.#relayAttempts.get(id);
+    return attempt !== undefined && (await errorOf(attempt)) === null;
   }
 
   readonly dial: NodeDialer = (request) => {
@@ -90,7 +99,8 @@ export class MemberRoutes {
       this.#setRoute(id, undefined);
       return direct;
     }
-    const relayed = enter((each) => this.#dialThrough(relay, id, each));
+    const relayed = enter((each) => this.#dialThrough(relay, id, { ...each, timeoutMs: RELAY_HANDSHAKES * each.timeoutMs }));
+    this.#relayAttempts.set(id, relayed);
     // A call may give up long before a silent direct attempt does, so the relay's answer is noted at once.
     let isConnected = false;
     relayed.catch((error: unknown) => {

@@ -25,6 +25,7 @@ import type {
   MessageFeed,
   NodeRoute,
   ObservedNode,
+  OwnNode,
   RepairAction,
 } from './driver.ts';
 import type { FaultController } from './faults/fault-controller.ts';
@@ -58,7 +59,10 @@ export interface RemoteDriverOptions {
   readonly admin: ClusterClient;
   /** The operator's folder, which `init` has written; null if only the URLs of the nodes are known. */
   readonly operatorDir: string | null;
+  readonly ownNode?: OwnNode | undefined;
   readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
+  /** Resolves with whether the latest attempt to reach a member through another one has connected. */
+  readonly awaitRelay?: (id: NodeId) => Promise<boolean>;
 }
 
 export interface NativeDriverOptions {
@@ -132,13 +136,26 @@ export class NativeDriver implements ClusterDriver {
     await this.#watch.poll();
     await this.#pollAll(timeoutMs);
     // On a slow machine, the first call spends its time on loading code and connecting.
-    if (!this.#hasPolled) await this.#pollAll(2 * timeoutMs, ({ silence }) => silence === NO_ANSWER);
+    if (!this.#hasPolled) {
+      await this.#pollAll(2 * timeoutMs, ({ silence }) => silence === NO_ANSWER);
+      await this.#pollLateRelays(timeoutMs);
+    }
     this.#hasPolled = true;
     const { leader } = this.#statuses.status;
     const status = this.#statuses.status.nodes.find(({ id }) => id === leader)?.status ?? null;
     if (status !== null && (await this.#members.onStatus(status))) await this.#pollAll(timeoutMs);
     await this.#watch.awaitAnswers('prompt');
   };
+
+  /** A relay starts only after the direct attempt's head start, so the deadline of a call may pass while it still connects. */
+  async #pollLateRelays(timeoutMs: number): Promise<void> {
+    const silent = this.#statuses.status.nodes.filter(({ silence }) => silence === NO_ANSWER);
+    await Promise.all(
+      silent.map(async ({ id }) => {
+        if (await this.#remote?.awaitRelay?.(id)) await this.#pollAll(timeoutMs, (node) => node.id === id);
+      }),
+    );
+  }
 
   async #pollAll(timeoutMs: number, isWanted: (node: ObservedNode) => boolean = () => true): Promise<void> {
     const sentAt = performance.now();
@@ -157,7 +174,12 @@ export class NativeDriver implements ClusterDriver {
   readonly audit = async (timeoutMs: number): Promise<ClusterAudit> => {
     const { auditCluster } = await import('./audit.ts');
     await this.#watch.awaitAnswers('all');
-    return auditCluster(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this.#statuses.status, timeoutMs);
+    return auditCluster(
+      this.#local?.admin ?? this.#remote?.admin ?? this.#client,
+      this.#statuses.status,
+      timeoutMs,
+      this.#remote?.ownNode,
+    );
   };
 
   readonly onStatus = (listener: () => void): (() => void) => this.#statuses.onChange(listener);

@@ -120,11 +120,18 @@ export async function connectByUrls(
   const token = readTokenFile(tokenFile);
   const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
   const adminToken = options.adminTokenFile === undefined ? token : readTokenFile(options.adminTokenFile);
-  return connect({ urls, token, adminToken, ca, dial: dialNode }, options);
+  const deployment = options.operatorDir === undefined ? undefined : await findDeployment(options.operatorDir);
+  return connect({ urls, token, adminToken, ca, dial: dialNode, deployment }, options);
+}
+
+/** It only shapes the remedies, so a damaged file must not stop a command. */
+async function findDeployment(operatorDir: string): Promise<ClusterAccess['deployment']> {
+  const { readDeployment } = await import('./deployment/deployment.ts');
+  return (await readDeployment(operatorDir).catch(() => null)) ?? undefined;
 }
 
 async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Promise<NativeDriver> {
-  const { adminToken, ca, token, urls } = access;
+  const { adminToken, ca, deployment, ownNode, token, urls } = access;
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
   const direct = withAdminFallback(asOperator(access.dial, adminToken), adminToken);
@@ -159,10 +166,16 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const client = new ClusterClient({ ...shared, token });
   const admin = new ClusterClient({ ...shared, token: adminToken });
   driver = new NativeDriver({
-    start: { ...start, dir: null, operatorDir, ...defined({ expectedLife }) },
+    start: { ...start, dir: null, operatorDir, ...defined({ deployment, expectedLife }) },
     client,
     local: null,
-    remote: { admin, operatorDir: options.operatorDir ?? null, routeOf: (id) => routes.routeOf(id) },
+    remote: {
+      admin,
+      operatorDir: options.operatorDir ?? null,
+      ownNode,
+      routeOf: (id) => routes.routeOf(id),
+      awaitRelay: (id) => routes.awaitRelay(id),
+    },
     watch: options.watch ?? true,
     ownsNodes: false,
   });

@@ -16,6 +16,7 @@ import { findDrift } from './diagnosis/drift.ts';
 import { findHalts } from './diagnosis/halts.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
 import { findMachineProblems } from './diagnosis/machines.ts';
+import { addOwnDisk } from './diagnosis/own-disk.ts';
 import { findPacketLoss } from './diagnosis/packet-loss.ts';
 import { findReportedByPeers } from './diagnosis/peer-reports.ts';
 import { findUnreachableNodes } from './diagnosis/reachability.ts';
@@ -63,7 +64,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findRestartLoops(status),
     ...findPacketLoss(status),
     ...findMachineProblems(status),
-    ...unreachable.map((finding) => excuseAfterHeal(finding, context)),
+    ...unreachable.map((finding) => addOwnDisk(status, excuseAfterHeal(finding, context), audit?.ownDisk)),
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
     ...findClientLimits(status),

@@ -5,8 +5,9 @@ import { LIMITS } from '../../base/limits.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { composeMachines } from '../cluster/deployment/compose.ts';
-import { applyCommands, type Deployment } from '../cluster/deployment/deployment.ts';
+import { applyCommands, describeImageBuild } from '../cluster/deployment/deployment.ts';
 import { podAddresses, serviceNames } from '../cluster/deployment/kubernetes.ts';
+import type { Deployment } from '../cluster/deployment/platform.ts';
 import { type MachineAddress, parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createMachineFolders, type MachineFolders, type MachineFoldersOptions } from '../cluster/files/machine-folders.ts';
 import { nodeSettings } from '../commands/node-flags.ts';
@@ -38,7 +39,7 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
     const fewer = machines.length - 1;
     io.err.write(`${machines.length} nodes tolerate only as many failures as ${fewer}: an odd number is better\n`);
   }
-  await printLinesOrJson(io, globals, describeMachineFolders(created, machines, deployment), created);
+  await printLinesOrJson(io, globals, describeMachineFolders(created, machines, deployment, image ?? undefined), created);
   return 0;
 }
 
@@ -77,6 +78,7 @@ export function describeMachineFolders(
   created: MachineFolders,
   machines: readonly MachineAddress[],
   deployment: Deployment | null,
+  image?: string,
 ): readonly string[] {
   const nearby = relative(process.cwd(), created.dir) || '.';
   const dir = nearby.startsWith('..') ? created.dir : nearby;
@@ -84,7 +86,13 @@ export function describeMachineFolders(
   const wrote = `${created.clusterName}: wrote the folders of ${machines.map(({ id }) => id).join(', ')} to ${created.dir}`;
   if (deployment !== null) {
     const commands = applyCommands(deployment, dir, machines).map((line) => `  ${line}`);
-    return [wrote, 'Start the nodes:', ...commands, `Keep ${shown} secret: it has the tokens, and ca.key signs certificates.`];
+    return [
+      wrote,
+      ...describeImageBuild(deployment, image),
+      'Start the nodes:',
+      ...commands,
+      `Keep ${shown} secret: it has the tokens, and ca.key signs certificates.`,
+    ];
   }
   return [
     wrote,

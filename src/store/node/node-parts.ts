@@ -364,11 +364,20 @@ export class NodeParts {
   }
 
   #createHandlers(): ReadonlyMap<string, RpcHandler> {
+    const { hostNames } = this.#loaded.config;
     const credentials = (): NodeCredentials['fingerprints'] => this.#credentials.fingerprints;
     const { pollMs } = this.#limits.connections;
     const listClients = (): ReturnType<ClientTable['list']> => this.#clients.list(this.#api.watches.countByClient());
     return this.#metrics.measure(
-      createPublicRpcHandlers({ ...this.#api, clock: this.#host.clock, credentials, listClients, pollMs, trace: this.#trace }),
+      createPublicRpcHandlers({
+        ...this.#api,
+        clock: this.#host.clock,
+        credentials,
+        hostNames,
+        listClients,
+        pollMs,
+        trace: this.#trace,
+      }),
     );
   }
 

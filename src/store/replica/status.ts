@@ -129,7 +129,7 @@ export interface MemberStatus extends RaftStatus, ProcessHealth {
   readonly commitWaitMs?: number | undefined;
   /** The last error of a snapshot, and the number of errors since one succeeded; absent if there were none. */
   readonly snapshotFailure?: { readonly error: string; readonly count: number } | undefined;
-  /** Why the last SIGHUP could not read the tokens and certificates again. */
+  /** Why the last reload of the tokens and certificates failed. */
   readonly reloadFailure?: string | undefined;
   readonly uptimeMs: Millis;
 }

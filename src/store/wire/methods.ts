@@ -277,6 +277,7 @@ export const RPC_METHODS = {
               .describe("The first 12 digits of the SHA-256 of the token, or of the authority's public key."),
           }),
         ),
+        hostNames: z.array(z.string()).optional().describe('Those of the node.json that the node has started with.'),
       }),
     role: 'admin',
     summary: 'Lists the tokens that this node accepts and the authorities that it trusts, by name and fingerprint.',

@@ -75,7 +75,9 @@ const linkStatus = lazyValue(() =>
       .object({ count: nonNegativeIntSchema, late: nonNegativeIntSchema })
       .optional()
       .describe('The pings of the last half minute, and how many took much longer than the fastest.'),
-    shortRuns: nonNegativeIntSchema.optional().describe('How many processes of the peer in a row have ended within 30 s.'),
+    shortRuns: nonNegativeIntSchema
+      .optional()
+      .describe('How many processes of the peer in a row have ended within 30 s of connecting.'),
     answer: addressAnswerSchema().optional().describe("What answers at the peer's address, while connections to it fail."),
   }),
 );
@@ -125,7 +127,7 @@ const problemFields = () => ({
     .optional()
     .describe('The last error of a snapshot, and the number of errors since one succeeded.'),
   ...healthFields(),
-  reloadFailure: shortTextSchema.optional().describe('Why the last SIGHUP could not read the tokens and certificates again.'),
+  reloadFailure: shortTextSchema.optional().describe('Why the last reload of the tokens and certificates failed.'),
 });
 
 export const endedRunSchema = () =>

@@ -1,5 +1,6 @@
 /** Commands that reach real nodes through one of them. The nodes' own connections are never blocked. */
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { dialNode } from '../../../src/client/dial.ts';
 import { dialWebSocket, REAL_DIAL_HOST, unreachableNode } from '../../../src/store/net/connect.ts';
@@ -23,10 +24,12 @@ import {
 const FORWARDED = 'ws://forwarded.invalid/';
 
 /** Only `FORWARDED` can be reached. It leads to the node that `pick` returns. An old node answers 404 to any path. */
-function forward(pick: () => string, isOld = false): void {
+function forward(pick: () => string, isOld = false, slowMember?: string): void {
   const spy = vi.spyOn(REAL_DIAL_HOST, 'dial').mockImplementation(async (options, take) => {
     const { url } = options;
     if (!url.startsWith(FORWARDED)) throw unreachableNode(url, 'the host name is unknown (ENOTFOUND)');
+    // This is longer than both calls of a command for a node's status.
+    if (url.endsWith(`/members/${slowMember}`)) await sleep(3_300);
     const prefix = isOld && url !== FORWARDED ? 'unknown/' : '';
     return dialWebSocket({ ...options, url: url.replace(FORWARDED, `${urlOf(pick())}${prefix}`) }, take);
   });
@@ -58,6 +61,13 @@ describe('through the port of a follower', () => {
     await stop('n3');
     expect((await through('doctor')).out).toMatch(/n3 is down: .*nothing listens/);
     expect(await through('can-stop', 'n2')).toMatchObject({ exit: 1 });
+  });
+
+  it('waits for a relay that is still connecting when the call gives up', async () => {
+    forward(() => 'n1', false, 'n3');
+    const { out } = await through('status');
+    expect(out).not.toContain('cannot be asked');
+    expect(out).toContain('n2 and n3 are asked through n1');
   });
 
   it('says what it cannot know if that node does not relay', async () => {

@@ -114,7 +114,7 @@ describe('the doctor', () => {
     expect(examine(fakeClusterStatus(3), events)).toMatchObject([
       {
         kind: 'leader-flaps',
-        text: expect.stringContaining('3 times'),
+        text: expect.stringContaining('at least 3 times'),
         evidence: expect.arrayContaining(['n2 won term 3: n1 was silent.']),
       },
     ]);

@@ -230,6 +230,7 @@ describe('what a node reports for comparison with others', () => {
     await expect((await dial(node)).request('node.credentials', {})).rejects.toMatchObject({ kind: 'FORBIDDEN' });
     const fingerprint = expect.stringMatching(/^[0-9a-f]{12}$/);
     expect(await (await dial(node, tokenOf('admin'))).request('node.credentials', {})).toEqual({
+      hostNames: [],
       credentials: [
         { kind: 'client', name: 'billing', fingerprint },
         { kind: 'admin', name: 'admin', fingerprint },

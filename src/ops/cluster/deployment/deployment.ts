@@ -1,5 +1,7 @@
 /** How the nodes of an operator's folder are run. deployment.json records it, so that updates of the folder keep its files current. */
-import { z } from 'zod';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { packageFileUrl } from '../../../base/package-files.ts';
 import { readProgramVersion } from '../../../base/text/program-version.ts';
 import { quoteForPosixShell as quote } from '../../../base/text/quote.ts';
 import type { NodeConfig } from '../../../store/node/config.ts';
@@ -10,17 +12,11 @@ import { readPrivateFile } from '../files/private-files.ts';
 import { composeFiles, OPERATOR_MOUNT } from './compose.ts';
 import { kubernetesFiles } from './kubernetes.ts';
 import type { DeploymentFile } from './layout.ts';
+import { Deployment } from './platform.ts';
 import { systemdFiles } from './systemd.ts';
 
 const COMPOSE_UP = 'docker compose up --detach --remove-orphans';
 const MAX_FILE_BYTES = 4_096;
-
-const Deployment = z.discriminatedUnion('platform', [
-  z.object({ platform: z.literal('systemd') }),
-  z.object({ platform: z.literal('compose') }),
-  z.object({ platform: z.literal('kubernetes'), namespace: z.string() }),
-]);
-export type Deployment = z.infer<typeof Deployment>;
 
 /** Null for a folder whose nodes are started by hand. */
 export async function readDeployment(dir: string): Promise<Deployment | null> {
@@ -33,11 +29,23 @@ export async function readDeployment(dir: string): Promise<Deployment | null> {
 export const isInContainers = (deployment: Deployment | null): boolean =>
   deployment !== null && deployment.platform !== 'systemd';
 
+const defaultImage = (): string => `raftkv-tui:${readProgramVersion()}`;
+
+/** Says how to build the image that the files name, from the Dockerfile of this package. A digest names one that exists. */
+export function describeImageBuild(deployment: Deployment | null, image = defaultImage()): readonly string[] {
+  if (!isInContainers(deployment) || image.includes('@')) return [];
+  const folder = dirname(fileURLToPath(packageFileUrl('package.json')));
+  const build = ['Build the image, unless you have it:', `  docker build --tag ${image} ${quote(folder)}`];
+  if (deployment?.platform === 'compose') return build;
+  if (image.includes('/')) return [...build, `  docker push ${image}`];
+  return [...build, 'Load it onto the machines of Kubernetes, or push it to a registry and name it in kubernetes.yaml.'];
+}
+
 /** Throws a ClusterError if the platform cannot run these members. */
 export function deploymentFiles(
   deployment: Deployment | null,
   configs: readonly NodeConfig[],
-  image = `raftkv-tui:${readProgramVersion()}`,
+  image = defaultImage(),
 ): readonly DeploymentFile[] {
   if (deployment === null) return [];
   if (deployment.platform === 'kubernetes') return kubernetesFiles({ configs, image }, deployment.namespace);

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { packageFileUrl } from '../../../base/package-files.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
-import { CONFIG_DIR, DATA_DIR, type DeploymentFile, type DeploymentPlan, OPEN_FILES, REWRITTEN } from './layout.ts';
+import { CONFIG_DIR, DATA_DIR, type DeploymentFile, type DeploymentPlan, OPEN_FILES, REWRITTEN, UNIT_FILE } from './layout.ts';
 
 const ARGUMENTS = `node --config ${CONFIG_DIR}/node.json`;
 
@@ -81,8 +81,9 @@ old=$(identity "$1" ${CONFIG_DIR}/node.json 2>/dev/null) || old=$new
   fail "Nothing was changed: this machine has $old, not $new. To replace it, stop the service, and move ${CONFIG_DIR} and ${DATA_DIR} aside."
 
 is_changed=false
-cmp -s node.json ${CONFIG_DIR}/node.json || is_changed=true
-printf '%s\\n' "$unit" | cmp -s - /etc/systemd/system/raftkv.service || is_changed=true
+# The order of the fields does not matter.
+"$1" -e 'assert.deepStrictEqual(require("./node.json"), require("${CONFIG_DIR}/node.json"))' 2>/dev/null || is_changed=true
+printf '%s\\n' "$unit" | cmp -s - ${UNIT_FILE} || is_changed=true
 install -d -o raftkv -g raftkv -m 700 ${CONFIG_DIR}
 for file in *.json *.token *.crt *.key; do
   cmp -s "$file" "${CONFIG_DIR}/$file" || install -o raftkv -g raftkv -m 600 "$file" ${CONFIG_DIR}/
@@ -99,7 +100,7 @@ if [ -n "$(ls -A data 2>/dev/null)" ] && [ ! -e ${DATA_DIR} ]; then
   mv ${DATA_DIR}.new ${DATA_DIR}
 fi
 
-(umask 022 && printf '%s\\n' "$unit" >/etc/systemd/system/raftkv.service)
+(umask 022 && printf '%s\\n' "$unit" >${UNIT_FILE})
 systemctl daemon-reload
 if ! systemctl is-active --quiet raftkv; then
   systemctl enable --quiet --now raftkv

@@ -14,6 +14,8 @@ const MAX_FILE_BYTES = 65_536;
 export interface FolderSettings extends ResolvedSettings {
   /** The port of etcd's API for each member; empty unless the cluster serves it. */
   readonly etcdPorts: ReadonlyMap<string, number>;
+  /** The `hostNames` in each node's folder. */
+  readonly hostNames: ReadonlyMap<string, readonly string[]>;
   /** Sentences for the operator. */
   readonly notes: readonly string[];
 }
@@ -27,9 +29,12 @@ export async function readFolderSettings(
   const read = async <T>(schema: z.ZodType<T>, path: string): Promise<T | null> =>
     parseJsonFileTextOrNull(schema, (await readPrivateFile(path, MAX_FILE_BYTES).catch(() => null)) ?? '');
   const folders = new Map<string, ClusterSettings>();
+  const hostNames = new Map<string, readonly string[]>();
   for (const { id } of access.members) {
     const config = await read(NodeConfig, paths.config(dir, id));
-    if (config !== null) folders.set(id, clusterSettingsOf(config));
+    if (config === null) continue;
+    folders.set(id, clusterSettingsOf(config));
+    hostNames.set(id, config.hostNames ?? []);
   }
   const members = statuses.filter(({ id }) => access.members.some((member) => member.id === id));
   const running = new Map(members.map((status) => [status.id, status.settings ?? guessSettings(status, folders.get(status.id))]));
@@ -41,7 +46,7 @@ export async function readFolderSettings(
   const { etcdApi } = resolved.settings;
   const etcdPorts =
     etcdApi === undefined ? new Map() : assignPorts(access.members, etcdApi.port ?? DEFAULT_ETCD_PORT, new Map(known));
-  return { ...resolved, etcdPorts, notes: describeResolution(resolved, running) };
+  return { ...resolved, etcdPorts, hostNames, notes: describeResolution(resolved, running) };
 }
 
 /** A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest, its folder is used. */

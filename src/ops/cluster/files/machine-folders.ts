@@ -12,8 +12,9 @@ import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts'
 import { NodeConfig } from '../../../store/node/config.ts';
 import { describeNodeConfigErrors } from '../../../store/node/config-errors.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
-import { type Deployment, deploymentFiles, isInContainers } from '../deployment/deployment.ts';
+import { deploymentFiles, isInContainers } from '../deployment/deployment.ts';
 import { DATA_DIR } from '../deployment/layout.ts';
+import type { Deployment } from '../deployment/platform.ts';
 import { type CertificateWithKey, createCertificateAuthority, issueNodeCertificate } from './certificates.ts';
 import { type AccessTokenRole, createAccessToken } from './directory.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from './machine-address.ts';

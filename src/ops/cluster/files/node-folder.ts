@@ -1,5 +1,6 @@
 /** Reads how to reach a cluster from the folder of one of its nodes, on that node's machine or in its container. */
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import type { NodeDialer } from '../../../client/connection.ts';
@@ -7,6 +8,9 @@ import { createNodeDialer } from '../../../client/dial.ts';
 import type { MemberAddress } from '../../../store/net/api/service.ts';
 import { type DialHost, REAL_DIAL_HOST } from '../../../store/net/connect.ts';
 import { loadNodeConfig } from '../../../store/node/load-config.ts';
+import { CONFIG_DIR, UNIT_FILE } from '../deployment/layout.ts';
+import type { Deployment } from '../deployment/platform.ts';
+import type { OwnNode } from '../driver.ts';
 
 export interface ClusterAccess {
   readonly urls: readonly string[];
@@ -14,6 +18,8 @@ export interface ClusterAccess {
   readonly adminToken: string;
   readonly ca: string | null;
   readonly dial: NodeDialer;
+  readonly deployment?: Deployment | undefined;
+  readonly ownNode?: OwnNode;
 }
 
 export interface NodeFolderAccess extends ClusterAccess {
@@ -24,9 +30,11 @@ const LOOPBACK_FOR: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1',
 
 /** The node itself is asked where it listens, since its public address may not lead back into its container. */
 export async function readNodeFolderAccess(dir: string): Promise<NodeFolderAccess> {
-  const { config, tls, tokens } = await loadNodeConfig(join(dir, 'node.json'), { anyOwner: true }).catch((error: unknown) => {
-    throw new ClusterError(errorMessageOf(error));
-  });
+  const { config, dataDir, tls, tokens } = await loadNodeConfig(join(dir, 'node.json'), { anyOwner: true }).catch(
+    (error: unknown) => {
+      throw new ClusterError(errorMessageOf(error));
+    },
+  );
   const host = LOOPBACK_FOR[config.listen.host] ?? config.listen.host;
   const ownUrl = `${tls === null ? 'ws' : 'wss'}://${host.includes(':') ? `[${host}]` : host}:${config.listen.port}/`;
   const nodes = config.members.map(({ id, url }) => ({ id: asNodeId(id), url: id === config.id ? ownUrl : url }));
@@ -39,6 +47,8 @@ export async function readNodeFolderAccess(dir: string): Promise<NodeFolderAcces
     adminToken: tokens.admin,
     ca: tls?.ca ?? null,
     dial: createNodeDialer({ ...REAL_DIAL_HOST, dial }),
+    deployment: resolve(dir) === CONFIG_DIR && existsSync(UNIT_FILE) ? { platform: 'systemd' } : undefined,
+    ownNode: { id: asNodeId(config.id), dataDir },
     cluster: { name: config.clusterName, nodes },
   };
 }

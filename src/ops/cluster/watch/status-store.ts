@@ -6,6 +6,7 @@ export interface ClusterNameAndNodes {
   readonly name: string;
   readonly dir: string | null;
   readonly operatorDir?: string | undefined;
+  readonly deployment?: ClusterStatus['deployment'];
   readonly expectedLife?: string;
   readonly nodes: readonly { readonly id: NodeId; readonly url: string }[];
 }

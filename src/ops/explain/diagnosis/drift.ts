@@ -5,7 +5,7 @@ import type { ClusterSettings } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { describeSetting, SETTING_NAMES, type SettingName } from '../../cluster/settings.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { isLocal, onMachines } from './remedies.ts';
+import { isLocal, onMachines, RELOAD_NOTE, replaceFiles } from './remedies.ts';
 import { isReporting } from './reports.ts';
 
 type Kind = CredentialFingerprint['kind'];
@@ -21,6 +21,7 @@ export function findDrift(
   return [
     ...(audit === undefined ? [] : kinds.flatMap((kind) => compareCredentials(cluster, audit, kind, explained))),
     ...settings.flatMap((name) => compareSetting(cluster, audit?.folder?.settings, name)),
+    ...findMissingHostNames(cluster, audit),
     ...findOutdatedFolder(cluster, audit),
   ];
 }
@@ -67,6 +68,27 @@ function describeEdit(settings: ClusterSettings, name: SettingName): string {
   if (value === undefined) return `remove "${name}" from`;
   if (typeof value !== 'object') return `set "${name}": ${value} in`;
   return `set "${name}": { "port": PORT${value.noLogin === true ? ', "noLogin": true' : ''} }, with a free port, in`;
+}
+
+/** A node loads a new certificate by itself, but reads the names in its node.json only when it starts. */
+function findMissingHostNames(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
+  const lacking = [...(audit?.hostNames ?? [])].flatMap(([id, names]) => {
+    const isKnown = (name: string): boolean => names.some((known) => known.toLowerCase() === name.toLowerCase());
+    // A name with a variable has a value only on the node's machine.
+    const missing = audit?.folder?.hostNames?.get(id)?.filter((name) => !isKnown(name) && !name.includes('$')) ?? [];
+    return missing.length === 0 ? [] : [{ id, missing: list(missing) }];
+  });
+  return [...Map.groupBy(lacking, ({ missing }) => missing)].map(([missing, group]) => {
+    const ids = group.map(({ id }) => id).toSorted();
+    return {
+      kind: 'settings',
+      severity: 'warn',
+      nodes: ids,
+      text: `${verb(ids, 'run')} without ${missing} in hostNames, unlike the node.json in ${cluster.operatorDir}.`,
+      evidence: ['A node refuses host names that it does not know, and reads hostNames only when it starts.'],
+      remedy: [replaceFiles(cluster, ids, ['node.json'], 'restart')],
+    };
+  });
 }
 
 function findOutdatedFolder({ operatorDir }: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
@@ -122,13 +144,18 @@ function describeDifference(cluster: ClusterStatus, { credential, having, isInFo
   const doNot = `${list(lacking)} ${lacking.length === 1 ? 'does' : 'do'} not`;
   const source = `${cluster.operatorDir}/${file}`;
   const reload = (ids: readonly string[], from: string): RemedyStep =>
-    onMachines(cluster, ids, `replace ${file} of ${list(ids)} with ${from}, then send SIGHUP to ${list(ids)}`);
+    onMachines(cluster, ids, `replace ${file} of ${list(ids)} with ${from}; ${RELOAD_NOTE}`);
   const sync =
     credential.kind === 'authority' ? [] : [{ ...runCommand('sync'), when: 'if you have not run it since you edited that file' }];
+  // A platform delivers the nodes' folders, so `sync` must update those first.
+  const followFolder = (ids: readonly string[]): readonly RemedyStep[] =>
+    cluster.deployment === undefined || credential.kind === 'etcd-authority'
+      ? [reload(ids, source), ...sync]
+      : [...sync.map(() => runCommand('sync')), replaceFiles(cluster, ids, [file])];
   const finding = { kind: 'credentials', evidence: [] } as const;
   if (isInFolder === true) {
     const text = `${doNot} ${action} ${what}, which is in ${source}.`;
-    return { ...finding, severity: 'warn', nodes: lacking, text, remedy: [reload(lacking, source), ...sync] };
+    return { ...finding, severity: 'warn', nodes: lacking, text, remedy: followFolder(lacking) };
   }
   if (isInFolder === false) {
     const keep = {
@@ -141,7 +168,7 @@ function describeDifference(cluster: ClusterStatus, { credential, having, isInFo
       nodes: having,
       text: `${verb(having, action)} ${what}, which is not in ${source}.`,
       evidence: lacking.length === 0 ? [] : [`${doNot} ${action} it.`],
-      remedy: [reload(having, source), ...sync, keep],
+      remedy: [...followFolder(having), keep],
     };
   }
   // The nodes of a local cluster share their files.

@@ -3,7 +3,7 @@
 import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep } from '../finding.ts';
-import { addressOf, onMachines } from './remedies.ts';
+import { addressOf, formatLogCommands, onMachines, onPlatform } from './remedies.ts';
 
 /** `from` says where the connections to `id` start: `this machine`, or the names of nodes. */
 export function checkPath(cluster: ClusterStatus, from: string, id: string, failure: string): RemedyStep {
@@ -11,7 +11,15 @@ export function checkPath(cluster: ClusterStatus, from: string, id: string, fail
   const cause = classifyConnectFailure(failure);
   if (cause === 'no-such-host') return byHand(`check the DNS entry of ${address} on ${from}`);
   if (cause === 'not-listening')
-    return onMachines(cluster, [id], `check that ${id} listens at ${address}, and that nothing rejects connections from ${from}`);
-  if (isSilentFailure(failure)) return byHand(`check the network path from ${from} to ${address}`);
-  return onMachines(cluster, [id], `read the log of ${id}, and check what answers at ${address}`);
+    return onMachines(
+      cluster,
+      [id],
+      `check that ${id} listens at ${address}, and that nothing rejects connections from ${from}, such as a firewall`,
+    );
+  if (isSilentFailure(failure)) return byHand(`check the network path from ${from} to ${address}, including any firewall`);
+  return onPlatform(
+    cluster,
+    [id],
+    `read the log of ${id}${formatLogCommands(cluster, [id])}, and check what answers at ${address}`,
+  );
 }

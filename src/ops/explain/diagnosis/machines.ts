@@ -21,7 +21,7 @@ interface Threshold {
 const WARNING: Threshold = { share: 0.05, bytes: 20 * GIB, inodes: 10_000 };
 const CRITICAL: Threshold = { share: 0.02, bytes: 10 * GIB, inodes: 1_000 };
 /** A snapshot and a new segment of the log need a few files at once. */
-const MIN_INODES = 8;
+export const MIN_INODES = 8;
 const MAX_GROUP_SHARE = 0.9;
 
 const lacksBytes = ({ freeBytes, totalBytes }: DiskSpace, { bytes, share }: Threshold): boolean =>

@@ -105,7 +105,7 @@ function describeUnknown(cluster: ClusterStatus, node: ObservedNode, unknown: st
     const sign = 'Its port accepts connections, but nothing responds, as when a process is paused or hangs.';
     return { text: `${text} ${sign}`, remedy: [onMachines(cluster, [id], inspect)] };
   }
-  const check = `check that the machine is on, that ${id} runs and is not paused, and that ${addressOf(cluster, id)} can be reached`;
+  const check = `check that the machine is on, that ${id} runs and is not paused, and that no firewall or missing route blocks ${addressOf(cluster, id)}`;
   return { text, remedy: [onMachines(cluster, [id], check)] };
 }
 
@@ -177,7 +177,10 @@ function checkLinks(
   const addresses = (ids: readonly string[]): string => list(ids.map((id) => addressOf(cluster, id)));
   const between = peers.length === 0 ? addresses(nodes) : `${addresses(nodes)} and ${addresses(peers)}`;
   const machines = nodes.length + peers.length === 2 ? [...nodes, ...peers] : nodes;
-  return [...checks, onMachines(cluster, machines, `check the network path, in both directions, between ${between}`)];
+  return [
+    ...checks,
+    onMachines(cluster, machines, `check the network path, in both directions, between ${between}, including any firewall`),
+  ];
 }
 
 function isOnLink(cluster: ClusterStatus, fault: ClusterStatus['faults'][number], from: NodeId, to: NodeId): boolean {

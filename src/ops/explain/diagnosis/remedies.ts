@@ -1,5 +1,6 @@
 /** Steps of remedies that depend on where a cluster runs: on this machine, or on others. */
 
+import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
@@ -25,11 +26,35 @@ export function onMachines(cluster: ClusterStatus, ids: readonly string[], text:
   return { type: 'manual', text, machine: joinWithConjunction([...hosts]) };
 }
 
+/** Work for the supervisor of some nodes. Containers are controlled from the operator's machine. */
+export function onPlatform(cluster: ClusterStatus, ids: readonly string[], text: string): RemedyStep {
+  const platform = cluster.deployment?.platform;
+  if (platform === 'compose') return byHand(`in the folder of compose.yaml: ${text}`);
+  return platform === 'kubernetes' ? byHand(text) : onMachines(cluster, ids, text);
+}
+
+/** The commands that show the logs of nodes, in brackets after a space; empty if the platform is unknown. */
+export function formatLogCommands({ deployment }: ClusterStatus, ids: readonly string[]): string {
+  if (deployment === undefined) return '';
+  if (deployment.platform === 'systemd') return ' (sudo journalctl -u raftkv -n 50)';
+  if (deployment.platform === 'compose') return ` (docker compose logs --tail 50 ${ids.join(' ')})`;
+  return ` (${ids.map((id) => `kubectl -n ${deployment.namespace} logs --tail 50 ${id}`).join('; ')})`;
+}
+
+/** A supervisor may already be starting the node again and again, so the log comes first. */
 export function startNodes(cluster: ClusterStatus, ids: readonly string[]): RemedyStep {
   if (isLocal(cluster)) return runCommand('restart', ids.join(','));
-  const asNode = `, as a service or with raftkv-tui node --config ${ids.length === 1 ? ids[0] : 'NODE'}/node.json`;
-  const how = foreignEngineOf(cluster) === null ? asNode : '';
-  return onMachines(cluster, ids, `start ${joinWithConjunction(ids)}${how}`);
+  const { deployment } = cluster;
+  const names = joinWithConjunction(ids);
+  if (foreignEngineOf(cluster) !== null) return onMachines(cluster, ids, `start ${names}`);
+  if (deployment === undefined) return onMachines(cluster, ids, `start ${names}; if a node does not stay up, its log says why`);
+  const repair = `read the log of ${names}${formatLogCommands(cluster, ids)} and fix any error there`;
+  if (deployment.platform === 'kubernetes') {
+    const describe = `kubectl -n ${deployment.namespace} describe pod ${ids.join(' ')}`;
+    return byHand(`${repair}; Kubernetes restarts pods by itself, and says why one does not start (${describe})`);
+  }
+  const start = deployment.platform === 'systemd' ? 'sudo systemctl start raftkv' : `docker compose up --detach ${ids.join(' ')}`;
+  return onPlatform(cluster, ids, `${repair}, then start ${names} (${start})`);
 }
 
 /** Gives nodes an empty data folder, which the leader fills. */
@@ -39,17 +64,43 @@ export function refillNodes(cluster: ClusterStatus, ids: readonly string[]): rea
   return ids.map((id) => (isLocal(cluster) ? runCommand('refill', id, '--yes') : byHandFor(id)));
 }
 
-/** Copies files from the operator's folder over those of running nodes, and makes the nodes read them. Another authority needs a restart. */
+export const RELOAD_NOTE = 'nodes load such files by themselves, but release 0.4.0 or older needs SIGHUP';
+
+/** Gives running nodes the files of the operator's folder. Another authority or node.json needs a restart. */
 export function replaceFiles(
   cluster: ClusterStatus,
   ids: readonly string[],
   files: readonly string[],
-  then: 'send SIGHUP to' | 'restart' = 'send SIGHUP to',
+  then: 'reload' | 'restart' = 'reload',
 ): RemedyStep {
-  const folders = ids.map((id) => `${cluster.operatorDir ?? "the operator's folder"}/${id}`);
-  const source = cluster.operatorDir === undefined ? "the operator's folder" : joinWithConjunction(folders);
-  const text = `replace ${joinWithConjunction(files)} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
-  return onMachines(cluster, ids, `${text}, then ${then} ${joinWithConjunction(ids)}`);
+  const delivery = describeDelivery(cluster, ids, files);
+  if (then === 'reload') return onPlatform(cluster, ids, `${delivery}; ${RELOAD_NOTE}`);
+  const order = ids.length === 1 ? '' : ', one at a time';
+  return onPlatform(
+    cluster,
+    ids,
+    `${delivery}, then restart ${joinWithConjunction(ids)}${order}${formatRestartCommand(cluster, ids)}`,
+  );
+}
+
+function describeDelivery({ deployment, operatorDir }: ClusterStatus, ids: readonly string[], files: readonly string[]): string {
+  const names = joinWithConjunction(files);
+  const source =
+    operatorDir === undefined ? "the operator's folder" : joinWithConjunction(ids.map((id) => `${operatorDir}/${id}`));
+  if (deployment?.platform === 'compose')
+    return `check ${names} in ${source}, which the containers read in place (sync writes the tokens, and renew the certificates)`;
+  if (deployment?.platform === 'kubernetes')
+    return `run kubectl apply -k ${quoteForPosixShell(operatorDir ?? '.')} to deliver ${names}`;
+  const replace = `replace ${names} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
+  return deployment === undefined ? replace : `${replace}, by copying the node's folder there and running its install.sh`;
+}
+
+function formatRestartCommand({ deployment }: ClusterStatus, ids: readonly string[]): string {
+  if (deployment === undefined) return '';
+  if (deployment.platform === 'systemd') return ' (sudo systemctl restart raftkv)';
+  const node = ids.length === 1 ? ids[0] : 'NODE';
+  if (deployment.platform === 'compose') return ` (docker compose restart ${node})`;
+  return ` (kubectl -n ${deployment.namespace} delete pod ${node})`;
 }
 
 export const CERTIFICATE_FILES = ['ca.crt', 'node.crt', 'node.key'];
@@ -61,7 +112,8 @@ export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]
     cluster.operatorDir === undefined
       ? byHand("run raftkv-tui renew with the operator's folder as --cluster")
       : runCommand('renew');
-  return [renew, replaceFiles(cluster, ids, CERTIFICATE_FILES)];
+  // The containers of Compose read the renewed files in place.
+  return cluster.deployment?.platform === 'compose' ? [renew] : [renew, replaceFiles(cluster, ids, CERTIFICATE_FILES)];
 }
 
 /** The last resort when a majority of the logs is lost: continuing from the node with the newest log. */

@@ -6,7 +6,7 @@ import { type EndedRun, type FatalError, type RestartReport, SHORT_RUN_MS } from
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep } from '../finding.ts';
 import { isDisplaced } from './answers.ts';
-import { isLocal, onMachines } from './remedies.ts';
+import { formatLogCommands, isLocal, onMachines, onPlatform } from './remedies.ts';
 import { isReporting, type ReportingNode, reportOn } from './reports.ts';
 
 /** This many ends in a row without an orderly stop, within the window, are a loop. */
@@ -64,7 +64,7 @@ function findSeenLoop(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     severity: 'warn',
     nodes: [id],
     text: `${id} keeps restarting, and is down at the moment.`,
-    evidence: [`${list(witnesses)} saw its last ${count} processes end within ${SHORT_RUN_MS / 1_000} s each.`],
+    evidence: [`${list(witnesses)} saw ${count} of its processes in a row end within ${SHORT_RUN_MS / 1_000} s of connecting.`],
     remedy: [readLog(cluster, id)],
   };
 }
@@ -85,10 +85,10 @@ function describeEnds(runs: readonly EndedRun[]): readonly string[] {
 
 function readLog(cluster: ClusterStatus, id: string): RemedyStep {
   if (isLocal(cluster)) return byHand(`find out what ends ${id}: read ${cluster.dir}/${id}/node.log and the kernel's log`);
-  return onMachines(
+  return onPlatform(
     cluster,
     [id],
-    `find out what ends ${id}: read its log, and those of its supervisor and the kernel (journalctl, kubectl describe pod)`,
+    `find out what ends ${id}: read its log${formatLogCommands(cluster, [id])}, and those of its supervisor and the kernel`,
   );
 }
 

@@ -6,7 +6,7 @@ import type { ClusterAudit } from '../../cluster/driver.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
 import { formatFailures } from './margin.ts';
-import { isLocal, onMachines, renewCertificates } from './remedies.ts';
+import { isLocal, onMachines, RELOAD_NOTE, renewCertificates } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'events' | 'wall'> {
@@ -73,7 +73,8 @@ function findFlappingLeader({ status, events, wall }: DiagnosisContext): readonl
     .filter(({ node, raft, time }) => raft.term > firstTerm && !wasTransferred(node, time) && !wasProvoked(time));
   if (wins.length < FLAPPING_LEADERS) return [];
   const nodes = [...new Set(wins.map(({ node }) => node))];
-  const text = `The leader changed ${wins.length} times in the last ten minutes.`;
+  // A node that restarts forgets the elections that it has won.
+  const text = `The leader changed at least ${wins.length} times in the last ten minutes.`;
   const evidence = wins.slice(-FLAPPING_LEADERS).map(({ node, raft }) => `${node} won term ${raft.term}: ${raft.reason}.`);
   return [{ ...WARNING, kind: 'leader-flaps', nodes, text, evidence, remedy: [runCommand('why', 'leader')] }];
 }
@@ -131,7 +132,7 @@ function findFailedReloads({ status: cluster }: DiagnosisContext, nodes: readonl
   return nodes.flatMap(({ id, status: { reloadFailure } }) => {
     if (reloadFailure === undefined) return [];
     const text = `${id} could not reload its tokens and certificates, and still uses the old ones.`;
-    const remedy = [onMachines(cluster, [id], `correct that file, then send SIGHUP to ${id}`)];
+    const remedy = [onMachines(cluster, [id], `correct that file of ${id}; ${RELOAD_NOTE}`)];
     return [{ ...WARNING, kind: 'reload', nodes: [id], text, evidence: [reloadFailure], remedy }];
   });
 }

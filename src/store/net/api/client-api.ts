@@ -45,6 +45,7 @@ export interface PublicHandlerOptions {
   readonly trace?: TraceService;
   /** Default: the node reports none. */
   readonly credentials?: () => readonly CredentialFingerprint[];
+  readonly hostNames?: readonly string[] | undefined;
   /** Default: the node reports none. */
   readonly listClients?: () => ClientSummary[];
   /** The least time between a client's background calls. Default: clients poll at their own pace. */
@@ -84,7 +85,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
     'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
-    'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])] }),
+    'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])], hostNames: [...(options.hostNames ?? [])] }),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),
     ...createTraceHandlers(options.trace),

@@ -1,10 +1,10 @@
-import { statfs } from 'node:fs/promises';
 import { defined } from '../../../base/defined.ts';
 import { readProcFile } from '../../../base/platform.ts';
 import type { DiskSpace, GroupMemory, ProcessHealth, TcpCounters } from '../../replica/health.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
 import type { NodeLogger } from '../node-log.ts';
 import { readGroupMemory } from './cgroup.ts';
+import { measureSpace } from './disk-space.ts';
 import { FileChecker } from './file-checker.ts';
 import { LINK_WINDOW_MS, LinkMonitor } from './link-monitor.ts';
 import type { RunHistory } from './run-history.ts';
@@ -94,14 +94,6 @@ export class HealthMonitor {
       this.#isMeasuringSpace = false;
     });
   }
-}
-
-async function measureSpace(dir: string): Promise<DiskSpace | undefined> {
-  const found = await statfs(dir).catch(() => null);
-  if (found === null || found.blocks === 0) return undefined;
-  const { bavail, bfree, blocks, bsize, ffree, files } = found;
-  const inodes = files > 0 && { freeInodes: ffree, totalInodes: files };
-  return { dir, freeBytes: bavail * bsize, totalBytes: (blocks - bfree + bavail) * bsize, ...inodes };
 }
 
 /** Null on systems without these counters. OutSegs leaves out the retransmissions. */

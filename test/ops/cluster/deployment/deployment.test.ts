@@ -1,7 +1,7 @@
 /** What `init` writes for each platform, and how updates of the folder keep it current. Real nodes run it in test/process. */
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -85,4 +85,30 @@ it('keeps the StatefulSet in step with the members, and refuses members that it 
   expect(namesOf('kv-4')).toContain('DNS:kv.shop.svc.cluster.local');
   await expect(changeMembers(...pods(1, 3, 4))).rejects.toThrow(`${pods(2)} would be missing`);
   await expect(changeMembers(...pods(1, 2, 3, 4), 'n9=host9:7000')).rejects.toThrow(`${pods(5)} would be missing`);
+});
+
+it('asks for a restart only if the values in node.json differ', async () => {
+  await init('--for systemd --node n1=host1:7000 --host-name kv');
+  const config = JSON.parse(text('n1/node.json'));
+  const comparison = text('n1/install.sh')
+    .match(/^is_changed=false\n(.*?)^printf/ms)?.[1]
+    ?.replaceAll('/etc/raftkv', root);
+  const isChangedFrom = (installed: string): string => {
+    writeFileSync(join(root, 'node.json'), installed);
+    const script = `is_changed=false\n${comparison}echo $is_changed`;
+    return spawnSync('sh', ['-euc', script, 'sh', process.execPath], { cwd: at('n1'), encoding: 'utf8' }).stdout.trim();
+  };
+  expect(isChangedFrom(JSON.stringify({ hostNames: [], ...config }))).toBe('false');
+  expect(isChangedFrom(JSON.stringify({ ...config, hostNames: [] }))).toBe('true');
+  expect(isChangedFrom('{')).toBe('true');
+});
+
+it.each([
+  ['--for compose', '.env'],
+  ['--for kubernetes --image registry.example.org/kv:1', 'kubernetes.yaml'],
+])('says how to build the image that init %s names', async (flags, file) => {
+  const [, image = 'none', folder = ''] = /docker build --tag (\S+) (\S+)/.exec((await init(flags)).out) ?? [];
+  expect(text(file)).toContain(image);
+  expect(existsSync(join(folder, 'Dockerfile'))).toBe(true);
+  expect(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).files).toContain('Dockerfile');
 });

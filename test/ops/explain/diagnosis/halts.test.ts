@@ -97,7 +97,9 @@ describe('the cause of a failed connection', () => {
     for (const cluster of [unreachable(failure), withLinksToN3(remote, { connected: false, failure })]) {
       const [finding] = examine(cluster);
       expect(finding?.fix).toMatch(step);
-      expect(JSON.stringify(finding)).not.toMatch(/firewall|TLS/);
+      // A remedy may suggest a firewall as a thing to check.
+      expect(JSON.stringify([finding?.text, finding?.evidence])).not.toMatch(/firewall|TLS/);
+      expect(finding?.fix).not.toContain('TLS');
     }
   });
 });

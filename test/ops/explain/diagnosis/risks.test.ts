@@ -104,5 +104,6 @@ describe('a node that does not answer', () => {
   it('is known to restart from its peers', () => {
     const cluster = withNode(failing('ECONNREFUSED', { shortRuns: 5 }), 'n3', { unknown: undefined }, null);
     expect(examine(cluster)[0]).toMatchObject({ kind: 'restarts', nodes: ['n3'] });
+    expect(examine(cluster)[0]?.evidence[0]).toContain('5 of its processes in a row end within 30 s of connecting');
   });
 });

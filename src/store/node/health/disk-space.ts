@@ -1,0 +1,11 @@
+/** Measures the free space and inodes of a file system. */
+import { statfs } from 'node:fs/promises';
+import type { DiskSpace } from '../../replica/health.ts';
+
+export async function measureSpace(dir: string): Promise<DiskSpace | undefined> {
+  const found = await statfs(dir).catch(() => null);
+  if (found === null || found.blocks === 0) return undefined;
+  const { bavail, bfree, blocks, bsize, ffree, files } = found;
+  const inodes = files > 0 && { freeInodes: ffree, totalInodes: files };
+  return { dir, freeBytes: bavail * bsize, totalBytes: (blocks - bfree + bavail) * bsize, ...inodes };
+}

@@ -1,0 +1,76 @@
+/** Remedies fit the set-up that `init` has written, and findings claim only what is known. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
+import { examine } from '../../../support/findings.ts';
+
+const n3 = asNodeId('n3');
+const three: ClusterStatus = { ...fakeClusterStatus(3), dir: null, operatorDir: 'prod' };
+const down = withNode(three, 'n3', { state: 'down', silence: 'nothing listens (ECONNREFUSED)' }, null);
+const NOTHING: ClusterAudit = { credentials: new Map(), errors: new Map() };
+const KUBERNETES = { platform: 'kubernetes', namespace: 'shop' } as const;
+
+it.each<readonly [ClusterStatus['deployment'], RegExp]>([
+  [{ platform: 'systemd' }, /sudo journalctl -u raftkv .*sudo systemctl start raftkv/],
+  [{ platform: 'compose' }, /^in the folder of compose.yaml: .*docker compose logs --tail 50 n3.*docker compose up --detach n3/],
+  [KUBERNETES, /^read .*kubectl -n shop logs --tail 50 n3.*kubectl -n shop describe pod n3/],
+  [undefined, /start n3; .*its log/],
+])('points to the log of a node that is down on %j', (deployment, remedy) => {
+  const fix = examine({ ...down, deployment })[0]?.fix;
+  expect(fix).toMatch(remedy);
+  expect(fix).not.toContain('node --config');
+});
+
+it.each<readonly [ClusterStatus['deployment'], RegExp]>([
+  [{ platform: 'systemd' }, /install\.sh.*by themselves.*0\.4\.0 or older needs SIGHUP/],
+  [KUBERNETES, /; run kubectl apply -k prod.*by themselves/],
+  [undefined, /replace ca\.crt.*by themselves/],
+])('delivers new certificates on %j', (deployment, remedy) => {
+  expect(examine(withNode({ ...three, deployment }, 'n3', {}, { certificateEndsAt: FAKE_NOW }))[0]?.fix).toMatch(remedy);
+});
+
+it.each([
+  [{ isReadOnly: true }, /\/d is on a read-only file system/, /writable/],
+  [{ freeBytes: 0 }, /disk of \/d is full/, /free space/],
+  [{ freeInodes: 0 }, /no free inodes/, /df -i/],
+])('names what it sees on the machine of a node that is down: %j', (change, evidence, remedy) => {
+  const space = { dir: '/d', freeBytes: 1e9, totalBytes: 2e9, freeInodes: 500, totalInodes: 1_000 };
+  const [finding] = examine(down, [], { ...NOTHING, ownDisk: { id: n3, isReadOnly: false, ...space, ...change } });
+  expect(finding?.evidence[0]).toMatch(evidence);
+  expect(finding?.fix).toMatch(remedy);
+});
+
+it('measures the disk of a data folder that the node could not create', async () => {
+  const { inspectOwnDisk } = await import('../../../../src/ops/cluster/own-disk.ts');
+  const dir = mkdtempSync(join(tmpdir(), 'raftkv-own-disk-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  expect(await inspectOwnDisk({ id: n3, dataDir: join(dir, 'data') })).toMatchObject({ id: n3, dir, isReadOnly: false });
+  expect(await inspectOwnDisk({ id: n3, dataDir: join(dir, 'other/data') })).toBeUndefined();
+});
+
+it.each(['up', 'down'] as const)('suggests a firewall for a silent node that is %s, but does not blame one', (state) => {
+  const silence = 'it does not answer';
+  const links = three.nodes[0]?.status?.links.filter(({ peer }) => state === 'up' || peer !== n3) ?? [];
+  const peers = withNode(withNode(three, 'n1', {}, { links }), 'n2', {}, { links: [] });
+  const cluster = withNode(peers, 'n3', { state, silence, unknown: state === 'down' ? silence : undefined }, null);
+  const finding = examine(cluster).find(({ kind }) => kind === 'unknown');
+  expect(finding?.fix).toContain('firewall');
+  expect(finding?.text).not.toContain('firewall');
+});
+
+it('finds nodes that have not taken over their host names', () => {
+  const wanted = new Map(three.nodes.map(({ id }) => [id, ['kv.example.org']]));
+  // n2 runs an older release, which does not report its names.
+  const hostNames = new Map([
+    [asNodeId('n1'), ['KV.example.org']],
+    [n3, []],
+  ]);
+  const folder = { settings: {}, adopted: [], credentials: [], hostNames: wanted };
+  expect(examine(three, [], { ...NOTHING, hostNames, folder })).toMatchObject([
+    { kind: 'settings', nodes: ['n3'], text: expect.stringContaining('kv.example.org'), fix: expect.stringContaining('restart') },
+  ]);
+});
