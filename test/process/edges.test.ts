@@ -1,11 +1,12 @@
 /** Whatever a node accepts, the cluster can carry. EDGE_SEEDS=2,3 runs other seeds. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { RpcError } from '../../src/base/errors.ts';
+import { errorKindFromRpcCode, RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import type { KeyValue } from '../../src/store/kv/commands.ts';
+import { BATCHED_METHODS } from '../../src/store/wire/batch-methods.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
@@ -14,7 +15,10 @@ import { testCluster } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
-const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((method) => RPC_METHODS[method].role === 'client');
+/** A batch has no fields of its own. Some of the writes travel in one. */
+const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter(
+  (method) => RPC_METHODS[method].role === 'client' && method !== 'kv.batch',
+);
 /** Errors that follow from the state of the store. */
 const REFUSALS = ['INVALID_PARAMS', 'COMPACTED', 'LEASE_NOT_FOUND', 'SESSION_EXPIRED'];
 
@@ -30,6 +34,16 @@ function isExpected(error: unknown, method: string, { after, deadlineMs, forward
   if (error.kind === 'OVERLOADED') return Array.isArray(after) && after.length > 0;
   if (error.kind === 'NOT_LEADER') return forward === false;
   return REFUSALS.includes(error.kind) || (deadlineMs === 1 && ['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(error.kind));
+}
+
+/** Sends the write as the first of a batch that is as long as allowed. Its error must not affect the others. */
+async function callInBatch(cluster: RawCluster, method: string, params: Params, node: number): Promise<null> {
+  const others = Array.from({ length: LIMITS.batchWrites - 1 }, () => ({ method: 'kv.delete', params: { key: 'absent' } }));
+  const { responses } = await cluster.call('kv.batch', { writes: [{ method, params }, ...others], forward: true }, node);
+  const [first, ...rest] = responses;
+  expect(rest.map(({ result }) => result)).toMatchObject(others.map(() => ({ deleted: false })));
+  if (first?.error !== undefined) throw new RpcError(errorKindFromRpcCode(first.error.code) ?? 'INTERNAL');
+  return null;
 }
 
 async function open(home: string): Promise<RawCluster> {
@@ -93,8 +107,11 @@ it.each(SEEDS)(
         params['session'] = session;
         if (params['after']) await cluster.call('kv.delete', { key: 'absent', session, sequence: EARLIER_SEQUENCE });
       }
+      const isBatched = BATCHED_METHODS.some((each) => each === method) && random.next() < 0.3;
       try {
-        const result: Params | null = await cluster.call(method, params, node);
+        const result: Params | null = await (isBatched
+          ? callInBatch(cluster, method, params, node)
+          : cluster.call(method, params, node));
         if (method === 'kv.watch') await cluster.call('kv.unwatch', { watch: result?.['watch'] }, node);
         accepted += 1;
       } catch (error) {
