@@ -18,8 +18,10 @@ import {
 } from './blind-troubles.ts';
 
 const PATIENCE = { timeout: 60_000, interval: 700 };
-/** A busy machine causes these, and so do the elections of earlier troubles. */
-const NOISE = ['slow-disk', 'busy-node', 'leader-flaps', 'clock'];
+/** The troubles of a group restart the same nodes within minutes. This finding is then true, and outlasts each of them. */
+const RESTARTS = 'restarts';
+/** A busy machine causes these, and so do the elections and restarts of earlier troubles. */
+const NOISE = ['slow-disk', 'busy-node', 'leader-flaps', 'clock', RESTARTS];
 
 interface Reported {
   readonly id: string;
@@ -31,7 +33,7 @@ interface Reported {
 async function untilHealthy(site: Site): Promise<Roles> {
   return vi.waitFor(async () => {
     const { leader, troubles } = JSON.parse(await site.must(`raftkv-tui status --json ${site.flags}`));
-    expect(troubles).toEqual([]);
+    expect(troubles.filter(({ id }: Reported) => id !== RESTARTS)).toEqual([]);
     const [one = '', two = ''] = IDS.filter((id) => id !== leader);
     return { leader, one, two };
   }, PATIENCE);
