@@ -183,7 +183,8 @@ export class Caller {
     const after = gate?.begin();
     if (after === null) return { type: 'held' };
     const isPipelined = after !== undefined && after.length > 0;
-    const forward = call.forward ?? this.#finder.isRelay(endpoint);
+    const isRelayed = call.forward === undefined && this.#finder.isRelay(endpoint);
+    const forward = call.forward ?? isRelayed;
     const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };
     const request = connection.request(call.method, isPipelined ? { ...params, after } : params, remainingMs);
     try {
@@ -195,7 +196,7 @@ export class Caller {
           if (call.to === 'leader') this.#finder.noteAnswer();
           return { type: 'answer', value: answer };
         }
-        if (deadline.remainingMs === 0 || (await this.#givesUpOn(endpoint, call, request))) break;
+        if (deadline.remainingMs === 0 || (await this.#givesUpOn(endpoint, call, request, isRelayed))) break;
       }
       gate?.fail(true);
       this.#noteTimeout(endpoint, call);
@@ -216,12 +217,17 @@ export class Caller {
   }
 
   /** Whether to try another node while `silent` has not responded to `request`. */
-  async #givesUpOn(silent: NodeEndpoint, { changes, deadline, to }: ClientCall, request: Promise<unknown>): Promise<boolean> {
+  async #givesUpOn(
+    silent: NodeEndpoint,
+    { changes, deadline, to }: ClientCall,
+    request: Promise<unknown>,
+    isRelayed: boolean,
+  ): Promise<boolean> {
     // A read can safely be repeated on another node, which may respond sooner.
     if (to === 'each-in-turn' || to === 'anyone') return !changes && this.#finder.endpoints.length > 1;
     if (to !== 'leader') return false;
     // The client keeps waiting for a slow leader, since a repeated call would double its load.
-    return Promise.race([request.then(() => false), this.#finder.findsOtherRoute(silent, deadline)]);
+    return Promise.race([request.then(() => false), this.#finder.findsOtherRoute(silent, deadline, isRelayed)]);
   }
 }
 

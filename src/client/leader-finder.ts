@@ -189,12 +189,17 @@ export class LeaderFinder {
    * Asks all nodes while `silent`, the presumed leader or a relay, does not respond to a call. True if the call should take another
    * route: another node leads, or a follower has a leader while `silent` is out of reach or has lost touch with the cluster.
    */
-  async findsOtherRoute(silent: NodeEndpoint, deadline: ClientDeadline): Promise<boolean> {
+  async findsOtherRoute(silent: NodeEndpoint, deadline: ClientDeadline, isRelayed: boolean): Promise<boolean> {
     if (this.#surveyGapMs > 0) await deadline.sleep(this.#surveyGapMs);
     if (deadline.remainingMs === 0) return false;
     const survey = await deadline.within(this.#joinSurvey(silent));
     if (survey === TIMED_OUT) return false;
     const { follower, leader } = survey;
+    if (leader === silent && isRelayed) {
+      // The relay has become the leader, so it may have forwarded the call to a former leader that never answers.
+      if (this.isRelay(silent)) this.#relay = null;
+      return true;
+    }
     if (leader !== null) return leader !== silent;
     if (follower === null || follower.endpoint === silent || this.#target === silent) return false;
     const allowedMs = this.#pool.stretch(UNREACHABLE_AFTER_MS) + (this.#probes.lastAnswer(follower.endpoint)?.tookMs ?? 0);

@@ -78,6 +78,21 @@ describe('a client with the url of one node', () => {
     expect(at(nodes, 2).dials).toBe(1);
   });
 
+  itInFakeTime('sends a call again when the follower that forwarded it has become the leader', async () => {
+    const { nodes, store, dial } = talkative(3);
+    at(nodes, 0).up = false;
+    const follower = at(nodes, 1);
+    follower.script = ({ method, params }) => {
+      if (params['forward'] !== true) return { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
+      if (method !== 'kv.put') return { type: 'serve' };
+      follower.script = null;
+      lead(nodes, 1, 2);
+      return { type: 'hang', applied: false };
+    };
+    await clientOf(follower, dial).put('a', '1');
+    expect(store.applied).toEqual(['a']);
+  });
+
   itInFakeTime('passes calls through a follower when the leader is out of reach', async () => {
     const { nodes, store, dial } = talkative(3);
     at(nodes, 0).unreachable = true;
