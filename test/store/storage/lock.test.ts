@@ -91,6 +91,9 @@ describe('the lock of a directory', () => {
   it('stays held while its holder is paused', async () => {
     const child = await holder(dir);
     child.kill('SIGSTOP');
+    await expect
+      .poll(() => String(spawnSync('ps', ['-o', 'state=', '-p', String(child.pid)]).stdout), { timeout: 10_000 })
+      .toMatch(/T/);
     // A paused process does not answer on its socket.
     const pid = LOCK_KIND === 'file' ? child.pid : null;
     await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({ name: 'DirectoryLockHeldError', pid });
