@@ -9,9 +9,6 @@ import { buildPreviousRelease, canBuildRelease, PREVIOUS_RELEASE, writeTarball }
 import { followPages } from './run-examples.ts';
 import { CAN_SANDBOX } from './sandbox.ts';
 
-/** The version under which the pages install this build. */
-const VERSION = '0.5.0';
-
 const scratch = freshHome();
 needsBuild();
 
@@ -20,7 +17,7 @@ it.runIf(CAN_SANDBOX && canBuildRelease(PREVIOUS_RELEASE))(
   async () => {
     const hosts = new Hosts(['host1', 'host2', 'host3', 'host4']);
     onTestFinished(() => hosts.close());
-    const current = writeTarball(ROOT, scratch.path, VERSION);
+    const current = writeTarball(ROOT, scratch.path);
     const previous = writeTarball(await buildPreviousRelease(), scratch.path);
     await hosts.open(current, [DESK, 'host4']);
     for (const tarball of [current, previous]) hosts.giveToOperator(tarball);

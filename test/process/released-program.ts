@@ -33,10 +33,9 @@ export function buildPreviousRelease(): Promise<string> {
   return buildRelease(PREVIOUS_RELEASE, `ln -s '${modules}' node_modules && node build/build.mjs --noCheck && rm node_modules`);
 }
 
-/** Packs a built folder into `out` as `npm run package` does, but faster and under any version. Returns the path of the tarball. */
-export function writeTarball(folder: string, out: string, version?: string): string {
+/** Packs a built folder into `out` as `npm run package` does, but faster. Returns the path of the tarball. */
+export function writeTarball(folder: string, out: string): string {
   const { scripts: _, devDependencies: _dev, ...manifest } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  manifest.version = version ?? manifest.version;
   const tarball = join(out, `raftkv-tui-${manifest.version}.tgz`);
   const staging = mkdtempSync(join(out, '.pack-'));
   for (const path of manifest.files.filter((each: string) => /^(bin|dist)\b/.test(each)))
