@@ -34,6 +34,9 @@ const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalR
 /**
  * Resolves when the membership change is complete, even if the response of an earlier leader was lost. Rejects with the
  * leader's RpcError, or with a ClusterError if there is no leader.
+ *
+ * A leader that loses its role answers as soon as the change is certain, while the old voters are still needed to elect the leader
+ * that completes it. The caller stops a removed node, so a removal is repeated until a leader no longer knows the member.
  */
 export async function requestMembershipChange(
   { admin, nodes, timeoutMs = TIMEOUT_MS }: ChangeRequestOptions,
@@ -43,6 +46,7 @@ export async function requestMembershipChange(
   const deadline = performance.now() + timeoutMs;
   let wasDone: boolean | null = null;
   let mayBeDone = false;
+  let needsConfirmation = method === 'cluster.removeMember';
   for (;;) {
     const leader = await findLeader(admin, nodes());
     const isLast = performance.now() > deadline;
@@ -56,7 +60,11 @@ export async function requestMembershipChange(
     try {
       const deadlineMs = Math.min(ATTEMPT_MS, timeoutMs);
       await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + REQUEST_MS, retry: false });
-      return;
+      if (!needsConfirmation) return;
+      needsConfirmation = false;
+      mayBeDone = true;
+      wasDone = false;
+      continue;
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (error.kind === 'METHOD_NOT_FOUND')

@@ -37,6 +37,17 @@ it('takes a refusal for success where the lost answer of an earlier leader expla
   await cluster(new RpcError('NO_QUORUM'), refused('already-member')).change('cluster.addMember', 'n4');
 });
 
+// The bug: a leader that was removed answered as it handed over. It was then stopped, although its successor needed its vote.
+it('reports a removal only when a leader confirms that it is complete', async () => {
+  const { asked, change } = cluster(null, refused('change-under-way'), refused('unknown-member'));
+  await change('cluster.removeMember', N3);
+  expect(asked).toHaveLength(3);
+  const unfinished = Array.from({ length: 100 }, () => refused('change-under-way'));
+  await expect(cluster(null, ...unfinished).change('cluster.removeMember', N3)).rejects.toMatchObject({
+    kind: 'UNKNOWN_OUTCOME',
+  });
+});
+
 it('passes on the refusal of a change that was made before', async () => {
   await expect(cluster(refused('already-member')).change('cluster.addMember', N3)).rejects.toThrow(RpcError);
   await expect(cluster(refused('unknown-member')).change('cluster.removeMember', 'n9')).rejects.toThrow(RpcError);
