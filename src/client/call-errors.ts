@@ -47,10 +47,16 @@ export function setRetry(error: RpcError, retry: WriteRetry): void {
   Object.defineProperty(error, 'retry', { value: retry, configurable: true, writable: true });
 }
 
-/** Converts the result of a write, also if it comes from the `retry()` of its error. */
+type Conversion<Raw, Result> = (raw: Raw) => Result | Promise<Result>;
+
+/**
+ * Converts the result of a write, also if it comes from the `retry()` of its error. A conversion that takes time passes `onRetry`,
+ * which is called when a retry begins and returns the conversion for it.
+ */
 export async function mapWrite<Raw, Result>(
   write: Promise<Raw>,
-  convert: (raw: Raw) => Result | Promise<Result>,
+  convert: Conversion<Raw, Result>,
+  onRetry: (...options: Parameters<WriteRetry>) => Conversion<Raw, Result> = () => convert,
 ): Promise<Result> {
   let raw: Raw;
   try {
@@ -58,7 +64,7 @@ export async function mapWrite<Raw, Result>(
   } catch (error) {
     if (error instanceof RpcError && error.retry !== undefined) {
       const { retry } = error;
-      setRetry(error, (options) => mapWrite(retry(options) as Promise<Raw>, convert));
+      setRetry(error, (options) => mapWrite(retry(options) as Promise<Raw>, onRetry(options), onRetry));
     }
     throw error;
   }

@@ -153,7 +153,7 @@ export class ClusterClient extends KvClient {
    * that are put with the lease are deleted when it ends.
    */
   async lease({ ttlMs, ...options }: { readonly ttlMs: number } & CallOptions): Promise<KeptLease> {
-    return await this.#renewer.grant(ttlMs, options, this.#deadlineMs(options));
+    return await this.#renewer.grant(ttlMs, options, this.#defaultDeadlineMs);
   }
 
   /**

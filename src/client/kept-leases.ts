@@ -98,30 +98,31 @@ export class LeaseRenewer {
     return this.#isClosed;
   }
 
-  /** @internal `deadlineMs` is that of `options`, or else the client's default. */
-  async grant(
-    ttlMs: number,
-    options: RouteOptions,
-    deadlineMs: number = options.deadlineMs ?? LIMITS.requestDeadlineMs,
-  ): Promise<KeptLease> {
+  /** @internal */
+  async grant(ttlMs: number, options: RouteOptions, defaultDeadlineMs: number = LIMITS.requestDeadlineMs): Promise<KeptLease> {
     const sentAt = this.#clock.now();
-    const deadline = new ClientDeadline(deadlineMs, options.signal, this.#clock);
+    // The result of a retry may come several times, and each must be the same lease.
     let kept: Promise<KeptLease> | undefined;
-    return await mapWrite(this.#client.grantLease(ttlMs, options), (granted) => {
-      // The result of a retry comes after the first deadline, and may come several times.
-      const rest = deadline.remainingMs > 0 ? { ...options, deadlineMs: deadline.remainingMs } : { deadlineMs };
-      kept ??= this.#keepFresh(granted, sentAt, rest);
-      return kept;
-    });
+    const keepWithin = (call: RouteOptions = {}): ((granted: GrantedLease) => Promise<KeptLease>) => {
+      const deadline = new ClientDeadline(call.deadlineMs ?? defaultDeadlineMs, call.signal, this.#clock);
+      return (granted) => {
+        kept ??= this.#keepFresh(granted, sentAt, call, deadline).catch((error: unknown) => {
+          kept = undefined;
+          throw error;
+        });
+        return kept;
+      };
+    };
+    return await mapWrite(this.#client.grantLease(ttlMs, options), keepWithin(options), keepWithin);
   }
 
   /** A slow grant may have used up the lease's time, as the client must count it. The lease is then renewed, or replaced. */
   async #keepFresh(
     granted: GrantedLease,
     grantSentAt: number,
-    options: RouteOptions & { deadlineMs: number },
+    options: RouteOptions,
+    deadline: ClientDeadline,
   ): Promise<KeptLease> {
-    const deadline = new ClientDeadline(options.deadlineMs, options.signal, this.#clock);
     const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isBackground: true });
     let [lease, sentAt] = [granted, grantSentAt];
     while (this.#clock.now() - sentAt > lease.ttlMs * MAX_GRANT_SHARE) {

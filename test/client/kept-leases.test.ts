@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
+import { setRetry } from '../../src/client/call-errors.ts';
 import { LeaseLostError, LeaseRenewer } from '../../src/client/kept-leases.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 
@@ -45,6 +46,25 @@ describe('leases that are kept alive', () => {
   });
   afterEach(() => {
     vi.useRealTimers();
+  });
+
+  // The bug: the renewal after a slow retry got the whole deadline of the first call again.
+  it('renews the lease of a retry within what is left of the deadline of that retry', async () => {
+    const store = new FakeLeaseStore();
+    const unknown = new RpcError('UNKNOWN_OUTCOME');
+    setRetry(unknown, async () => {
+      await vi.advanceTimersByTimeAsync(900);
+      return store.grant(1_000);
+    });
+    vi.spyOn(store, 'grantLease').mockRejectedValue(unknown);
+    const renewal = vi.spyOn(store, 'keepLeasesAlive').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+    const renewer = new LeaseRenewer(store as never);
+    await expect(renewer.grant(1_000, { deadlineMs: 500 })).rejects.toBe(unknown);
+    await expect(unknown.retry?.({ deadlineMs: 1_000 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
+    expect(renewal).toHaveBeenCalledExactlyOnceWith([1], expect.objectContaining({ deadlineMs: 100 }));
+    // A failed renewal does not spoil the next retry.
+    expect(await unknown.retry?.({ deadlineMs: 1_000 })).toMatchObject({ ttlMs: 1_000 });
+    renewer.close();
   });
 
   const keepMany = (count: number) => {
