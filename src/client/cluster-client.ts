@@ -124,6 +124,7 @@ export class ClusterClient extends KvClient {
       onNotification: (endpoint, method, params) => this.#onNotification(endpoint, method, params),
       onOpen: (endpoint, connection) => void this.#finder.learnMembers(endpoint, connection),
       onClose: (endpoint) => {
+        this.#finder.noteClosed();
         this.#endSubscription(endpoint);
         this.#watches.router.closed(endpoint);
       },
@@ -394,6 +395,7 @@ export class ClusterClient extends KvClient {
   }
 
   #onNotification(endpoint: NodeEndpoint, method: string, params: unknown): void {
+    if (method === 'node.leader') this.#finder.noteNews(endpoint);
     if (method === 'kv.event') this.#watches.router.notice(endpoint, parseNotificationParams('kv.event', params));
     if (method === 'trace.records') {
       const { records, omitted } = parseNotificationParams(method, params);

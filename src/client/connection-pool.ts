@@ -1,5 +1,6 @@
 /** Holds one connection per node for a client, opened on first use and reopened after it closed. */
 
+import { LIMITS } from '../base/limits.ts';
 import { closedError } from './call-errors.ts';
 import { ClusterPin } from './cluster-pin.ts';
 import type { NodeConnection, NodeDialer } from './connection.ts';
@@ -26,6 +27,7 @@ export interface NodeConnectionPoolOptions {
 
 /** Half a millisecond for each connection of the node. */
 const CROWD_SHARE = 1 / 20;
+const CROWD_CONNECTIONS = 500;
 
 /** A handshake takes three round trips, so a node that did not finish one in time gets this many times as long for the next. */
 const SLOW_DIAL_FACTOR = 3;
@@ -78,6 +80,11 @@ export class ConnectionPool {
    */
   stretch(ms: number): number {
     return Math.max(ms, Math.round(this.pollMs * CROWD_SHARE));
+  }
+
+  /** Whether the node has so many clients that they should not all react to an event at the same moment. */
+  get isCrowded(): boolean {
+    return this.pollMs > CROWD_CONNECTIONS * LIMITS.pollPerConnectionMs;
   }
 
   /** Hands an open connection over to the caller, which must close it. */

@@ -10,7 +10,7 @@ import { parseRpcResult } from '../store/wire/check.ts';
 import type { NodeConnection, NodeDialer, NodeDialOptions } from './connection.ts';
 import { WriteBatcher } from './write/write-batcher.ts';
 
-const NOTIFICATIONS = ['node.event', 'node.life', 'kv.event', 'trace.records'] as const;
+const NOTIFICATIONS = ['node.event', 'node.leader', 'node.life', 'kv.event', 'trace.records'] as const;
 
 /** Opens a WebSocket connection to a node. Rejects with an RpcError if that fails; nothing was sent then. */
 export const dialNode: NodeDialer = createNodeDialer(REAL_DIAL_HOST);

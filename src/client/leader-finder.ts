@@ -9,14 +9,10 @@ import { type ClientDeadline, TIMED_OUT } from './deadline.ts';
 import { RoleProbes } from './role-probes.ts';
 import { jitter } from './runtime.ts';
 import { type LeaderSurveyResult, SURVEY_MS, surveyNodesForLeader } from './survey.ts';
+import { SurveyPace } from './survey-pace.ts';
 
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 80;
-/** An election takes less than this. In a longer outage, surveys are spaced by a sixteenth of its length, up to the next value. */
-const LONG_OUTAGE_MS = 1_200;
-const LONGEST_SURVEY_GAP_MS = 600;
-/** A single call pauses at least this long anyway. Many waiting calls would each start a survey after their own pause. */
-const ELECTION_SURVEY_GAP_MS = LONGEST_PAUSE_MS / 2;
 /** Maximum number of node addresses that a client keeps. Further addresses from leader hints or member lists are ignored. */
 const MAX_ENDPOINTS = 4 * LIMITS.maxNodes;
 
@@ -38,6 +34,7 @@ export class LeaderFinder {
   readonly #pool: ConnectionPool;
   readonly #clock: Clock;
   readonly #probes: RoleProbes;
+  readonly #pace: SurveyPace;
   readonly #endpoints: NodeEndpoint[];
   /** The endpoints that the program gave. The others were learned from nodes, and may be unreachable from here. */
   #given: ReadonlySet<NodeEndpoint>;
@@ -53,9 +50,8 @@ export class LeaderFinder {
   /** A follower that forwards to a leader which this client cannot reach. After `until`, the client searches again. */
   #relay: { readonly endpoint: NodeEndpoint; readonly until: number } | null = null;
   #survey: Promise<LeaderSurveyResult> | null = null;
-  /** When the first survey began after which the leader has answered no call; null if there is none. */
-  #searchingSince: number | null = null;
-  #surveyedAt = 0;
+  /** Renews the response of a node in the running survey. */
+  #askAgain: (endpoint: NodeEndpoint) => void = () => {};
   readonly #suspectedAt = new WeakMap<NodeEndpoint, number>();
   #learnedAt: number;
   #cancelRefresh: CancelTimer = () => {};
@@ -65,6 +61,7 @@ export class LeaderFinder {
     this.#pool = pool;
     this.#clock = pool.runtime.clock;
     this.#probes = new RoleProbes(pool);
+    this.#pace = new SurveyPace(this.#clock);
     this.#learnedAt = this.#clock.now();
     this.#endpoints = [...endpoints];
     this.#given = new Set(endpoints);
@@ -107,6 +104,7 @@ export class LeaderFinder {
 
   close(): void {
     this.#cancelRefresh();
+    this.#pace.wakeAll();
   }
 
   /** Reasons why the client's last search found no leader; empty if it found one. */
@@ -132,12 +130,13 @@ export class LeaderFinder {
       pauseMs = Math.min(2 * pauseMs, this.#pool.stretch(LONGEST_PAUSE_MS))
     ) {
       if (this.#target !== null) return this.#target;
-      const survey = this.#surveyGapMs > 0 ? TIMED_OUT : await deadline.within(this.#joinSurvey());
+      const survey = this.#pace.gapMs > 0 ? TIMED_OUT : await deadline.within(this.#joinSurvey());
       if (this.#target !== null) return this.#target;
       if (survey !== TIMED_OUT && survey.refusal !== null) throw survey.refusal;
+      if (this.#pool.closed) break;
       // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
       // step.
-      await deadline.sleep(jitter(this.#pool.runtime, pauseMs));
+      await this.#pace.rest(deadline, jitter(this.#pool.runtime, pauseMs));
     }
     return this.#target;
   }
@@ -173,7 +172,7 @@ export class LeaderFinder {
     if (known === from || (known === null && hint.leader === null)) return null;
     if (known === null || this.#unreachable.has(known)) return this.#relayThrough(from);
     known.id ??= hint.leader;
-    this.#target = known;
+    this.#aimAt(known);
     return known;
   }
 
@@ -190,7 +189,7 @@ export class LeaderFinder {
    * route: another node leads, or a follower has a leader while `silent` is out of reach or has lost touch with the cluster.
    */
   async findsOtherRoute(silent: NodeEndpoint, deadline: ClientDeadline, isRelayed: boolean): Promise<boolean> {
-    if (this.#surveyGapMs > 0) await deadline.sleep(this.#surveyGapMs);
+    if (this.#pace.gapMs > 0) await this.#pace.rest(deadline, 0);
     if (deadline.remainingMs === 0) return false;
     const survey = await deadline.within(this.#joinSurvey(silent));
     if (survey === TIMED_OUT) return false;
@@ -210,7 +209,18 @@ export class LeaderFinder {
 
   /** Called when a call for the leader has succeeded. */
   noteAnswer(): void {
-    this.#searchingSince = null;
+    this.#pace.onAnswer();
+  }
+
+  /** Called when a node has learned of a leader. */
+  noteNews(from: NodeEndpoint): void {
+    this.#pace.onNews();
+    this.#askAgain(from);
+  }
+
+  /** Called when a connection has closed, on which a node may have promised news. */
+  noteClosed(): void {
+    this.#pace.onPromiseLost();
   }
 
   /**
@@ -221,7 +231,7 @@ export class LeaderFinder {
     const now = this.#clock.now();
     const suspectedAt = this.#suspectedAt.get(endpoint) ?? now;
     this.#suspectedAt.set(endpoint, suspectedAt);
-    if (now - suspectedAt < this.#pool.stretch(SURVEY_MS / 2) || this.#surveyGapMs > 0) return;
+    if (now - suspectedAt < this.#pool.stretch(SURVEY_MS / 2) || this.#pace.gapMs > 0) return;
     this.#suspectedAt.delete(endpoint);
     void this.#joinSurvey(endpoint);
   }
@@ -312,30 +322,31 @@ export class LeaderFinder {
   /** If the leader's URL is unknown, calls go to the follower, whose NOT_LEADER error contains it. */
   #followNamed(leader: string, follower: NodeEndpoint): void {
     if (this.#endpoints.some(({ id }) => id === leader)) this.follow({ leader, url: null }, follower);
-    else this.#target = follower;
+    else this.#aimAt(follower);
   }
 
   #relayThrough(follower: NodeEndpoint): NodeEndpoint {
     this.#relay = { endpoint: follower, until: this.#clock.now() + RELAY_MS };
-    this.#target = follower;
+    this.#aimAt(follower);
     return follower;
   }
 
-  /** How long the next survey must wait. Clients would otherwise load the nodes most while these recover. */
-  get #surveyGapMs(): number {
-    const outageMs = this.#surveyedAt - (this.#searchingSince ?? this.#surveyedAt);
-    if (outageMs <= 0 || this.#survey !== null) return 0;
-    const gapMs =
-      outageMs < LONG_OUTAGE_MS ? Math.min(outageMs / 4, ELECTION_SURVEY_GAP_MS) : Math.min(outageMs / 16, LONGEST_SURVEY_GAP_MS);
-    return this.#surveyedAt + gapMs - this.#clock.now();
+  #aimAt(endpoint: NodeEndpoint): void {
+    if (endpoint !== this.#target) this.#pace.wakeAll();
+    this.#target = endpoint;
+  }
+
+  /** A node that was paused or far away may name the leader after the survey has ended. */
+  async #awaitLateAnswer(endpoint: NodeEndpoint): Promise<void> {
+    if (!this.#probes.isAsking(endpoint) || this.#pool.isCrowded) return;
+    const { status } = await this.#probes.ask(endpoint);
+    if (status !== null && status.leader !== null) this.#pace.onNews();
   }
 
   /** Asks all nodes for the leader. A client runs only one such survey at a time; all waiting calls share it. */
   #joinSurvey(silent: NodeEndpoint | null = null): Promise<LeaderSurveyResult> {
-    this.#searchingSince ??= this.#clock.now();
     this.#survey ??= this.#runSurvey(silent).finally(() => {
       this.#survey = null;
-      this.#surveyedAt = this.#clock.now();
     });
     return this.#survey;
   }
@@ -347,8 +358,15 @@ export class LeaderFinder {
     const learned = isGivenReachable ? [...this.#unreachable].filter((endpoint) => !this.#given.has(endpoint)) : [];
     const notAwaited = new Set(silent === null ? learned : [...learned, silent]);
     // The search for the leader gets a copy of the endpoint list, so that it does not wait for members learned meanwhile.
-    const survey = await surveyNodesForLeader(this.#pool, this.#probes, [...this.#endpoints], notAwaited);
-    const { failed, follower, leader } = survey;
+    const endpoints = [...this.#endpoints];
+    this.#pace.onSurveyBegun();
+    const survey = await surveyNodesForLeader(this.#pool, this.#probes, endpoints, notAwaited, (askAgain) => {
+      this.#askAgain = askAgain;
+    });
+    const { failed, follower, leader, willNotify } = survey;
+    // If a leader has responded and calls fail all the same, no election need follow.
+    this.#pace.onSurveyEnded(willNotify && (leader === null || leader === silent));
+    if (leader === null) for (const endpoint of failed) void this.#awaitLateAnswer(endpoint);
     // A survey may end before a node has had the time to respond.
     const isUnreachable = (endpoint: NodeEndpoint): boolean =>
       this.#unreachable.has(endpoint) || !this.#probes.isAsking(endpoint) || this.#probes.silenceMs(endpoint) >= SURVEY_MS / 2;
@@ -358,7 +376,7 @@ export class LeaderFinder {
     // Without a leader, a node that answers may be a leftover copy on the member's old machine.
     for (const { id } of leader === null ? [...this.#endpoints] : failed) this.#adoptAnnounced(id);
     this.#failures = leader === null ? survey.reasons : [];
-    if (leader !== null) this.#target = leader;
+    if (leader !== null) this.#aimAt(leader);
     else if (follower !== null) this.#followNamed(follower.leader, follower.endpoint);
     return survey;
   }

@@ -14,6 +14,8 @@ const RoleStatus = z.object({
   waitsFor: z.string().max(4_096).optional(),
   /** Id of the leader that the responding node follows; null if it knows none. */
   leader: z.string().nullable().default(null),
+  /** Whether the node will send `node.leader` when it next learns of a leader. */
+  willNotify: z.boolean().default(false),
 });
 
 export interface RoleAnswer {
@@ -83,7 +85,7 @@ export class RoleProbes {
     const timeoutMs = this.#pool.stretch(PROBE_TIMEOUT_MS);
     if (!this.#olderNodes.has(endpoint)) {
       try {
-        return await connection.request('node.role', {}, timeoutMs);
+        return await connection.request('node.role', { notify: !this.#pool.isCrowded }, timeoutMs);
       } catch (error) {
         if (!(error instanceof RpcError) || error.kind !== 'METHOD_NOT_FOUND') throw error;
         this.#olderNodes.add(endpoint);

@@ -23,18 +23,21 @@ export interface LeaderSurveyResult {
   readonly reasons: readonly string[];
   /** The error if no node responded and at least one refused the token, is full or belongs to another cluster. */
   readonly refusal: RpcError | null;
+  /** Whether some node has promised to report the next leader. */
+  readonly willNotify: boolean;
 }
 
 /**
  * Asks all nodes for their role, to find the leader. Resolves when they have responded or failed, or earlier when a majority
  * responded and the leader has the highest of their terms: a newer leader would need a vote from that majority. Does not wait for
- * the nodes in `notAwaited`. Never rejects.
+ * the nodes in `notAwaited`. `onBegin` gets a function that renews a node's response while the survey waits. Never rejects.
  */
 export async function surveyNodesForLeader(
   pool: ConnectionPool,
   probes: RoleProbes,
   endpoints: readonly NodeEndpoint[],
-  notAwaited: ReadonlySet<NodeEndpoint> = new Set(),
+  notAwaited: ReadonlySet<NodeEndpoint>,
+  onBegin: (askAgain: (endpoint: NodeEndpoint) => void) => void,
 ): Promise<LeaderSurveyResult> {
   let responses: RoleAnswer[] = [];
   let isOver = false;
@@ -73,6 +76,9 @@ export async function surveyNodesForLeader(
     };
     const ask = (endpoint: NodeEndpoint): void => void probes.ask(endpoint).then((answer) => isOver || onAnswer(answer));
     for (const endpoint of endpoints) ask(endpoint);
+    onBegin((endpoint) => {
+      if (!isOver && endpoints.includes(endpoint)) ask(endpoint);
+    });
   });
   isOver = true;
   const silent = endpoints.filter(
@@ -89,6 +95,7 @@ export async function surveyNodesForLeader(
     failed: endpoints.filter((each) => !responses.some(({ endpoint, status }) => endpoint === each && status !== null)),
     reasons: summarizeNodeFailures([...responses, ...silent.map((endpoint) => ({ endpoint, problem: NO_ANSWER }))]),
     refusal: unanswered && isComplete() ? (responses.flatMap(({ problem }) => refusalOf(problem) ?? [])[0] ?? null) : null,
+    willNotify: responses.some(({ status }) => status?.willNotify),
   };
 }
 

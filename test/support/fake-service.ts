@@ -157,6 +157,8 @@ export class FakeService implements NodeKvService, NodeAdminService {
     return this.status();
   }
 
+  onLeader(): void {}
+
   logRows(from: number): readonly LogRow[] {
     return [{ index: asLogIndex(from), term: asTerm(1), kind: 'noop', time: 1 as WallClockTime, text: '', request: null }];
   }

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../base/brand.ts';
+import type { NodeId, Term } from '../../base/brand.ts';
 import { type CancelTimer, type Clock, realClock } from '../../base/clock.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import { type MemberStatus, type NodeEvent, type NodeEventTopic, problemSignature } from '../replica/status.ts';
@@ -25,6 +25,7 @@ const REPLAYED_EVENTS = 128;
 const ELECTION_IS_NEAR_MS = 160;
 
 type Listener = (event: NodeEvent) => void;
+type LeaderListener = (leader: NodeId, term: Term) => void;
 
 /** Sends events to watchers immediately, and the status at every change of role and up to ten times a second. */
 export class NodePublisher {
@@ -32,6 +33,7 @@ export class NodePublisher {
   readonly #status: () => MemberStatus;
   readonly #watchers = new Map<Listener, ReadonlySet<NodeEventTopic>>();
   readonly #changeListeners = new Set<() => void>();
+  readonly #leaderListeners = new Set<LeaderListener>();
   #past: NodeEvent[] = [];
   #seq = 0;
   readonly #clock: Clock;
@@ -65,6 +67,8 @@ export class NodePublisher {
   raft(event: RaftEvent): void {
     // Sends the status at once after a role change, so that consoles see the result of an election immediately.
     if (event.type === 'role' && this.#watchers.size > 0) this.#publishStatus();
+    if (event.type === 'role' && event.leader !== null)
+      for (const listener of this.#leaderListeners) listener(event.leader, event.term);
     this.#seq += 1;
     this.#publish({ topic: 'raft', seq: this.#seq, node: this.#node, time: this.#clock.wallTime(), event });
   }
@@ -79,12 +83,17 @@ export class NodePublisher {
     return () => this.#changeListeners.delete(listener);
   }
 
+  onLeader(listener: LeaderListener): void {
+    this.#leaderListeners.add(listener);
+  }
+
   changed(): void {
     for (const listener of this.#changeListeners) listener();
   }
 
   stop(): void {
     this.#changeListeners.clear();
+    this.#leaderListeners.clear();
     this.#watchers.clear();
     this.#cancelStatuses?.();
     this.#cancelStatuses = null;

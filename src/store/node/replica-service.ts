@@ -1,4 +1,4 @@
-import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
+import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { sameUrl } from '../../base/same-url.ts';
@@ -274,6 +274,10 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   onChange(listener: () => void): () => void {
     return this.#publisher.onChange(listener);
+  }
+
+  onLeader(listener: (leader: NodeId, term: Term) => void): void {
+    this.#publisher.onLeader(listener);
   }
 
   members(): readonly ClusterMember[] {

@@ -236,8 +236,14 @@ export const RPC_METHODS = {
     errors: [],
   }),
   'node.role': method({
-    params: noParams,
-    result: () => memberStatusSchema().pick({ id: true, role: true, term: true, leader: true, waitsFor: true }),
+    params: () =>
+      z.strictObject({
+        notify: z.boolean().optional().describe('Asks for `node.leader` when the node next learns of a leader.'),
+      }),
+    result: () =>
+      memberStatusSchema()
+        .pick({ id: true, role: true, term: true, leader: true, waitsFor: true })
+        .extend({ willNotify: z.boolean().optional() }),
     role: 'client',
     summary: 'Returns the part of the status that a client needs to find the leader. Nodes before 0.5.0 have only `node.status`.',
     errors: [],
@@ -372,7 +378,8 @@ export const RPC_METHODS = {
     params: () => z.strictObject({ id: nodeIdSchema, ...memberChange }),
     result: memberChangeResult,
     role: 'admin',
-    summary: 'Removes a member permanently; a leader that is removed hands over first.',
+    summary:
+      'Removes a member permanently; a leader that is removed hands over first. Stop the node only when a repeated call is refused with `unknown-member`.',
     errors: MEMBER_CHANGE_ERRORS,
   }),
   'cluster.updateMember': method({
@@ -401,6 +408,13 @@ export const RPC_METHODS = {
     result: null,
     role: 'server',
     summary: 'An event on the node, sent to subscribers.',
+    errors: [],
+  }),
+  'node.leader': method({
+    params: () => z.object({ leader: nodeIdSchema, term: raftTermSchema }),
+    result: null,
+    role: 'server',
+    summary: 'The node has learned of a leader. It is sent once after a call of `node.role` with `notify`.',
     errors: [],
   }),
   'node.life': method({

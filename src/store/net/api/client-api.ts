@@ -19,6 +19,7 @@ import { createBatchHandler } from './batch-api.ts';
 import { encodeCasCurrentValue, encodeResponseKeyValue } from './byte-values.ts';
 import type { Forwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
+import { LeaderNotices } from './leader-notices.ts';
 import { createLeaseRpcHandlers } from './lease-api.ts';
 import { encodeDeleteReply, encodePutReply, toDeleteCommand, toPutCommand } from './plain-writes.ts';
 import type { PaceRead } from './read-pacer.ts';
@@ -224,10 +225,14 @@ type NodeMethodName =
 function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Methods, NodeMethodName> {
   const { clusterId, pollMs, self, service } = options;
   const subscriptions = new Subscriptions(service);
+  const leaderNotices = new LeaderNotices(service);
   return {
     // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
     'node.status': () => service.status() as RpcMethodResult<'node.status'>,
-    'node.role': () => service.role(),
+    'node.role': ({ notify = false }, connection) => {
+      if (notify) leaderNotices.request(connection);
+      return { ...service.role(), willNotify: notify };
+    },
     'kv.usage': ({ prefix = '', separators = DEFAULT_SEPARATORS }, connection) =>
       pace(connection, () => service.usage(prefix, separators) as RpcMethodResult<'kv.usage'>),
     'node.log': ({ from, limit }, connection) => pace(connection, () => ({ rows: [...service.logRows(from, limit)] })),

@@ -1,5 +1,5 @@
 /** The interface between the network layer and the node behind it. All failures are RpcErrors. */
-import type { LogIndex, Millis, NodeId } from '../../../base/brand.ts';
+import type { LogIndex, Millis, NodeId, Term } from '../../../base/brand.ts';
 import type { RpcError } from '../../../base/errors.ts';
 import type { ActiveFaultRules } from '../../fault/plan.ts';
 import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
@@ -85,7 +85,7 @@ export interface NodeKvService {
   /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
   servingError(): RpcError | null;
   status(): MemberStatus;
-  /** Costs far less than `status`. Every client asks for it many times a second while there is no leader. */
+  /** Costs far less than `status`. Every client asks for it repeatedly while there is no leader. */
   role(): MemberRole;
   logRows(from: LogIndex, limit: number): readonly LogRow[];
   /** `send` may be called with past events before this returns. Returns a function that unsubscribes. */
@@ -96,6 +96,8 @@ export interface NodeKvService {
   onChange(listener: () => void): () => void;
   /** Returns the leader that this node knows, possibly itself; null if it knows none. */
   leader(): MemberAddress | null;
+  /** Calls `listener` whenever this node learns of a leader, possibly itself. */
+  onLeader(listener: (leader: NodeId, term: Term) => void): void;
   members(): readonly ClusterMember[];
 }
 
