@@ -105,7 +105,8 @@ export const LIMITS = {
   leaderGoneMaxMs: 60,
   /**
    * A busy leader holds back the commit index, and the entries for followers beyond a majority, for up to this many
-   * milliseconds. This is long enough to fill a batch, and short enough that followers are never visibly stale. 0: nothing waits.
+   * milliseconds, or four times as long for a single writer. This is long enough to fill a batch, and short enough that followers
+   * are never visibly stale. 0: nothing waits.
    */
   sendDelayMs: 5,
   /** A leader is busy after this many writes in close succession. The few writes of one command stay below. */

@@ -152,6 +152,7 @@ export class RaftLeader extends RaftRoleHandler {
   override onReadIndexRequest({ from, read }: ReadIndexRequest): void {
     this.#state.verdict = 'accepted';
     this.#reads.add({ from, read });
+    this.#pacer.onFollowerRead();
   }
 
   handOver(target: NodeId): void {
@@ -298,7 +299,7 @@ export class RaftLeader extends RaftRoleHandler {
     if (reached > commitIndex) state.verdict = 'older-entry';
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
     state.verdict = 'committed';
-    this.#pacer.onCommitted();
+    this.#pacer.onCommitted(reached);
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
       this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
     assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);

@@ -4,10 +4,16 @@
  *
  * `RaftLeader` reports each proposal and commit, from which the pacer learns whether it is busy. When the leader sends, it skips
  * what can wait if `isHolding` is true, and then calls `onSent`. At `deadline`, it sends everything.
+ *
+ * A single writer fills no batch in that time, and would make every follower sync nearly each of its writes. So a commit that
+ * leaves nothing uncommitted postpones the deadline, up to a limit.
  */
-import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import { asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { Progress } from './progress.ts';
+
+/** The longest wait of a message, as a multiple of `sendDelayMs`. */
+const LONGEST_HOLD = 4;
 
 export class SendPacer {
   readonly #state: RaftState;
@@ -19,6 +25,8 @@ export class SendPacer {
   #writesSincePause = 0;
   /** When everything that waits is sent. */
   #dueAt: Millis = asMillis(NO_DEADLINE_MS);
+  /** The deadline is not postponed beyond this time. */
+  #latestAt = 0;
 
   constructor(state: RaftState) {
     this.#state = state;
@@ -41,15 +49,26 @@ export class SendPacer {
     this.#writesSincePause = gapMs < limits.sendDelayMs ? this.#writesSincePause + 1 : 0;
   }
 
-  onCommitted(): void {
-    this.#committedAt = this.#state.now;
+  onCommitted(commitIndex: LogIndex): void {
+    const { limits, log, now } = this.#state;
+    this.#committedAt = now;
+    if (this.#dueAt === NO_DEADLINE_MS || commitIndex < log.lastIndex) return;
+    this.#dueAt = asMillis(Math.max(this.#dueAt, Math.min(now + limits.sendDelayMs, this.#latestAt)));
+  }
+
+  /** Called when a follower asks for a read index. Its client waits for the held messages, so they are postponed no further. */
+  onFollowerRead(): void {
+    this.#latestAt = 0;
   }
 
   /** Called after the messages of a turn. `hasHeld` is true if any message was delayed. */
   onSent(hasHeld: boolean): void {
     const { limits, now } = this.#state;
     if (!hasHeld) this.#dueAt = asMillis(NO_DEADLINE_MS);
-    else if (this.#dueAt === NO_DEADLINE_MS) this.#dueAt = asMillis(now + limits.sendDelayMs);
+    else if (this.#dueAt === NO_DEADLINE_MS) {
+      this.#dueAt = asMillis(now + limits.sendDelayMs);
+      this.#latestAt = now + LONGEST_HOLD * limits.sendDelayMs;
+    }
   }
 
   /**

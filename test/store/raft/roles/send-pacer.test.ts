@@ -89,6 +89,27 @@ describe('a busy leader', () => {
     expect(led.write()).toEqual(['n2+1']);
   });
 
+  /** Writes every 2 ms, and returns how long it takes until the spare follower gets entries. */
+  function timeUntilSpareIsServed(led: Led, beforeWrite = () => {}): number {
+    for (let passedMs = 0; passedMs < 100; passedMs += 2) {
+      beforeWrite();
+      if ([...led.write(), ...led.wait(2)].some((append) => /^n3\+[1-9]/.test(append))) return passedMs + 2;
+    }
+    return Number.POSITIVE_INFINITY;
+  }
+
+  it('lets the other follower rest for longer while one client writes', () => {
+    expect(timeUntilSpareIsServed(new Led(3, busyWrites))).toBe(4 * sendDelayMs);
+  });
+
+  it('keeps the short delay while that follower serves reads', () => {
+    const led = new Led(3, busyWrites);
+    const { term } = led.cluster.status(N1);
+    const ask = () =>
+      led.cluster.step(N1, { type: 'message', message: { type: 'read-index-request', from: N3, to: N1, term, read: 1 } });
+    expect(timeUntilSpareIsServed(led, ask)).toBeLessThanOrEqual(sendDelayMs + 1);
+  });
+
   it('waits once for a follower that stalls, and then prefers the other one', () => {
     const led = new Led(3, busyWrites);
     led.stalled = N2;
