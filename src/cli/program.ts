@@ -184,7 +184,9 @@ function addFlags(command: Command, own: Flags, given: GivenFlag[], examples: re
 
 /** A command's examples as a Unix shell needs them: a JSON argument at the end gets single quotes. */
 export function argvExamples(spec: CommandSpec): readonly string[] {
-  return spec.examples.map((line) => line.replace(spec.name, argvName(spec)).replace(/(^| )(\{.*\})$/, "$1'$2'"));
+  return (spec.argvExamples ?? spec.examples).map((line) =>
+    line.replace(spec.name, argvName(spec)).replace(/(^| )(\{.*\})$/, "$1'$2'"),
+  );
 }
 
 function examplesText(examples: readonly string[]): string {

@@ -42,6 +42,16 @@ export function parseExamples(page: string): readonly (ExampleFile | ExampleComm
   );
 }
 
+/** Splits a page at its `sh` blocks, whose commands show no output. A part is the lines of such a block, or the text between two. */
+export function splitAtShellBlocks(page: string): readonly (string | readonly string[])[] {
+  const linesOf = (block: string): readonly string[] =>
+    block
+      .trim()
+      .split('\n')
+      .map((line) => line.replace(/ +# .*/, '').trim());
+  return page.split(/^ *```(?:sh|bash|shell)\n(.*?)^ *```$/ms).map((part, at) => (at % 2 === 1 ? linesOf(part) : part));
+}
+
 export function parseTours(page: string): readonly (readonly TourStep[])[] {
   const codeIn = (cell = ''): readonly string[] => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
   return [...page.matchAll(/^<!-- tour -->\n.*\n.*\n((?:\|.*\n)+)/gm)].map(([, rows = '']) =>

@@ -18,3 +18,13 @@ export const OPERATOR_PAGES: readonly string[] = [
 ].map((name) => `docs/operate/${name}.md`);
 
 export const readPage = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+
+/**
+ * A reader follows these on one computer, in the order of the index. The page on attaching to etcd is not among them, because it
+ * needs a cluster on other machines.
+ */
+export const GUIDE_PAGES: readonly string[] = [
+  ...new Set(readPage('docs/README.md').match(/(?<=\()(start|guides|etcd|reference)\/[\w-]+\.md/g)),
+]
+  .map((name) => `docs/${name}`)
+  .filter((page) => page !== 'docs/etcd/attach.md');

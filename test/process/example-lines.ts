@@ -3,70 +3,109 @@
  * below say which lines cannot run in a test, which keep running, and which are changed.
  */
 import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { PtyScreen } from '../support/pty-screen.ts';
-import type { Shell, ShellSetting } from './run-examples.ts';
+import { until } from './in-home.ts';
+import type { Shell } from './run-examples.ts';
 
-export type Table<T> = readonly (readonly [pattern: RegExp, value: T])[];
+type Table<T> = readonly (readonly [pattern: RegExp, value: T])[];
 
-const HAS_ETCD = ['etcd', 'etcdctl'].every((program) => spawnSync(program, ['--help']).error === undefined);
+export const HAS_ETCD = ['etcd', 'etcdctl'].every((program) => spawnSync(program, ['--help']).error === undefined);
 
-/** The lines that do not run here, with the reason. */
-const NOT_RUN: Table<string> = [
-  ...(HAS_ETCD ? [] : ([[/^etcdctl |--cluster real/, 'etcd is not installed']] as const)),
-  [/^np[mx] /, 'install.test.ts and the tours run it'],
-  [/ (attach|doctor|range|import|snapshot|member) .*host\d+:| attach (ws:|--engine)| sync /, 'it needs other machines'],
-  [/\/var\/lib\/|--home \/backup/, 'it names a folder outside of the test'],
-  [/ (defragment|disarm)\b/, 'it needs etcd; etcd-operate.test.ts runs it'],
-  [/ explore .*(python3|go test|\.\/sell)/, "it runs the reader's own program; explore.test.ts runs others"],
-  [/ claim \w+ --(owner|listen)| locks \w/, 'it needs another program that holds the name'],
-  [/ torture\b|--seeds 1000|scenarios\/\*/, 'it takes minutes; the proofs of CI run it'],
-  [/ replay |--config n1/, 'it needs a recording or a machine; the tests of the console and of the operator pages run it'],
+/** The lines that never run here, with the reason. A pattern for this program matches one line only. */
+export const NOT_RUN: Table<string> = [
+  [/^np[mx] /, 'It builds or installs the program. install.test.ts and the tours do that.'],
+  [/^(docker|kubectl|cd dev$)/, 'It needs a container engine. containers.test.ts runs the files without one.'],
+  [/^raftkv-tui backup .* --url wss:\/\/localhost:7000 /, 'It needs a port that kubectl forwards.'],
+  [/^raftkv-tui member add kv-3=/, 'It needs a port that kubectl forwards.'],
+  [/^raftkv-tui explore -- python3 examples\//, 'It needs python3-etcd3. explore.test.ts runs it.'],
+  [/^raftkv-tui explore .* -- \.\/sell$/, "It runs the reader's own programs."],
+  [/^raftkv-tui torture --operator --seed 1 --steps 9$/, 'It takes minutes. A proof of CI runs three such steps.'],
+  [/^raftkv-tui torture --json --out \S+$/, 'It prints nothing for a minute. torture.test.ts reads such reports.'],
 ];
 
+/** The pages whose lines do not run here, with the reason. */
+export const PAGES_NOT_RUN: Readonly<Record<string, string>> = {
+  'docs/internals/testing.md': 'Its lines run the tests and proofs themselves, as CI does.',
+  'docs/internals/simulation.md': 'Its lines run the simulation, as CI does.',
+};
+
+const NEEDS_ETCD = /^etcdctl |--cluster real|--engine etcd/;
+/** A bound for what hangs, not for what is slow on a loaded machine. */
+const SIGN_TIMEOUT_MS = 90_000;
 const CONSOLE = /\? help|q quit|LIVE|PAUSED/;
 
-/** The lines that run until they are interrupted, with a text that shows that they work. They run on a terminal. */
+/**
+ * The lines that run until they are interrupted, or for minutes, with a text that shows that they work. They run on a terminal. The
+ * first pattern that matches counts.
+ */
 const ENDLESS: Table<RegExp> = [
-  [/ (start(?!.*--detach)|attach|debug)\b| scenario \S+ --live$/, CONSOLE],
-  [/ learn (?!ls)[a-z-]+( --lang zh)?$/, CONSOLE],
+  [/ learn$/, /Which one\?/],
+  [/ scenario .* --step$/, /^> cluster /m],
+  [/ torture\b(?!.*--console)/, /starting \d/],
+  [/ (start(?!.*--detach)|attach(?!.*--diagnose)|replay(?!.*--json)|debug)\b| scenario \S+ --live| --console/, CONSOLE],
+  [/ learn(?! ls) [a-z-]+( --lang zh)?$/, CONSOLE],
   [/ watch (?!.*--limit)/, /put/],
-  [/ lease keep-alive | lock \w+$| claim \w+ \S+:\d+$/, /\S/],
+  [/ node --config/, /"serving"/],
+  [/ lease keep-alive | lock \w+$| claim \w+ (\S+:\d+|--listen)$/, /\S/],
 ];
 
-/** Shortens long runs, answers questions, and puts existing numbers in place of invented ones. */
+/** Shortens long runs, answers questions, and puts what exists in the test in place of invented numbers, addresses and folders. */
 const EDITS: Table<string> = [
-  [/ bench\b.*/, '$& --seconds 1 --warm-up 0 --keys 100'],
+  [/ bench\b.*/, '$& --seconds 1 --warm-up 0 --keys 100 --rate 100'],
+  [/ simulate\b(?!.*--seed ).*/, '$& --seed 1'],
+  [/ simulate\b.*/, '$& --seconds 1 --nodes 1'],
+  [/--seeds 1000/, '--seeds 2 --jobs 1'],
+  [/ torture\b.*/, '$& --nodes 1 --out $(mktemp -d -p .)'],
   [/(--lease|keep-alive|ttl) 1287/, '$1 $(raftkv-tui lease grant 1m)'],
   [/--if-revision 1287/, '--if-revision $(raftkv-tui history user:42 --limit 1 2>/dev/null | cut -f1)'],
+  [/ why 1286/, ' why 2'],
   [/ watch (?!.*--from-revision).*/, '$& --from-revision 1'],
   [/ heal 3$/, ' heal $(raftkv-tui fault ls | grep -o ^[0-9]* | tail -1)'],
   [/ (rm|recover|refill)\b(?!.*--yes).*/, '$& --yes'],
+  // For a node on another machine, `refill` prints the steps and exits with 1.
+  [/ refill .*\.\/prod.*/, "$& 2>&1 | grep 'do this by hand'"],
+  // With `:?`, the shell refuses a line whose address the scene has not set. `init` and `restore` connect to no address.
+  [/(?<! (?:init|restore) .*)host(\d):7000/g, `127.0.0.1:$\{PORT$1:?}`],
+  [/host(\d):2379/g, `$\{ETCD$1:?}`],
+  [/ws:\/\/127\.0\.0\.1:7001/, `$\{N1_URL:?}`],
+  [/ \/(backup|etc|var)\//, ' ./$1/'],
 ];
 
-export const valuesFor = <T>(table: Table<T>, line: string): readonly T[] =>
+const valuesFor = <T>(table: Table<T>, line: string): readonly T[] =>
   table.flatMap(([pattern, value]) => (pattern.test(line) ? [value] : []));
 
-export const canRun = (line: string): boolean => valuesFor(NOT_RUN, line).length === 0;
+export const isListed = (line: string): boolean => valuesFor(NOT_RUN, line).length > 0;
+
+export const canRun = (line: string): boolean => !isListed(line) && (HAS_ETCD || !NEEDS_ETCD.test(line));
 
 /** Resolves with a description of the failure, or with null. */
-export async function tryLine(shell: Shell, setting: ShellSetting, line: string): Promise<string | null> {
+export async function tryLine(shell: Shell, line: string): Promise<string | null> {
   const edited = EDITS.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), line);
   const [sign] = valuesFor(ENDLESS, line);
-  if (sign !== undefined) return tryOnTerminal(setting, edited, sign);
+  if (sign !== undefined) return tryOnTerminal(shell, edited, sign);
   const { exitCode, printed } = await shell.run(edited);
   return exitCode === 0 ? null : `$ ${edited}\nexited with ${exitCode}:\n${printed}`;
 }
 
-async function tryOnTerminal({ cwd, env }: ShellSetting, line: string, sign: RegExp): Promise<string | null> {
-  const variables = ['PATH', 'HOME', 'RAFTKV_HOME', 'XDG_CACHE_HOME', 'XDG_CONFIG_HOME', 'XDG_STATE_HOME'].map(
-    (name) => `${name}=${env[name]}`,
-  );
-  const screen = new PtyScreen([], cwd, 100, 30, ['env', ...variables, 'bash', '-c', `exec ${line}`]);
+/** Presses Ctrl-S, because the examples of `replay` need a recording. */
+async function saveRecording(screen: PtyScreen, cwd: string): Promise<void> {
+  screen.keys('\x13');
+  const hasFrame = (name: string): boolean => /\n.+\n$/.test(readFileSync(join(cwd, name), 'utf8'));
+  await until(() => globSync('raftkv-*.ndjson', { cwd }).some(hasFrame));
+}
+
+/** The terminal gets the variables of the shell, but keeps its own type, colours and language. */
+async function tryOnTerminal(shell: Shell, line: string, sign: RegExp): Promise<string | null> {
+  const { printed: exports } = await shell.run('(unset TERM NO_COLOR LANG LC_ALL CI; export -p)');
+  const screen = new PtyScreen([], shell.cwd, 100, 30, ['bash', '-c', `${exports}\nexec ${line}`]);
   try {
     const hasEnded = await Promise.race([
       screen.exited.then(() => true),
-      screen.until((text) => sign.test(text)).then(() => false),
+      screen.until((text) => sign.test(text), SIGN_TIMEOUT_MS).then(() => false),
     ]);
+    if (!hasEnded && line.endsWith(' attach')) await saveRecording(screen, shell.cwd);
     return hasEnded || screen.text.includes('raftkv-tui: ') ? `$ ${line}\nfailed:\n${screen.text}` : null;
   } catch (error) {
     return `$ ${line}\n${error}`;

@@ -1,66 +1,80 @@
-/** The examples of `--help` for keys, files and set-up succeed in a real shell. example-lines.ts lists the few of these commands that cannot run here. */
+/**
+ * The examples of every `--help` succeed in a real shell, and so do the lines of the manual that are not part of a guide's sequence.
+ * example-scenes.ts prepares what they need, and example-lines.ts lists the few that cannot run here.
+ */
 import { expect, it } from 'vitest';
 import { argvExamples } from '../../src/cli/program.ts';
-import type { CommandSpec } from '../../src/ops/commands/command.ts';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import { parseExamples, splitAtShellBlocks } from '../docs/examples.ts';
+import { GUIDE_PAGES, MANUAL_PAGES, OPERATOR_PAGES, ROOT, readPage } from '../docs/pages.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { canRun, type Table, tryLine, valuesFor } from './example-lines.ts';
+import { canRun, HAS_ETCD, isListed, NOT_RUN, PAGES_NOT_RUN, tryLine } from './example-lines.ts';
+import { SCENES, type Step } from './example-scenes.ts';
 import { freshHome } from './in-home.ts';
-import { openShell, prepareFolder } from './run-examples.ts';
+import { openShell, prepareFolder, type Shell } from './run-examples.ts';
+
+const RUNS_ALL_EXAMPLES = process.env['ALL_EXAMPLES'] === '1';
+const PROGRAM = 'raftkv-tui ';
+
+const linesOf = (page: string): readonly string[] =>
+  splitAtShellBlocks(readPage(page)).flatMap((part) => (typeof part === 'string' ? [] : part));
+
+const HELP_LINES = listAvailableCommands('argv', null)
+  .filter(({ isHidden }) => isHidden !== true)
+  .flatMap(argvExamples)
+  .map((example) => PROGRAM + example);
+const PAGE_LINES = ['README.md', ...MANUAL_PAGES].filter((page) => !(page in PAGES_NOT_RUN)).flatMap(linesOf);
+const ALL_LINES = [...new Set([...HELP_LINES, ...PAGE_LINES])];
+/** guides-in-order.test.ts runs these. */
+const GUIDE_LINES = new Set(GUIDE_PAGES.flatMap(linesOf));
+
+const STEPS = SCENES.flatMap(({ steps }) => steps);
+const LINES_BY_STEP = Map.groupBy(
+  ALL_LINES.filter((line) => !isListed(line) && !GUIDE_LINES.has(line)),
+  (line): Step | undefined => STEPS.find(({ lines }) => line.startsWith(PROGRAM) && lines.test(line.slice(PROGRAM.length))),
+);
+
+it('runs every line that shows no output, or lists it with a reason', () => {
+  expect(HELP_LINES.length).toBeGreaterThan(200);
+  expect(LINES_BY_STEP.get(undefined) ?? [], 'lines without a step in example-scenes.ts').toEqual([]);
+});
+
+it('runs every page that shows the output of its commands', () => {
+  const others = MANUAL_PAGES.filter((page) => !GUIDE_PAGES.includes(page) && !OPERATOR_PAGES.includes(page));
+  expect(others.filter((page) => parseExamples(readPage(page)).length > 0)).toEqual([]);
+});
+
+it('has no step or exception without a line, and no exception for several commands of this program', () => {
+  expect(STEPS.filter((step) => !LINES_BY_STEP.has(step))).toEqual([]);
+  for (const [pattern] of NOT_RUN) {
+    const lines = ALL_LINES.filter((line) => pattern.test(line));
+    expect(lines, String(pattern)).not.toEqual([]);
+    if (lines.some((line) => line.startsWith(PROGRAM))) expect(lines).toHaveLength(1);
+  }
+});
 
 const home = freshHome();
 
-function examplesOf(isWanted: (spec: CommandSpec) => boolean): readonly string[] {
-  const specs = listAvailableCommands('argv', null).filter((spec) => spec.isHidden !== true && isWanted(spec));
-  return specs.flatMap(argvExamples).map((example) => `raftkv-tui ${example}`);
+/** Stops at the first command that fails. The shell keeps the variables and the background jobs. */
+async function prepare(shell: Shell, code: string | undefined): Promise<void> {
+  if (code === undefined) return;
+  const { exitCode, printed } = await shell.run(`prepare() { trap 'trap - ERR; return 1' ERR\n${code}\ntrap - ERR; }; prepare`);
+  if (exitCode !== 0) expect.fail(`This preparation failed:\n${code}\n${printed}`);
 }
 
-/** `preparations` are the shell code that gives a line what it takes for granted. */
-async function expectSuccess(setup: string, lines: readonly string[], preparations: Table<string>): Promise<void> {
-  const setting = await prepareFolder(home.path);
-  const shell = openShell(setting);
-  expect(await shell.run(`(set -e\n${setup}\n)`)).toMatchObject({ exitCode: 0 });
-  expect(lines.length).toBeGreaterThan(10);
-  const failures: (string | null)[] = [];
-  for (const line of lines.filter(canRun)) {
-    for (const preparation of valuesFor(preparations, line)) await shell.run(preparation);
-    failures.push(await tryLine(shell, setting, line));
-  }
-  expect(failures.filter((failure) => failure !== null).join('\n\n')).toBe('');
+for (const { name, needsEtcd, isCostly, steps } of SCENES) {
+  const isWanted = RUNS_ALL_EXAMPLES || (RUNS_FULL_SEARCHES && isCostly !== true);
+  it.runIf(isWanted && (HAS_ETCD || needsEtcd !== true))(`runs the examples for ${name}`, { timeout: 900_000 }, async () => {
+    const shell = openShell(await prepareFolder(home.path));
+    const ports = (await findFreePorts(9)).map((port, at) => `PORT${at + 1}=${port}`);
+    await prepare(shell, `export REPOSITORY='${ROOT}' ${ports.join(' ')}; trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT`);
+    for (const step of steps) {
+      await prepare(shell, step.before);
+      for (const line of LINES_BY_STEP.get(step)?.filter(canRun) ?? []) {
+        await prepare(shell, step.beforeEach);
+        expect.soft(await tryLine(shell, line)).toBeNull();
+      }
+    }
+  });
 }
-
-const SCRIPTS = String.raw`
-for script in write-report.sh backup.sh start-server.sh scheduler ../bin/make; do printf '#!/bin/sh\n' >$script; chmod +x $script; done`;
-
-const DATA_FILES = String.raw`
-echo 'put a 1' >lines.txt
-echo 'PORT=8080' >.env
-printf 'Report\nkey,value\na,1\n' >report.csv
-printf 'a\t1\n' >data.tsv
-printf 'id,name\n42,Ann\n' >people.csv
-seq 1300 | sed 's/.*/{"key":"city:&","value":"&"}/' >cities.ndjson
-head -1 cities.ndjson | gzip >dump.ndjson.gz
-printf '%s\n' 'put user:42 ann' 'put users/1/mail ann@example.org' 'put config/mail smtp' 'put staging/a 1' 'put session:7 ann' \
-  'put log:2024 a' 'put lock free' 'put stock 3' 'del user:142' 'del --prefix production/' >keys.txt`;
-
-const itInFull = it.runIf(RUNS_FULL_SEARCHES);
-const LONG = { timeout: 600_000 };
-
-itInFull('runs the examples for keys and files', LONG, async () => {
-  const setup = `${SCRIPTS}${DATA_FILES}
-raftkv-tui start 1 --detach
-raftkv-tui put user:42 ann
-raftkv-tui import cities.ndjson`;
-  const lines = examplesOf(({ group, name }) => ['keys and values', 'data'].includes(group) && name !== 'bench');
-  await expectSuccess(setup, lines, [
-    [/ (del user:42 --if|range$|rename user|rename staging|txn 'value|history user:42$)/, 'raftkv-tui sh <keys.txt'],
-    [/--absent|version\(lock\)/, 'raftkv-tui del lock'],
-  ]);
-});
-
-itInFull('runs the examples that need no cluster', LONG, async () => {
-  const setup = `mkdir -p ~/.config/fish/completions
-echo '{"process":"c1","call":1,"return":2,"op":"put","key":"x","value":"1","outcome":"ok"}' >history.ndjson`;
-  const lines = examplesOf(({ group, name }) => group === 'this program' || ['check', 'init', 'renew'].includes(name));
-  await expectSuccess(setup, lines, [[/ init .*--out prod/, 'rm -rf prod']]);
-});

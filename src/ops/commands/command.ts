@@ -173,6 +173,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly flags: F;
   /** Complete lines, without the name of the program. */
   readonly examples: readonly string[];
+  /** Replaces `examples` in `--help`, if a line must name its cluster on the command line. */
+  readonly argvExamples?: readonly string[];
   readonly isHidden?: boolean;
   readonly surfaces: readonly CommandSurface[];
   /** `local`: a cluster on this machine. `folder`: a cluster created by `init`. `any`: also one selected with `--url`. */

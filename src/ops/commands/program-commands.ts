@@ -319,7 +319,7 @@ export const PROGRAM_COMMANDS = [
     params: [param('[node]', 'the folder of a single node, which becomes a cluster of its own (default: all of --cluster)')],
     group: 'backup and recovery',
     summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
-    examples: ['recover --cluster demo', 'recover /var/lib/raftkv/n2', 'recover --cluster demo --yes'],
+    examples: ['recover --cluster demo', 'recover /etc/raftkv', 'recover --cluster demo --yes'],
     nodePath: ({ values }) => values.get('node') ?? null,
     effect: 'irreversible',
   }),

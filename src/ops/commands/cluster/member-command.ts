@@ -46,6 +46,13 @@ export const MEMBER_COMMAND = defineCommand({
   ],
   flags: FLAGS,
   examples: ['member', 'member add', 'member add n4=host4:7000 --out prod', 'member remove n1', 'member update n2=host9:7000'],
+  argvExamples: [
+    'member',
+    'member add',
+    'member remove n1',
+    'member add n4=host4:7000 --cluster ./prod',
+    'member update n2=host9:7000 --cluster ./prod',
+  ],
   effect: (args) => EFFECTS[changeOf(args)] ?? 'changes',
   needs: 'member-changes',
   action: memberActionOf,
