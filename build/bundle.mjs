@@ -17,25 +17,6 @@ const ENTRIES = {
   'cli/testing/home-guard': 'cli/testing/home-guard.js',
 };
 
-/**
- * A node starts from a bundle of its own. The program's chunks are split for all of its commands, so a node would load about a
- * hundred of them.
- */
-const NODE_MAIN = '../store/node/main.js';
-const nodeFromOwnBundle = {
-  name: 'node-from-own-bundle',
-  resolveId: (id, importer) =>
-    id === NODE_MAIN && importer === `${DIST}cli/main.js` ? { id: '../chunks/node-main.js', external: 'absolute' } : null,
-};
-
-await build({
-  input: { main: `${DIST}store/node/main.js` },
-  platform: 'node',
-  preserveEntrySignatures: 'allow-extension',
-  plugins: [notingPackages],
-  output: { dir: `${DIST}chunks`, format: 'es', entryFileNames: 'node-[name].js', chunkFileNames: 'node-part-[name].js', comments: false },
-});
-
 await build({
   input: Object.fromEntries(Object.entries(ENTRIES).map(([name, file]) => [name, DIST + file])),
   platform: 'node',
@@ -43,11 +24,11 @@ await build({
   transform: { define: { 'process.env.NODE_ENV': '"production"' } },
   // Ink does without these tools.
   external: ['react-devtools-core'],
-  plugins: [nodeFromOwnBundle, notingPackages],
+  plugins: [notingPackages],
   output: { dir: DIST, format: 'es', entryFileNames: '[name].js', chunkFileNames: 'chunks/[name].js', comments: false },
 });
 
-await import('./one-shot.mjs');
+await import('./scripts.mjs');
 await import('./library.mjs');
 
 writeFileSync(`${DIST}NOTICES.txt`, noticesText());

@@ -1,7 +1,7 @@
 /** The entry point of the program. Exits with the command's exit code after all output was written. */
 import { openCodeCache } from './code-cache.ts';
 import { LOADERS } from './loaders.ts';
-import { runFromBundle } from './one-shot-bundle.ts';
+import { runCommandFromBundle, runNodeFromBundle } from './script-bundle.ts';
 
 // An import statement would read every export of these modules, which loads further ones.
 const { enableCompileCache } = process.getBuiltinModule('node:module');
@@ -19,9 +19,11 @@ async function run(argv: readonly string[]): Promise<number> {
   // Ignores failed writes to standard error: an error event without a listener would crash the process.
   process.stderr.on('error', () => {});
   const [command, flag, file, last] = argv;
+  const isSource = import.meta.url.endsWith('.ts');
   const isNewCluster = last === '--new-cluster';
   // Fast path for the command line with which `start` launches each node: it skips building the table of all commands.
   if (command === 'node' && flag === '--config' && file !== undefined && argv.length === (isNewCluster ? 4 : 3)) {
+    if (!isSource) return runNodeFromBundle(file, { isNewCluster }, CACHE_DIR);
     enableCache();
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
@@ -39,9 +41,8 @@ async function run(argv: readonly string[]): Promise<number> {
     enableCache();
     return exit(await (await import('./run-process.ts')).runProcess(argv));
   };
-  const isSource = import.meta.url.endsWith('.ts');
   if (isSource || Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
-  return runFromBundle(argv, CACHE_DIR, runWholeProgram);
+  return runCommandFromBundle(argv, CACHE_DIR, runWholeProgram);
 }
 
 function hasHome(): boolean {

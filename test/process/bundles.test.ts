@@ -4,15 +4,16 @@ import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
 import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
-import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { createClusterFolder, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { needsBuild } from '../support/needs-build.ts';
 
 needsBuild();
 
 const ROOT = join(import.meta.dirname, '../..');
+const CACHE_HOME = process.env['XDG_CACHE_HOME'];
 const run = promisify(execFile);
 
 interface Loaded {
@@ -23,10 +24,15 @@ interface Loaded {
 /** All that is loaded for `statement`, which is run in the folder of the program. */
 async function loadedFor(statement: string, argv: readonly string[] = ['ls', '--home', '/nonexistent']): Promise<Loaded> {
   const script = `
-    import { registerHooks } from 'node:module';
-    const files = [];
-    registerHooks({ load: (url, context, next) => (url.startsWith('file:') && files.push(url), next(url, context)) });
-    process.on('exit', () => console.error(JSON.stringify({ files, builtins: process.moduleLoadList })));
+    process.on('exit', () => {
+      const [files, builtins] = [[], [...process.moduleLoadList]];
+      // The debugger lists every script, also those that the program has compiled without Node's loader.
+      const session = new (process.getBuiltinModule('node:inspector').Session)();
+      session.connect();
+      session.on('Debugger.scriptParsed', ({ params }) => /^file:.*js$/.test(params.url) && files.push(params.url));
+      session.post('Debugger.enable');
+      console.error(JSON.stringify({ files, builtins }));
+    });
     ${statement}
   `;
   const { stderr } = await run(process.execPath, ['--input-type=module', '-e', script, ...argv], { cwd: ROOT });
@@ -49,7 +55,8 @@ it('runs a command without a file of a package, and without Ink or gRPC', async 
 
 it('runs a one-shot command without the chunks, and without the modules of Node that it does not use', async () => {
   const { files, builtins } = await loadedFor(PROGRAM, ['get', '--help']);
-  expect(files.map((url) => basename(url))).toEqual(['raftkv-tui.js', 'main.js', 'loaders.js']);
+  const modules = files.filter((url) => !url.includes('/dist/one-shot/'));
+  expect(modules.map((url) => basename(url)).toSorted()).toEqual(['loaders.js', 'main.js', 'raftkv-tui.js']);
   expect(builtins.filter((name) => /^NativeModule (?:child_process|https|tls|zlib)$/.test(name))).toEqual([]);
 });
 
@@ -73,6 +80,16 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
   await help(cache);
   expect((await stat(file)).size).toBeGreaterThan(size / 2);
   await help(file);
+});
+
+it('keeps the compiled code of a node that has stopped', async () => {
+  const home = await mkdtemp(join(tmpdir(), 'raftkv-bundles-'));
+  onTestFinished(() => rm(home, { recursive: true, force: true }));
+  vi.stubEnv('XDG_CACHE_HOME', home);
+  onTestFinished(() => void vi.stubEnv('XDG_CACHE_HOME', CACHE_HOME));
+  await startCluster({ home, count: 1 });
+  await stopCluster({ home });
+  expect(await readdir(join(home, 'raftkv-tui/compiled'))).toContainEqual(expect.stringMatching(/^node-.*-main-js$/));
 });
 
 it('passes a command with a process of its own to the whole program, also after a global flag', async () => {

@@ -1,0 +1,142 @@
+/**
+ * Runs a one-shot command, such as `get`, or a node from a bundle of its own (build/scripts.mjs). Loading and compiling code takes
+ * most of their start, so each bundle has few scripts, and their compiled code is kept between runs. Node's own compile cache
+ * would keep only the top level. This one is written at the end of a run, and so has every function that has run.
+ */
+import type { Script } from 'node:vm';
+import type { NodeStartConfirmations } from '../store/node/node-parts.ts';
+
+const { readFileSync, renameSync, rmSync, statSync, writeFileSync } = process.getBuiltinModule('node:fs');
+const { join } = process.getBuiltinModule('node:path');
+const { fileURLToPath } = process.getBuiltinModule('node:url');
+const vm = process.getBuiltinModule('node:vm');
+
+interface Bundle {
+  /** Its folder in dist/. */
+  readonly folder: string;
+  /** Modules of Node that take milliseconds to load, and that the bundle imports but rarely uses. */
+  readonly lazyBuiltins: RegExp;
+  /** After this many different runs, the cache is not written again. */
+  readonly maxRuns: number;
+}
+
+const ONE_SHOT: Bundle = {
+  folder: 'one-shot',
+  lazyBuiltins: /^(?:node:)?(?:child_process|https|readline|tls|tty|worker_threads|zlib)$/,
+  maxRuns: 32,
+};
+const NODE: Bundle = { folder: 'node', lazyBuiltins: /^(?:node:)?(?:child_process|https|tls)$/, maxRuns: 8 };
+
+interface LoadedScript {
+  readonly exports: object;
+  /** Saves the compiled code, unless the cache already covers a run of this name. */
+  save(run: string): void;
+}
+
+/** Resolves with the exit code. `runWholeProgram` takes over if the command is not in the bundle, and must end the process. */
+export async function runCommandFromBundle(
+  argv: readonly string[],
+  cacheDir: string | null,
+  runWholeProgram: () => Promise<never>,
+): Promise<number> {
+  const { exports, save } = loadBundle(ONE_SHOT, cacheDir, runWholeProgram);
+  const exitCode = await (exports as typeof import('./run-process.ts')).runProcess(argv);
+  // Failed commands count as one: the name may be a typo, and the code has run only in part.
+  save(exitCode === 0 ? (/^[a-z-]*/.exec(argv[0] ?? '')?.[0] ?? '') : '?');
+  return exitCode;
+}
+
+/** Resolves with the exit code, once the node has stopped. */
+export async function runNodeFromBundle(
+  configFile: string,
+  confirmed: NodeStartConfirmations,
+  cacheDir: string | null,
+): Promise<number> {
+  const { exports, save } = loadBundle(NODE, cacheDir);
+  const exitCode = await (exports as typeof import('../store/node/main.ts')).runNodeUntilSignal(configFile, confirmed);
+  // A leader, a follower and a new node run different code, so each of the first runs adds its part.
+  if (exitCode === 0) save(process.getBuiltinModule('node:crypto').randomUUID());
+  return exitCode;
+}
+
+function loadBundle(bundle: Bundle, cacheDir: string | null, runWholeProgram?: () => Promise<never>): LoadedScript {
+  const scripts = new Map<string, LoadedScript>();
+  const load = (name: string): object => {
+    if (!name.startsWith('./')) return loadBuiltin(name, bundle.lazyBuiltins.test(name));
+    const known = scripts.get(name);
+    if (known !== undefined) return known.exports;
+    const filename = fileURLToPath(new URL(`../../dist/${bundle.folder}/${name}`, import.meta.url));
+    const { script, save } = compile(filename, cacheDir, bundle);
+    const exports = {};
+    scripts.set(name, { exports, save });
+    script.runInThisContext()(exports, load, filename, runWholeProgram);
+    return exports;
+  };
+  return {
+    exports: load('./main.js'),
+    save: (run) => {
+      for (const { save } of scripts.values()) save(run);
+    },
+  };
+}
+
+function loadBuiltin(name: string, isLazy: boolean): object {
+  const load = (): object => {
+    const builtin = process.getBuiltinModule(name);
+    if (builtin === undefined) throw new Error(`${name} is not in the bundle`);
+    return builtin;
+  };
+  // The bundle copies a module for a default import, but keeps its prototype.
+  return isLazy ? Object.create(new Proxy({}, { get: (_, key) => Reflect.get(load(), key) })) : load();
+}
+
+/** A cache file has one line with a stamp and the names of the runs that it covers, and then the code. V8 crashes on damaged code. */
+function compile(
+  filename: string,
+  cacheDir: string | null,
+  { folder, maxRuns }: Bundle,
+): { readonly script: Script } & Pick<LoadedScript, 'save'> {
+  const source = readFileSync(filename, 'latin1');
+  if (cacheDir === null) return { script: new vm.Script(source, { filename }), save: () => {} };
+  // V8 compares only the length of the source, so the stamp must name the very file.
+  const { ctimeMs, ino, size } = statSync(filename);
+  const { hash } = process.getBuiltinModule('node:crypto');
+  const stampOf = (code: Buffer): string => [process.version, process.arch, ino, size, ctimeMs, hash('sha256', code)].join();
+  const file = join(cacheDir, `${folder}${filename.replace(/\W/g, '-').slice(-200)}`);
+  const bytes = readOrEmpty(file);
+  const end = bytes.indexOf('\n');
+  const [found, ...runs] = bytes.toString('latin1', 0, end).split(' ');
+  const cached = bytes.subarray(end + 1);
+  const script = new vm.Script(source, { filename, cachedData: found === stampOf(cached) ? cached : undefined });
+  const known = script.cachedDataRejected === false ? runs : [];
+  const save = (run: string): void => {
+    if (known.includes(run) || known.length >= maxRuns) return;
+    writeIfPossible(file, () => {
+      const code = script.createCachedData();
+      return Buffer.concat([Buffer.from(`${[stampOf(code), ...known, run].join(' ')}\n`), code]);
+    });
+  };
+  return { script, save };
+}
+
+function readOrEmpty(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch {
+    return Buffer.alloc(0);
+  }
+}
+
+function writeIfPossible(file: string, createBytes: () => Buffer): void {
+  const temporary = `${file}.${process.pid}`;
+  try {
+    try {
+      writeFileSync(temporary, createBytes(), { mode: 0o600 });
+      renameSync(temporary, file);
+    } finally {
+      rmSync(temporary, { force: true });
+    }
+  } catch {
+    // Without a cache, the next start is only slower.
+  }
+}
