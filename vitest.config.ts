@@ -19,7 +19,10 @@ const NO_LEAKS = './test/support/no-leaks.ts';
 /** Node loads the source itself. Vite's module runner turns each use of an import into a getter call, which costs a quarter more. */
 const NATIVE_MODULES = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: ['--import', new URL('build/tsx-loader.ts', import.meta.url).href],
+  execArgv: ['test/support/compile-cache.ts', 'build/tsx-loader.ts'].flatMap((file) => [
+    '--import',
+    new URL(file, import.meta.url).href,
+  ]),
 };
 
 // `npm test` builds first and sets TEST_BUNDLES. Any other run may find an old build, so its processes start from the source.

@@ -14,6 +14,7 @@ import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();
 const SOURCE = pathToFileURL(resolve(import.meta.dirname, '../../src/ops/cluster')).href;
+const CACHE = new URL('../support/compile-cache.ts', import.meta.url).href;
 
 /** A program that opens a cluster as a console does, sets two faults and waits for its end. */
 async function consoleProgram(opening: string): Promise<ChildProcess> {
@@ -26,7 +27,9 @@ async function consoleProgram(opening: string): Promise<ChildProcess> {
     await driver.act({ type: 'isolate', nodes: ['n2'], forMs: null });
     console.log('ready');
     setInterval(() => {}, 1000);`;
-  const child = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, ['--import', CACHE, '--input-type=module', '-e', script], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   home.atEnd(() => void child.kill('SIGKILL'));
   if (child.stdout !== null) await once(child.stdout, 'data');
   return child;
