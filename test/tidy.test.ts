@@ -311,11 +311,10 @@ describe('the source', () => {
   it('has the test of src/a/b.ts at test/a/b.test.ts', () => {
     const TEST = resolve(SRC, '../test');
     const tests = readdirSync(TEST, { recursive: true, encoding: 'utf8' }).filter((path) => /\.test\.tsx?$/.test(path));
+    const subjectsByName = Map.groupBy(files, ({ path, folder }) => `${folder} ${basename(path).replace(/\.tsx?$/, '')}`);
     const misplaced = tests.flatMap((test) => {
       const name = basename(test).replace(/\.test\.tsx?$/, '');
-      const subjects = files.filter(
-        ({ path, folder }) => folder === moduleOf(test) && basename(path).replace(/\.tsx?$/, '') === name,
-      );
+      const subjects = subjectsByName.get(`${moduleOf(test)} ${name}`) ?? [];
       const isBeside = subjects.length === 0 || subjects.some(({ path }) => dirname(path) === dirname(test));
       return isBeside ? [] : [`test/${test} tests src/${subjects[0]?.path}`];
     });

@@ -29,7 +29,7 @@ async function totals(...args: string[]): Promise<unknown> {
 describe('simulate --jobs', () => {
   it.runIf(RUNS_FULL_SEARCHES)('reports the same figures with any number of threads', async () => {
     const count = 5;
-    const seeds = ['--seed', '31', '--seeds', String(count), '--seconds', '1'];
+    const seeds = ['--seed', '19', '--seeds', String(count), '--seconds', '1'];
     const alone = await totals(...seeds, '--jobs', '1');
     expect(alone).toMatchObject({ verdict: 'kept', seeds: count });
     expect(await totals(...seeds, '--jobs', '3')).toEqual(alone);

@@ -53,7 +53,7 @@ describe('simulate', () => {
       const { exit, out } = await cli([
         'simulate',
         '--seed',
-        '3',
+        '19',
         '--seeds',
         '3',
         '--jobs',

@@ -30,6 +30,7 @@ const SETTING: Partial<SimOptions> = {
   differences: { timeouts: 'none', wrongList: null },
   firstStart: SIM_IMMEDIATE_FIRST_START,
   lostDisks: 'none',
+  hardship: null,
 };
 
 /** Few seeds show the stale read, and one of the first from here on does. */

@@ -12,7 +12,12 @@ describe('shrinking', () => {
   it('finds faults of which none can be left out', async () => {
     for (let seed = SEEDS.first; seed <= SEEDS.last; seed += 1) {
       // Without strays of the clients' own, so that only the faults can bring a retry about.
-      const options = { ...generateSimOptions(seed, { seconds: 2 }), strayShare: 0, ailment: null, lastCrash: false };
+      const options = {
+        ...generateSimOptions(seed, { seconds: 2, hardship: null }),
+        strayShare: 0,
+        ailment: null,
+        lastCrash: false,
+      };
       const setting: SimRunOptions = { options, ...FORGETFUL };
       const failed = await simulateCluster(setting);
       if (failed.failure === null) continue;

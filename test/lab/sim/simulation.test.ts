@@ -1,18 +1,29 @@
-import { describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { SIM_FAULT_KINDS } from '../../../src/lab/sim/faults/faults.ts';
 import { randomFaultSchedule } from '../../../src/lab/sim/faults/nemesis.ts';
-import { generateSimOptions } from '../../../src/lab/sim/options.ts';
+import { generateSimOptions, type SimOptions } from '../../../src/lab/sim/options.ts';
 import { type SimResult, simulateCluster } from '../../../src/lab/sim/run.ts';
 import { RUNS_FULL_SEARCHES, searchSize } from '../../support/search-size.ts';
 
 const SEEDS = searchSize(20, 3);
 
+const runs = new Map<string, Promise<SimResult>>();
+afterAll(() => runs.clear());
+
+/** Several tests look at the same seeds, and each seed runs only once. */
+function simulateOnce(options: SimOptions): Promise<SimResult> {
+  const key = JSON.stringify(options);
+  const run = runs.get(key) ?? simulateCluster({ options });
+  runs.set(key, run);
+  return run;
+}
+
 describe('a simulated cluster', () => {
   it('keeps every invariant under faults, and recovers when they are healed', async () => {
     const results: SimResult[] = [];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
-      const result = await simulateCluster({ options: generateSimOptions(seed) });
+      const result = await simulateOnce(generateSimOptions(seed));
       expect(result.failure, `seed ${seed}`).toBeNull();
       results.push(result);
     }
@@ -34,7 +45,7 @@ describe('a simulated cluster', () => {
         const options = generateSimOptions(seed);
         const schedule = randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis'));
         if (!schedule.some(({ kind }) => missing.has(kind))) continue;
-        for (const kind of Object.keys((await simulateCluster({ options })).figures.faults)) missing.delete(kind);
+        for (const kind of Object.keys((await simulateOnce(options)).figures.faults)) missing.delete(kind);
       }
       expect([...missing]).toEqual([]);
     },
@@ -44,9 +55,10 @@ describe('a simulated cluster', () => {
   it('lets transactions change several keys at once, and leases expire', async () => {
     const done = new Map<string, number>();
     for (let seed = 1; seed <= searchSize(6, 3); seed += 1) {
-      const { failure, figures, operations } = await simulateCluster({
-        options: generateSimOptions(seed, { transactions: true }),
-      });
+      // A hardship begins when the load is over. The first test has those of these seeds.
+      const { failure, figures, operations } = await simulateOnce(
+        generateSimOptions(seed, { transactions: true, hardship: null }),
+      );
       expect(failure, `seed ${seed}`).toBeNull();
       expect(figures.historyChecked).toBe(true);
       for (const { action, result } of operations) {
