@@ -14,7 +14,8 @@ const { npm_command: command = '', npm_config_local_prefix: project = '' } = pro
 const isGlobal = npm_config_global === 'true' || npm_config_location === 'global';
 const isTemporaryClone = existsSync(cache) && ROOT.startsWith(realpathSync(cache));
 const isOwnProject = !isGlobal && existsSync(project) && realpathSync(project) === realpathSync(ROOT);
-const needsFreshBuild = ['pack', 'publish'].includes(command) || (isOwnProject && ['ci', 'install'].includes(command));
+const isPacking = ['pack', 'publish'].includes(command);
+const needsFreshBuild = isPacking || (isOwnProject && ['ci', 'install'].includes(command));
 
 // npm would link the global folder to its temporary clone, delete the clone and report success.
 if (isGlobal && isTemporaryClone && npm_config_install_links !== 'true') {
@@ -26,7 +27,9 @@ if (isGlobal && isTemporaryClone && npm_config_install_links !== 'true') {
 
 if (needsFreshBuild || !existsSync(`${ROOT}dist/cli/main.js`)) {
   const install = ['ci', '--prefix', ROOT, '--global=false', '--location=project', '--include=dev', '--no-audit', '--no-fund'];
-  const args = existsSync(`${ROOT}node_modules/typescript`) ? ['run', 'build'] : install;
+  // Checking the types takes longer than the rest of the build, and tells an installation nothing.
+  const build = isPacking ? ['run', 'build'] : ['run', 'build', '--', '--noCheck'];
+  const args = existsSync(`${ROOT}node_modules/typescript`) ? build : install;
   // npm refuses this setting of a global installation inside a project.
   const env = { ...process.env, npm_config_allow_scripts: undefined };
   process.exit(spawnSync('npm', args, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1);
