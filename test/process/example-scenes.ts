@@ -180,6 +180,7 @@ const FIVE_NODES: Scene = {
     },
     { lines: /^fault (resume|undo|heal \d)/, beforeEach: 'raftkv-tui fault pause n3' },
     { lines: /^fault rot /, beforeEach: SETTLE },
+    { lines: /^fault (link|cut) leader /, beforeEach: `${HEAL}\n${makeLeader('n1')}` },
     { lines: /^fault (kill|pause|power-loss|restart|stall|disk|partition)\b|^fault .*leader/, beforeEach: HEAL },
     { lines: /^fault /, before: HEAL },
     { lines: /^refill /, before: `${SETTLE}\n${makeLeader('n1')}` },
