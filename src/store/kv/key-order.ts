@@ -23,15 +23,14 @@ export function compareKeys(a: string, b: string): number {
   for (let i = 0; i < shared; i += 1) {
     const left = a.charCodeAt(i);
     const right = b.charCodeAt(i);
-    if (left === right) continue;
-    if (left < FIRST_DISPUTED_UNIT || right < FIRST_DISPUTED_UNIT) return left - right;
-    return rank(left) - rank(right);
+    if (left !== right) return rankOfUnit(left) - rankOfUnit(right);
   }
   return a.length - b.length;
 }
 
 /** Maps a UTF-16 unit to a number, so that surrogates sort after U+E000..U+FFFF, as they do in UTF-8. */
-function rank(unit: number): number {
+export function rankOfUnit(unit: number): number {
+  if (unit < FIRST_DISPUTED_UNIT) return unit;
   return unit < FIRST_AFTER_SURROGATES ? unit + 0x2000 : unit - 0x800;
 }
 

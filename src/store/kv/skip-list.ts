@@ -1,10 +1,13 @@
 /**
  * An ordered map from keys to payloads: Pugh's skip list (CACM 33(6), 1990). Each link has a width, the number of keys that it
  * advances (Pugh's "cookbook", 1990). So counting a range and finding the n-th key take O(log n) steps, like a search.
+ *
+ * In a large list, most of a search is spent waiting for memory. So each link also has the code of its target's key
+ * (key-code.ts), and a search reads a key only if the codes cannot tell the order.
  */
 import { assert } from '../../base/assert.ts';
 import type { RandomSource } from '../../base/random.ts';
-import { canCompareAsUtf16, compareKeys } from './key-order.ts';
+import { firstDifference, isBeforeAt, keyCodeAt, offsetOfKeyCode } from './key-code.ts';
 import { HeapPayloads, type SkipListPayloadStore } from './memory/heap-payloads.ts';
 import { MAX_SKIP_LIST_HEIGHT, SKIP_LIST_HEAD, type SkipListPosition, SkipListRecords } from './memory/skip-list-records.ts';
 
@@ -27,11 +30,12 @@ export class SkipList<T extends object> {
   #last: SkipListPosition = NONE;
   #edits = 0;
   #touched: SkipListPosition = NONE;
-  /** Whether any key so far sorts differently by UTF-16 units than by UTF-8 bytes. If not, the faster `<` is used. */
-  #needsByteOrder = false;
   /** The last search's last position before the key, at each level. `#ranks` has the number of keys up to it. */
   readonly #path = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   readonly #ranks = new Int32Array(MAX_SKIP_LIST_HEIGHT);
+  /** At each level, the code of the key relative to the one at `#path`, and the code of the next key relative to it. */
+  readonly #codes = new Int32Array(MAX_SKIP_LIST_HEIGHT);
+  readonly #nextCodes = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   /** Whether `#path` leads to the end of the skip list, so that the next append needs no search. */
   #pathIsEnd = false;
 
@@ -65,8 +69,8 @@ export class SkipList<T extends object> {
   }
 
   find(key: string): T | null {
-    const position = this.seek(key);
-    return position !== NONE && this.keyAt(position) === key ? this.payloadAt(position) : null;
+    const position = this.#locate(key);
+    return position === NONE ? null : this.payloadAt(position);
   }
 
   /** Maps `key` to `payload` in the skip list. Returns the key's former payload, or null. */
@@ -74,7 +78,7 @@ export class SkipList<T extends object> {
     return this.update(key, () => payload);
   }
 
-  /** Replaces a payload in a single search, and returns the former one. `make` must not change the list. */
+  /** Replaces a payload in a single search, and returns the former one. `make` must not use the list. */
   update(key: string, make: (before: T | null) => T): T | null {
     const found = this.#locate(key);
     if (found === NONE) {
@@ -95,13 +99,16 @@ export class SkipList<T extends object> {
 
   /** Adds a key like `append`, but the caller must set the payload of the returned slot immediately. */
   appendSlot(key: string): number {
-    if (!this.#pathIsEnd) this.#locateEnd();
-    assert(this.#last === NONE || compareKeys(this.keyAt(this.#last), key) < 0, 'appended keys ascend');
+    if (this.#pathIsEnd) this.#extendPath(key);
+    else this.#locate(key);
+    assert(this.#path[0] === this.#last, 'appended keys ascend');
     const slot = this.#insert(key);
     for (let level = this.heightAt(this.#last) - 1; level >= 0; level -= 1) {
       this.#path[level] = this.#last;
       this.#ranks[level] = this.#size;
+      this.#codes[level] = 0;
     }
+    this.#pathIsEnd = true;
     return slot;
   }
 
@@ -123,19 +130,8 @@ export class SkipList<T extends object> {
 
   /** Returns the position of the last key in the skip list that is strictly before `key`; the head if there is none. */
   seekBefore(key: string): SkipListPosition {
-    const inUtf16 = this.#comparesAsUtf16(key);
-    let at = SKIP_LIST_HEAD;
-    // Key that the search has found not to be before `key` on one level. It is not compared again on the level below.
-    let known = NONE;
-    for (let level = this.#height - 1; level >= 0; level -= 1) {
-      let next = this.#records.next(at, level);
-      while (next !== known && this.#isBefore(next, key, inUtf16, level)) {
-        at = next;
-        next = this.#records.next(at, level);
-      }
-      known = next;
-    }
-    return at;
+    this.#locate(key);
+    return this.#path[0] ?? SKIP_LIST_HEAD;
   }
 
   get first(): SkipListPosition {
@@ -181,20 +177,8 @@ export class SkipList<T extends object> {
   }
 
   rank(key: string): number {
-    const inUtf16 = this.#comparesAsUtf16(key);
-    let at = SKIP_LIST_HEAD;
-    let rank = 0;
-    let known = NONE;
-    for (let level = this.#height - 1; level >= 0; level -= 1) {
-      let next = this.#records.next(at, level);
-      while (next !== known && this.#isBefore(next, key, inUtf16, level)) {
-        rank += this.#records.width(at, level);
-        at = next;
-        next = this.#records.next(at, level);
-      }
-      known = next;
-    }
-    return rank;
+    this.#locate(key);
+    return this.#ranks[0] ?? 0;
   }
 
   /** Returns the position in the skip list of the key with `rank` keys before it; 0 if there is no such key. */
@@ -213,71 +197,73 @@ export class SkipList<T extends object> {
     return at;
   }
 
-  #comparesAsUtf16(key: string): boolean {
-    return !this.#needsByteOrder || canCompareAsUtf16(key);
-  }
-
-  /** Whether the key at position `place` sorts before `key`; false if `place` is 0, the end of a level. */
-  #isBefore(position: SkipListPosition, key: string, inUtf16: boolean, level: number): boolean {
-    if (position === NONE) return false;
-    const other = this.keyAt(position);
-    if (this.#onComparison !== null) this.#onComparison(other, level);
-    return inUtf16 ? other < key : compareKeys(other, key) < 0;
-  }
-
   /** Returns the position of `key` in the skip list, or 0 if the list does not have it. Stores the search path in `#path`. */
   #locate(key: string): SkipListPosition {
+    const records = this.#records;
     this.#pathIsEnd = false;
-    const inUtf16 = this.#comparesAsUtf16(key);
     let at = SKIP_LIST_HEAD;
     let rank = 0;
-    let known = NONE;
+    let code = keyCodeAt(key, 0);
+    // The nearest position whose key is known not to be before `key`. It is not compared again on the level below.
+    let bound = NONE;
+    let boundCode = 0;
+    let found = NONE;
     for (let level = this.#height - 1; level >= 0; level -= 1) {
-      let next = this.#records.next(at, level);
-      while (next !== known && this.#isBefore(next, key, inUtf16, level)) {
-        rank += this.#records.width(at, level);
+      for (let next = records.next(at, level); next !== bound; next = records.next(at, level)) {
+        if (this.#onComparison !== null) this.#onComparison(this.keyAt(next), level);
+        let nextCode = records.code(at, level);
+        let isBefore = nextCode < code;
+        if (nextCode === code) {
+          const other = this.keyAt(next);
+          const offset = firstDifference(other, key, offsetOfKeyCode(code));
+          isBefore = isBeforeAt(other, key, offset);
+          if (isBefore) code = keyCodeAt(key, offset);
+          else if (offset === other.length) found = next;
+          else nextCode = keyCodeAt(other, offset);
+        }
+        if (!isBefore) {
+          bound = next;
+          boundCode = nextCode;
+          break;
+        }
+        rank += records.width(at, level);
         at = next;
-        next = this.#records.next(at, level);
       }
-      known = next;
       this.#path[level] = at;
       this.#ranks[level] = rank;
+      this.#codes[level] = code;
+      this.#nextCodes[level] = boundCode;
     }
-    return known !== NONE && this.keyAt(known) === key ? known : NONE;
+    return found;
   }
 
-  #locateEnd(): void {
-    let at = SKIP_LIST_HEAD;
-    let rank = 0;
-    for (let level = this.#height - 1; level >= 0; level -= 1) {
-      for (let next = this.#records.next(at, level); next !== NONE; next = this.#records.next(at, level)) {
-        rank += this.#records.width(at, level);
-        at = next;
-      }
-      this.#path[level] = at;
-      this.#ranks[level] = rank;
-    }
-    this.#pathIsEnd = true;
+  /** Turns the path to the end of the list into the path to `key`, which must sort after the last key. */
+  #extendPath(key: string): void {
+    const last = this.keyAt(this.#last);
+    const offset = firstDifference(last, key, 0);
+    assert(isBeforeAt(last, key, offset), 'appended keys ascend');
+    const code = keyCodeAt(key, offset);
+    for (let level = 0; level < this.#height && (this.#codes[level] ?? 0) < code; level += 1) this.#codes[level] = code;
   }
 
   /** Inserts `key` after the position to which `#path` leads. Returns its slot, whose payload is not yet set. */
   #insert(key: string): number {
     const records = this.#records;
-    const height = this.#drawHeight();
+    const height = this.#drawHeight(key);
     const position = records.allocate(height);
     const rank = this.#ranks[0] ?? 0;
     for (let level = 0; level < height; level += 1) {
       const before = this.#path[level] ?? SKIP_LIST_HEAD;
       const stepped = rank - (this.#ranks[level] ?? 0) + 1;
-      records.setLink(position, level, records.next(before, level), records.width(before, level) - stepped + 1);
-      records.setLink(before, level, position, stepped);
+      const width = records.width(before, level) - stepped + 1;
+      records.setLink(position, level, records.next(before, level), width, this.#nextCodes[level] ?? 0);
+      records.setLink(before, level, position, stepped, this.#codes[level] ?? 0);
     }
     this.#changeWidthsAbove(height, 1);
     records.setPrevious(position, this.#path[0] ?? SKIP_LIST_HEAD);
     this.#setPrevious(this.next(position), position);
     this.#size += 1;
     this.#edits += 1;
-    if (!this.#needsByteOrder && !canCompareAsUtf16(key)) this.#needsByteOrder = true;
     this.#touched = position;
     const slot = records.slot(position);
     this.#keys[slot] = key;
@@ -290,7 +276,8 @@ export class SkipList<T extends object> {
     for (let level = 0; level < height; level += 1) {
       const before = this.#path[level] ?? SKIP_LIST_HEAD;
       const width = records.width(before, level) + records.width(position, level) - 1;
-      records.setLink(before, level, records.next(position, level), width);
+      const code = Math.max(records.code(before, level), records.code(position, level));
+      records.setLink(before, level, records.next(position, level), width, code);
     }
     this.#changeWidthsAbove(height, -1);
     this.#setPrevious(this.next(position), this.previous(position));
@@ -305,10 +292,8 @@ export class SkipList<T extends object> {
 
   /** Updates the links from level `height` up that pass over an inserted (`by` is 1) or deleted (-1) key. */
   #changeWidthsAbove(height: number, by: number): void {
-    for (let level = height; level < this.#height; level += 1) {
-      const at = this.#path[level] ?? SKIP_LIST_HEAD;
-      this.#records.setLink(at, level, this.#records.next(at, level), this.#records.width(at, level) + by);
-    }
+    for (let level = height; level < this.#height; level += 1)
+      this.#records.addWidth(this.#path[level] ?? SKIP_LIST_HEAD, level, by);
   }
 
   #setPrevious(position: SkipListPosition, previous: SkipListPosition): void {
@@ -317,13 +302,14 @@ export class SkipList<T extends object> {
   }
 
   /** One key in four reaches the next level: that takes fewer links than one in two, and hardly more comparisons. */
-  #drawHeight(): number {
+  #drawHeight(key: string): number {
     // Two leading zero bits of a random number have a probability of one in four. Each pair of them adds a level.
     const height = Math.min(MAX_SKIP_LIST_HEIGHT, 1 + (Math.clz32(this.#random.integer(0, 0x1_0000_0000)) >>> 1));
     for (; this.#height < height; this.#height += 1) {
       this.#path[this.#height] = SKIP_LIST_HEAD;
       this.#ranks[this.#height] = 0;
-      this.#records.setLink(SKIP_LIST_HEAD, this.#height, NONE, 0);
+      this.#codes[this.#height] = keyCodeAt(key, 0);
+      this.#records.setLink(SKIP_LIST_HEAD, this.#height, NONE, 0, 0);
     }
     return height;
   }

@@ -82,6 +82,23 @@ describe('the skip list', () => {
     );
   });
 
+  it.each([0, 1, 2, 1_530])('orders keys that share %i units and more, whether they were appended or set', (shared) => {
+    const parts = fc.constantFrom('a', 'b', '\0', '~', '\u007f', 'é', '\uffff', '😀');
+    const key = fc.array(parts, { maxLength: 7 }).map((tail) => 'k'.repeat(shared) + tail.join(''));
+    fc.assert(
+      fc.property(fc.uniqueArray(key, { maxLength: 120, size: 'max' }), fc.integer(), (keys, seed) => {
+        const list = new SkipList<Payload>(createSeededRandom(seed));
+        for (const each of keys.filter((_, at) => at % 2 === 0).sort(byBytes)) list.append(each, { number: 0 });
+        for (const each of keys.filter((_, at) => at % 2 === 1)) list.set(each, { number: 1 });
+        for (const each of keys.filter((_, at) => at % 3 === 0)) list.delete(each);
+        const sorted = keys.filter((_, at) => at % 3 !== 0).sort(byBytes);
+        expect(forwards(list)).toEqual(sorted);
+        expect(sorted.map((each) => list.rank(each))).toEqual(sorted.map((_, rank) => rank));
+      }),
+      { numRuns: 50, seed: 1 },
+    );
+  });
+
   it('keeps ranks right through thousands of insertions and deletions', () => {
     const random = createSeededRandom(7);
     const list = new SkipList<Payload>(createSeededRandom(1));
