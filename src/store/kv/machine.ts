@@ -372,10 +372,12 @@ export class KvMachine {
     const { changed, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
     const changes: KeyChange[] = [];
-    for (const [key, kv] of changed) {
-      const change = kv === null ? this.#delete(key, origin) : this.#put(key, kv.value, origin, kv.lease);
-      if (change !== null) changes.push(change);
-    }
+    this.#versions.inBulk(() => {
+      for (const [key, write] of changed) {
+        const change = write === null ? this.#delete(key, origin) : this.#put(key, write.value, origin, write.lease);
+        if (change !== null) changes.push(change);
+      }
+    });
     this.#recordRevision(changes);
     return { reply: { type: 'transaction', succeeded, revision: this.#revision, results, ...branches }, changes };
   }
@@ -386,7 +388,8 @@ export class KvMachine {
     const keys = lease === undefined ? [] : this.#versions.inOrder(lease.keys);
     this.#leases.compact(this.#history.heldAfter);
     this.#leases.remove(id, this.#nextRevision);
-    const changes = this.#recordRevision(keys.map((key) => this.#delete(key, origin)).filter((change) => change !== null));
+    const deletions = this.#versions.inBulk(() => keys.map((key) => this.#delete(key, origin)));
+    const changes = this.#recordRevision(deletions.filter((change) => change !== null));
     const reply = { type: 'revoked' as const, revoked: lease !== undefined, deleted: changes.length, revision: this.#revision };
     return { reply, changes };
   }

@@ -58,12 +58,19 @@ export interface StoreStateBeforeTransaction {
   readonly next: Revision;
 }
 
+export interface TransactionWrite {
+  readonly key: string;
+  readonly value: StoredValue;
+  /** Id of the key's lease; 0 for none. */
+  readonly lease: number;
+}
+
 export interface EvaluatedTransaction {
   readonly succeeded: boolean;
   readonly results: readonly TransactionOperationResult[];
   readonly nested: readonly boolean[];
-  /** Keys that the transaction changes, with their new versions or null, in the order of the changes. */
-  readonly changed: ReadonlyMap<string, StoredKeyValue | null>;
+  /** Keys that the transaction changes, in the order of the changes. A deleted key has null. */
+  readonly changed: ReadonlyMap<string, TransactionWrite | null>;
 }
 
 /** Computes the results and changes without changing the store. Returns the reason if the transaction is refused. */
@@ -140,14 +147,15 @@ function select(rows: readonly StoredKeyValue[], selection: RowSelection, { reve
 
 class TransactionEvaluation {
   readonly #state: StoreStateBeforeTransaction;
-  readonly changed = new Map<string, StoredKeyValue | null>();
+  readonly changed = new Map<string, TransactionWrite | null>();
   /** Number of keys that the transaction attaches to each lease. */
   readonly #attached = new Map<number, number>();
+  /** The puts since the last read. Only a read needs their versions and ranks, which cost searches of the store. */
+  readonly #unread: TransactionWrite[] = [];
+  /** The versions that the puts before the last read have written. */
   readonly #written: StoredKeyValue[] = [];
   /** The store's keys that the transaction has not changed. Operations visit only these, however much their ranges overlap. */
   #unchanged: readonly RankSpan[];
-  /** How many of `#written` are taken out of `#unchanged`. A transaction that only writes needs no ranks. */
-  #excluded = 0;
   /** Whether the comparisons held: of the transaction, then of each nested one that runs. */
   readonly outcomes: boolean[] = [];
   readonly #budget: ReadBudget;
@@ -193,9 +201,8 @@ class TransactionEvaluation {
 
   #put(put: EtcdPut): TransactionOperationResult | KvCommandRefusalReason {
     const { key, publicLease, keepsValue = false, keepsLease = false } = put;
-    const { versions, next } = this.#state;
     const leases = this.#state.leases.all;
-    const before = versions.get(key, !keepsValue);
+    const before = keepsValue || keepsLease ? this.#state.versions.get(key, !keepsValue) : null;
     if (before === null && (keepsValue || keepsLease)) return 'key-not-found';
     // No lease has the number 0.
     const named = publicLease === undefined ? put.lease : (this.#state.leases.find(publicLease) ?? 0);
@@ -207,9 +214,9 @@ class TransactionEvaluation {
       if (held.keys.size + attached > LIMITS.changesPerRevision) return 'too-many-changes';
       this.#attached.set(lease, attached);
     }
-    const kv = createKeyValueAfterPut(before, key, keepsValue && before !== null ? before.value : put.value, next, lease ?? 0);
-    this.changed.set(key, kv);
-    this.#written.push(kv);
+    const write = { key, value: keepsValue && before !== null ? before.value : put.value, lease: lease ?? 0 };
+    this.changed.set(key, write);
+    this.#unread.push(write);
     return { type: 'put' };
   }
 
@@ -230,9 +237,12 @@ class TransactionEvaluation {
 
   /** Reads the whole range or refuses: after a partial result, a delete could remove keys that the client has not read. */
   #range(query: RangeQuery, selection?: RowSelection): TransactionOperationResult | KvCommandRefusalReason {
-    const list = this.#state.versions.newest;
-    for (const { key } of this.#written.slice(this.#excluded)) this.#exclude(ranksOf(list, singleKeyRange(key)));
-    this.#excluded = this.#written.length;
+    const { versions, next } = this.#state;
+    const list = versions.newest;
+    for (const { key, value, lease } of this.#unread.splice(0)) {
+      this.#written.push(createKeyValueAfterPut(versions.get(key, true), key, value, next, lease));
+      this.#exclude(ranksOf(list, singleKeyRange(key)));
+    }
     const range = resolveKeyRange(query);
     const spans = this.#unchangedIn(ranksOf(list, range));
     const written = this.#written.filter(({ key }) => isInRange(key, range));

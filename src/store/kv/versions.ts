@@ -62,6 +62,8 @@ export class PausedKeyScan {
 const KEY_OVERHEAD_BYTES = 128;
 /** During a sweep, each write checks this many keys for old versions that no reader needs. */
 const SWEEP_STEP = 8;
+/** Other keys that `inOrder` may pass before it has found any. */
+const SPARE_STEPS = 16;
 const SEED = 0x5eed;
 
 /** `before` is null if the key did not exist. Reuses the key's string to save memory. */
@@ -159,13 +161,22 @@ export class VersionedKeyStore {
   /** Sorts keys of the store. Neighbours share long prefixes, which are slow to compare, so their order is read from the list. */
   inOrder(keys: ReadonlySet<string>): string[] {
     const list = this.#newest;
-    const sorted: string[] = [];
-    let place = list.seek([...keys].reduce<string | null>(minBound, null) ?? '');
-    for (let left = 2 * keys.size; left > 0 && place !== 0 && sorted.length < keys.size; left -= 1) {
-      if (keys.has(list.keyAt(place))) sorted.push(list.keyAt(place));
-      place = list.next(place);
-    }
+    const [any = ''] = keys;
+    const start = list.seek(any);
+    const before = this.#collect(keys, list.previous(start), (place) => list.previous(place));
+    const sorted = before.reverse().concat(this.#collect(keys, start, (place) => list.next(place)));
     return sorted.length === keys.size ? sorted : sortKeys(keys);
+  }
+
+  /** Lists those of `keys` that a walk along the list meets. It gives up once most of the keys on its way are others. */
+  #collect(keys: ReadonlySet<string>, from: number, step: (place: number) => number): string[] {
+    const found: string[] = [];
+    for (let place = from, steps = 0; place !== 0 && steps < 2 * found.length + SPARE_STEPS; steps += 1) {
+      const key = this.#newest.keyAt(place);
+      if (keys.has(key)) found.push(key);
+      place = step(place);
+    }
+    return found;
   }
 
   /** Counts the keys in a row that were created after `at`, from `rank` on and up to `limit`. */
@@ -232,6 +243,11 @@ export class VersionedKeyStore {
     this.#keyUnits -= key.length;
     this.#keep(before, at);
     return before;
+  }
+
+  /** Runs `change`, which may delete many keys, and compacts their memory once at the end. */
+  inBulk<Result>(change: () => Result): Result {
+    return this.#values.inBulk(change);
   }
 
   /** Keeps the state at `now`, the newest revision, until `unpin`. A `lasting` pin is never cancelled. */

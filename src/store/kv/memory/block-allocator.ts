@@ -45,6 +45,8 @@ export function blockBytesOf(row: number): number {
 export class BlockAllocator {
   readonly #rows: (Row | undefined)[] = [];
   readonly #onMove: (owner: number, place: number) => void;
+  /** The removed blocks of each row during `inBulk`; otherwise null. */
+  #holes: Map<number, number[]> | null = null;
 
   /** `onMove` is called when the block of `owner` moves to the index `place` in the same row. */
   constructor(onMove: (owner: number, place: number) => void) {
@@ -66,8 +68,28 @@ export class BlockAllocator {
     return place;
   }
 
+  /** Runs `change`, and frees the blocks that it removes at the end, from the last one on. So only blocks that stay are moved. */
+  inBulk<Result>(change: () => Result): Result {
+    assert(this.#holes === null, 'bulk changes are not nested');
+    const holes = new Map<number, number[]>();
+    this.#holes = holes;
+    try {
+      return change();
+    } finally {
+      this.#holes = null;
+      for (const [row, places] of holes) for (const place of Int32Array.from(places).sort().reverse()) this.#free(row, place);
+    }
+  }
+
   /** Frees a block of off-heap memory. The last block of the row moves to the free position. */
   remove(row: number, place: number): void {
+    const places = this.#holes?.get(row);
+    if (this.#holes === null) this.#free(row, place);
+    else if (places === undefined) this.#holes.set(row, [place]);
+    else places.push(place);
+  }
+
+  #free(row: number, place: number): void {
     const found = this.#row(row);
     const last = found.count - 1;
     if (place !== last) {

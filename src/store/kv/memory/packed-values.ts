@@ -100,6 +100,10 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     this.#where[2 * slot] = NO_ROW;
   }
 
+  inBulk<Result>(change: () => Result): Result {
+    return this.#blocks.inBulk(change);
+  }
+
   createRevision(slot: number): number {
     return this.#page(slot).view.getFloat64(this.#offset(slot) + CREATE_AT, true);
   }

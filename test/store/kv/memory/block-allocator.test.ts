@@ -71,6 +71,18 @@ describe('blocks', () => {
     );
   });
 
+  it('move only if they stay, when many are removed at once', () => {
+    const moves: [owner: number, place: number][] = [];
+    const blocks = new BlockAllocator((owner, place) => moves.push([owner, place]));
+    const row = blockSizeClass(300);
+    for (let owner = 0; owner < 100; owner += 1) blocks.add(row, owner);
+    blocks.inBulk(() => {
+      for (let place = 1; place < 100; place += 1) if (place !== 2) blocks.remove(row, place);
+    });
+    expect(moves).toEqual([[2, 1]]);
+    expect(blocks.add(row, 100)).toBe(2);
+  });
+
   it('give their pages back', () => {
     const blocks = new BlockAllocator(() => {});
     const row = blockSizeClass(300);
