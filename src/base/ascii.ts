@@ -1,5 +1,4 @@
-// biome-ignore lint/correctness/noNodejsModules: a pure function
-import { isAscii as isAsciiArray } from 'node:buffer';
+import { isAsciiArray } from './byte-text.ts';
 
 /** From this length on, a call of native code is faster than a loop. */
 const LONG_BYTES = 256;

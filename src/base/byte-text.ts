@@ -2,11 +2,11 @@
  * Represents any bytes as a string. Valid UTF-8 is decoded; each other byte is a lone surrogate, 0xDC00 plus the byte (PEP 383).
  * No text has lone surrogates, so different bytes are always different strings.
  */
-// biome-ignore lint/correctness/noNodejsModules: a pure function
-import { isUtf8 } from 'node:buffer';
+// biome-ignore lint/correctness/noNodejsModules: pure functions
+import { isAscii, isUtf8 } from 'node:buffer';
 import { lazyValue } from './once.ts';
 
-export { isUtf8 };
+export { isAscii as isAsciiArray, isUtf8 };
 
 const FIRST_ESCAPE = 0xdc80;
 const LAST_ESCAPE = 0xdcff;

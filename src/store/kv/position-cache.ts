@@ -1,5 +1,5 @@
 /**
- * A hash table from keys to their positions in the skip list. A search in a list of a million keys takes some seventy
+ * A hash table from keys to their positions in the skip list. A search in a list of a million keys takes dozens of
  * memory accesses, a lookup in this table about four. Entries may be missing or outdated, so each result is compared
  * with the key at that position. A table that is too small is replaced by a larger one step by step, a few entries with
  * each new key, so that no write waits for all of them.
