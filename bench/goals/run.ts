@@ -1,13 +1,15 @@
 /**
  * The loads in which users wait, on three nodes: this build beside another one and beside etcd, as ratios of paired rounds.
- * It takes about eight minutes, and needs Linux and etcd.
- * Run with: npm run bench -- goals OTHER_CLONE [--only import,put,restart] [--rounds 5] [--records 200000] [--keys 1000000]
- * - import: each round starts new clusters. It reads the leader's memory after 9,000 small puts to 1,000 keys, and then imports
- *   records of 256 bytes with each build's own command. etcd gets them as transactions of the size of a batch, as many at a time.
+ * It takes about a quarter of an hour, and needs Linux and etcd.
+ * Run with: npm run bench -- goals OTHER_CLONE [--only import,memory,put,restart] [--rounds 5] [--records N] [--keys N] [--dir DIR]
+ * - import: each round starts new clusters, and imports 200,000 records of 256 bytes with each build's own command. etcd gets
+ *   them as transactions of the size of a batch, as many at a time.
+ * - memory: each round starts new clusters, and reads the leader's memory after 9,000 small puts to 1,000 keys on 16 connections.
  * - put: 256 clients on 16 connections, and one client, in 12 short rounds. Both builds get the client of this one.
  * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
+ *   `--dir` keeps its million keys in that folder, so that a later run need not write them again.
  */
-import { createReadStream, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -23,7 +25,8 @@ import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow 
 import { BuildCluster } from './build-cluster.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, {
-  only: { type: 'string', default: 'import,put,restart' },
+  only: { type: 'string', default: 'import,memory,put,restart' },
+  dir: { type: 'string' },
   rounds: { type: 'string', default: '5' },
   records: { type: 'string', default: '200000' },
   keys: { type: 'string', default: '1000000' },
@@ -32,6 +35,7 @@ const [rounds, records, keys] = [Number(values.rounds), Number(values.records), 
 const BUILDS = { own: resolve(import.meta.dirname, '../..'), other: resolve(positionals[0] ?? '') };
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
   import: compareImports,
+  memory: compareMemory,
   put: comparePuts,
   restart: compareRestarts,
 };
@@ -47,7 +51,9 @@ type Figures = Readonly<Record<'own' | 'other' | 'etcd', number[]>>;
 
 const parts = values.only.split(',');
 const isUsageRight = positionals.length === 1 && parts.every((part) => Object.hasOwn(PARTS, part));
-const problem = isUsageRight ? etcdMissing() : 'Name the folder of the other build, and only import, put or restart. See --help.';
+const problem = isUsageRight
+  ? etcdMissing()
+  : 'Name the folder of the other build, and only import, memory, put or restart. See --help.';
 if (problem !== null) {
   console.error(problem);
   process.exit(2);
@@ -70,21 +76,34 @@ async function compareImports(): Promise<void> {
   const file = join(home, 'records.ndjson');
   const lines = Array.from({ length: records }, (_, at) => JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }));
   writeFileSync(file, `${lines.join('\n')}\n`);
-  const [rates, memory] = [noFigures(), noFigures()];
-  for (const side of inTurn(['own', 'other', 'etcd'] as const)) {
-    const store = side === 'etcd' ? await startEtcd(home, 3, cleanup) : await new BuildCluster(home, side).start(BUILDS[side]);
-    memory[side].push(await measureMemory(store));
-    rates[side].push(await (store instanceof BuildCluster ? store.import(file) : importIntoEtcd(store, file)));
-    await (store instanceof BuildCluster ? store.remove() : removeEtcd(store));
-  }
+  const rates = await measureNewClusters((store) =>
+    store instanceof BuildCluster ? store.import(file) : importIntoEtcd(store, file),
+  );
   printRow(`import of ${formatFigure(records)} records, per second`, rates);
-  printRow(`the leader after ${formatFigure(SMALL_PUTS.count)} small puts, MiB`, memory);
 }
 
+async function compareMemory(): Promise<void> {
+  printRow(`the leader after ${formatFigure(SMALL_PUTS.count)} small puts, MiB`, await measureNewClusters(measureMemory));
+}
+
+async function measureNewClusters(measure: (store: BuildCluster | Contender) => Promise<number>): Promise<Figures> {
+  const figures = noFigures();
+  for (const side of inTurn(['own', 'other', 'etcd'] as const)) {
+    const store = side === 'etcd' ? await startEtcd(home, 3, cleanup) : await new BuildCluster(home, side).start(BUILDS[side]);
+    figures[side].push(await measure(store));
+    await (store instanceof BuildCluster ? store.remove() : removeEtcd(store));
+  }
+  return figures;
+}
+
+/** Each client has a connection of its own. The puts of one would travel as batches, which leave far less garbage. */
 async function measureMemory(store: Measurable): Promise<number> {
-  const client = await store.open();
-  await inParallel(SMALL_PUTS.clients, SMALL_PUTS.count, (at) => client.put(`small/${at % SMALL_PUTS.keys}`, `${at}`));
-  client.close();
+  let next = 0;
+  await inParallel(SMALL_PUTS.clients, SMALL_PUTS.clients, async () => {
+    const client = await store.open();
+    for (let at = next++; at < SMALL_PUTS.count; at = next++) await client.put(`small/${at % SMALL_PUTS.keys}`, `${at}`);
+    client.close();
+  });
   return residentMiB((await store.servers()).leader);
 }
 
@@ -139,8 +158,7 @@ async function comparePuts(): Promise<void> {
   await Promise.all([own.remove(), other.remove(), removeEtcd(etcd)]);
 }
 
-async function compareRestarts(): Promise<void> {
-  const cluster = await new BuildCluster(home, 'restart').start(BUILDS.other);
+async function fill(cluster: BuildCluster): Promise<void> {
   const filler = await cluster.open();
   const size = LIMITS.transactionOperations;
   await inParallel(FILLERS, Math.ceil(keys / size), (batch) => {
@@ -148,6 +166,16 @@ async function compareRestarts(): Promise<void> {
     return filler.transaction({ success: places.map((at) => ({ put: keyAt(at, keys), value: valueAt(at) })) });
   });
   filler.close();
+}
+
+async function compareRestarts(): Promise<void> {
+  const dir = resolve(values.dir ?? home);
+  const name = `restart-${keys}`;
+  const cluster = new BuildCluster(dir, name);
+  cleanup.add(() => cluster.stop().catch(() => {}));
+  const filledMark = join(dir, name, 'filled');
+  if (!existsSync(filledMark)) await fill(await cluster.start(BUILDS.other));
+  writeFileSync(filledMark, '');
   const times = noFigures();
   for (const side of inTurn(['own', 'other'] as const)) {
     await cluster.stop();
@@ -156,7 +184,7 @@ async function compareRestarts(): Promise<void> {
     await client.put('first', 'put');
     times[side].push(performance.now() - startedAt);
   }
-  await cluster.remove();
+  await cluster.stop();
   printRow(`restart with ${formatFigure(keys)} keys, ms to the first put`, times);
 }
 

@@ -3,7 +3,8 @@
  * Exits with 1 after an election or a turn of over 100 ms.
  * Run with: npm run bench -- limits [--busy] [--row TEXT] [GROUP...]
  *
- *   GROUP    values, reads, deletes, history or snapshot; default: all
+ *   GROUP    values, reads, deletes, history, snapshot or latency; default: all. `latency` prints the latency of puts
+ *            during snapshots, with its load
  *   --busy   for a machine that has other work: judges the processor time of turns, with an election timeout of 5 s
  *   --row    measures only the rows whose name contains TEXT; the other rows of a group run too, since they write its data
  */
@@ -18,9 +19,12 @@ import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycl
 import { RawCluster } from '../../test/support/raw-cluster.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
+import { keyAt, valueAt } from '../million/load.ts';
 import { tableHead, tableRow } from '../samples.ts';
+import { describeSnapshotLatency } from './snapshot-latency.ts';
 
 const MAX_TURN_MS = 100;
+const SNAPSHOT_KEYS = 50_000;
 const { values: flags, positionals } = argumentsOf(import.meta.filename, {
   busy: { type: 'boolean', default: false },
   row: { type: 'string', default: '' },
@@ -164,6 +168,10 @@ const GROUPS: Record<string, (cluster: RawCluster, client: ClusterClient) => Pro
     );
     await measure(cluster, 'a snapshot with their replies', () => cluster.snapshot());
   },
+  async latency(cluster, client) {
+    await fill(cluster, SNAPSHOT_KEYS, (at) => ({ key: keyAt(at, SNAPSHOT_KEYS), value: valueAt(at) }));
+    console.log(`\n${await describeSnapshotLatency(client, SNAPSHOT_KEYS)}`);
+  },
 };
 
 try {
@@ -177,7 +185,7 @@ try {
       name,
       count: 3,
       ...(flags.busy && { electionMs: 5_000 }),
-      ...(name === 'snapshot' && { snapshotEntries: 20 }),
+      ...(['snapshot', 'latency'].includes(name) && { snapshotEntries: 20 }),
     });
     using cluster = await RawCluster.open(dir, file.nodes);
     const client = new ClusterClient({
