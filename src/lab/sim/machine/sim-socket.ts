@@ -126,7 +126,7 @@ export class SimSocket implements FrameSocket {
     if (this.readyState === STATE.closed) return;
     this.readyState = STATE.closing;
     this.#closedBy ??= 'self';
-    if (this.other.owner !== null) this.#hangUp();
+    this.#hangUp();
     this.owner?.clock.nextTurn(() => this.end());
   }
 
