@@ -114,6 +114,8 @@ export class Updater {
   ): WriteRetry {
     let second: Promise<Updated> | null = null;
     const retry = async (options: CallOptions = {}): Promise<unknown> => {
+      const deadline = new ClientDeadline(this.#deadlineMsOf(options), options.signal, this.#kv.runtime.clock);
+      const rest = (): CallOptions => ({ ...options, deadlineMs: deadline.remainingMs });
       try {
         const { revision, succeeded } = (await retryWrite(options)) as TransactionResult;
         if (succeeded) return { value, changed: true, revision };
@@ -121,8 +123,8 @@ export class Updater {
         if (error instanceof RpcError && error.retry !== undefined) setRetry(error, retry);
         if (!hasReason(error, SUPERSEDED)) throw error;
       }
-      if (second !== null) return second.catch((error: RpcError) => error.retry?.(options) ?? Promise.reject(error));
-      second = startAgain(options);
+      if (second !== null) return second.catch((error: RpcError) => error.retry?.(rest()) ?? Promise.reject(error));
+      second = startAgain(rest());
       return second;
     };
     return retry;

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { hasRetry } from '../../../src/client/call-errors.ts';
 import { VirtualClients } from '../../support/virtual-clients.ts';
 
 it.each(['deadline', 'signal'])('ends by its %s while its function runs, and frees the key', (limit) =>
@@ -13,3 +14,23 @@ it.each(['deadline', 'signal'])('ends by its %s while its function runs, and fre
     expect((await kv.get('k')).kv?.value).toBe('after null');
   }),
 );
+
+// The bug: when a retry found that its write had lost, the update started again with the whole deadline of that retry.
+it('ends a retry by its deadline when the update must start again', () =>
+  VirtualClients.run(async (kv, world) => {
+    const other = world.connect();
+    let heal = () => {};
+    let calls = 0;
+    const change = async () => {
+      calls += 1;
+      if (calls > 1) return world.sleep(6_000).then(() => 'late');
+      await other.put('k', 'first');
+      heal = world.cut();
+      return 'second';
+    };
+    const { error } = await world.failureOf(kv.update('k', change, { deadlineMs: 400 }));
+    void world.sleep(300).then(heal);
+    const retried = hasRetry(error) ? error.retry({ deadlineMs: 1_000 }) : expect.fail('the outcome is known');
+    expect(await world.failureOf(retried)).toMatchObject({ afterMs: 1_000, error: { outcome: 'definite' } });
+    expect(calls).toBe(2);
+  }));
