@@ -5,7 +5,7 @@
  * leader, and `hurry` when the leader's connection closes. A candidate calls `nextAttempt` for each campaign, and
  * `restartForVote` when it has won the pre-vote. The core calls `allowForDisks` when the term or the vote has reached the disk.
  */
-import { asMillis, type Millis } from '../../base/brand.ts';
+import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
 
 /** An ordinary failover may take this many terms, because candidates can split the votes. */
@@ -25,6 +25,8 @@ export class ElectionTimer {
   /** The time that slow disks add to the timeout. */
   #allowanceMs = 0;
   #termsWithoutLeader = 0;
+  /** The candidates that were refused for their older logs since the timeout began. */
+  readonly #refused = new Set<NodeId>();
 
   /** Creates an election timer that expires immediately. A member with peers restarts it, to wait for a leader. */
   constructor(random: RandomSource, now: Millis, electionMs: number, hurryMs: number) {
@@ -83,6 +85,18 @@ export class ElectionTimer {
     this.#arm(now, ...this.#bounds);
   }
 
+  /**
+   * Notes that this node has refused a candidate whose log is older. One that asks twice within this node's timeout has a shorter
+   * one, and the cluster may be waiting for this node. The timeout then loses most of its random part.
+   */
+  onOlderCandidate(now: Millis, candidate: NodeId): void {
+    const hasAskedBefore = this.#refused.has(candidate);
+    this.#refused.add(candidate);
+    const earliestMs = Math.max(this.#electionMs, Math.ceil(this.elapsedMs(now) - this.#allowanceMs));
+    if (hasAskedBefore && this.#timeoutMs > earliestMs + this.#hurryMs)
+      this.#timeoutMs = asMillis(this.#random.integer(earliestMs, earliestMs + this.#hurryMs));
+  }
+
   /** Notes that a term has begun whose leader is unknown. */
   onTermBegun(): void {
     this.#termsWithoutLeader += 1;
@@ -110,6 +124,7 @@ export class ElectionTimer {
   #arm(now: Millis, fromMs: number, toMs: number): void {
     this.#startedAt = now;
     this.#allowanceMs = 0;
+    this.#refused.clear();
     this.#bounds = [fromMs, toMs];
     this.#timeoutMs = asMillis(this.#random.integer(fromMs, Math.max(fromMs + 1, toMs)));
   }

@@ -29,6 +29,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
     state.timer.restart(state.now);
   }
   if (refusal === 'log-behind') considerCampaign(state);
+  if (request.preVote && !state.log.isCovered(request.last)) state.timer.onOlderCandidate(state.now, request.from);
   const { id, outbox } = state;
   const { from, preVote } = request;
   outbox.emit({ type: 'vote-cast', to: from, term: request.term, preVote, granted, refusal });
