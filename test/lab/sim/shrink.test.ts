@@ -6,7 +6,7 @@ import { shrinkFaultSchedule } from '../../../src/lab/sim/shrink.ts';
 /** A client without sessions: a retry whose first attempt arrived is a second write. */
 const FORGETFUL = { plants: { request: () => null } };
 /** Those before find the bug as well, but with schedules that take longer. */
-const SEEDS = { first: 4, last: 30 };
+const SEEDS = { first: 62, last: 100 };
 
 describe('shrinking', () => {
   it('finds faults of which none can be left out', async () => {
@@ -22,6 +22,7 @@ describe('shrinking', () => {
       const failed = await simulateCluster(setting);
       if (failed.failure === null) continue;
       const { schedule, result } = await shrinkFaultSchedule(setting, failed, 200);
+      expect(schedule.length).toBeGreaterThan(0);
       expect(schedule.length).toBeLessThan(failed.schedule.length);
       for (const [i, fault] of schedule.entries()) {
         const without = await simulateCluster({ ...setting, schedule: schedule.toSpliced(i, 1) });
