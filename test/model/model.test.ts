@@ -25,8 +25,8 @@ const CLUSTERS = {
 
 type Cluster = keyof typeof CLUSTERS;
 
-/** Flags of the C compiler. Optimizing pays off only for the searches that visit millions of states. */
-const FOR_ALL_STATES = [RUNS_FULL_SEARCHES ? '-O2' : '-O0'];
+/** Flags of the C compiler. Optimizing takes longer than a small search, so its level grows with the cluster. */
+const FOR_ALL_STATES: Readonly<Record<number, readonly string[]>> = { 2: ['-O0'], 3: ['-O1'], 4: ['-O2'] };
 /** If Spin tries the processes in reverse order, it meets each violation among its first 100,000 states. */
 const FOR_FIRST_VIOLATION = ['-O0', '-DP_REVERSE'];
 
@@ -45,7 +45,7 @@ async function verify(settings: Readonly<Record<string, number>>, flags: readonl
 describe.runIf(HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () => {
   const names = Object.keys(CLUSTERS) as Cluster[];
   it.each(searchCases<Cluster>(names, ['two voters stay']))('has no violation when %s', async (name) => {
-    const report = await verify(CLUSTERS[name], FOR_ALL_STATES);
+    const report = await verify(CLUSTERS[name], FOR_ALL_STATES[CLUSTERS[name].NODES] ?? []);
     expect(report).toContain('errors: 0');
     expect(report).not.toMatch(/Search not completed|depth too small|out of memory/);
     expect(Number(/(\d+) states, stored/.exec(report)?.[1])).toBeGreaterThan(10_000);
