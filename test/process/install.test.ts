@@ -11,6 +11,7 @@ import { ROOT, readPage } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
+import { packInto } from './packed-tarball.ts';
 import { expectExamples } from './run-examples.ts';
 
 needsBuild();
@@ -36,7 +37,7 @@ function installLine(word: string): string {
 }
 
 it('installs from the tarball, with the manual and without a warning', async () => {
-  await run(process.execPath, [join(ROOT, 'build/package.mjs'), home.path]);
+  await packInto(home.path);
   const { stderr } = await shell(installLine('.tgz'));
   expect(stderr).not.toContain('install-scripts');
   const [, manual = ''] = /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { isEtcdInstalled } from '../support/etcd-under-test.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { packInto } from './packed-tarball.ts';
 
 needsBuild();
 
@@ -36,11 +37,11 @@ const raftkv = (...args: readonly string[]): Promise<string> => node(installed('
 
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'raftkv-package-')));
-  const filename = (await run(process.execPath, [join(ROOT, 'build/package.mjs'), folder])).stdout.trim();
-  packed = (await run('tar', ['-tf', join(folder, filename)])).stdout.match(/(?<=^package\/).+/gm) ?? [];
+  const tarball = await packInto(folder);
+  packed = (await run('tar', ['-tf', tarball])).stdout.match(/(?<=^package\/).+/gm) ?? [];
   await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
   // An empty cache and no network: the package needs no other.
-  const install = ['install', '--offline', '--no-audit', '--no-fund', '--cache', join(folder, 'cache'), join(folder, filename)];
+  const install = ['install', '--offline', '--no-audit', '--no-fund', '--cache', join(folder, 'cache'), tarball];
   const { stdout, stderr } = await run('npm', install, { cwd: folder });
   said = stdout + stderr;
   await raftkv('start', '1', '--detach');

@@ -13,6 +13,7 @@ import { readPage } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 import { sharedCluster } from './in-home.ts';
+import { packInto } from './packed-tarball.ts';
 
 needsBuild();
 
@@ -41,7 +42,7 @@ async function temporaryFolder(): Promise<string> {
 beforeAll(async () => {
   project = await temporaryFolder();
   await cp(join(ROOT, 'test/toolchain'), project, { recursive: true });
-  tarball = join(project, (await run(process.execPath, [join(ROOT, 'build/package.mjs')])).match(/\S+\.tgz/)?.[0] ?? '');
+  tarball = await packInto(project);
   const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--include=dev'];
   if (RUNS_FULL_SEARCHES) {
     await run('npm', ['ci', ...flags]);
