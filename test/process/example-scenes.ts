@@ -186,8 +186,13 @@ const FIVE_NODES: Scene = {
     { lines: /^refill /, before: `${SETTLE}\n${makeLeader('n1')}` },
     { lines: /^member\b/, before: SETTLE },
     { lines: /^stop\b/ },
-    { lines: /^inspect /, before: 'mkdir -p ~/.local/share && ln -s $RAFTKV_HOME ~/.local/share/raftkv-tui' },
-    { lines: /^recover / },
+    {
+      lines: /^inspect /,
+      before: `
+        mkdir -p ~/.local/share/raftkv-tui/default
+        cp -a $RAFTKV_HOME/default/n1-removed ~/.local/share/raftkv-tui/default/n1`,
+    },
+    { lines: /^recover /, beforeEach: 'rm -rf $RAFTKV_HOME/demo/n[23]/data/*' },
     {
       lines: /^separate /,
       before: 'mkdir -p backup && cp -a $RAFTKV_HOME backup/raftkv-tui && cp -a $RAFTKV_HOME/demo $RAFTKV_HOME/copy',
