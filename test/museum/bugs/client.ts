@@ -44,7 +44,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'await grant();',
       },
     ],
-    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: 2, programs: 'outage' },
+    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: 1, programs: 'outage' },
   },
   {
     name: 'lease-lost-at-its-grant',

@@ -13,7 +13,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'asLogIndex(majorityValue(configuration.voters, match))',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters commits/, seed: 28 },
+    caught: { by: 'simulation', breaks: /new voters commits/, seed: 5 },
   },
   {
     name: 'elected-by-new-voters-alone',
@@ -52,7 +52,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (this.#isUnderWay && this.#state.now < 0)',
       },
     ],
-    caught: { by: 'simulation', breaks: /one step at a time/, seed: 6 },
+    caught: { by: 'simulation', breaks: /one step at a time/, seed: 5 },
   },
   {
     name: 'configuration-not-rolled-back',

@@ -34,7 +34,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|^a leader of a later term|holds everything committed|agrees with what is committed/,
-      seed: 3,
+      seed: 5,
     },
   },
   {
@@ -400,7 +400,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'this.answered({ from: to, index: this.#state.commitIndex, read } as ReadIndexReply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 19 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 2 },
   },
   {
     name: 'follower-read-before-applied',

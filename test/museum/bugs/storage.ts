@@ -31,7 +31,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'file.write(bytes, this.#end, (error) => (written(error), file.sync(() => {})))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/, seed: 18 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/, seed: 1 },
   },
   {
     name: 'sync-retried',

@@ -170,7 +170,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: "this.#pendingReplies.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
       },
     ],
-    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 21 },
+    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 5 },
   },
   {
     name: 'timeout-is-refused',
