@@ -9,7 +9,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     title: 'retryUnknown() repeats the newest write, whichever its caller means',
     source: 'release 0.4.0',
     edits: [{ file: 'client/write/exactly-once-writer.ts', find: '{ takesNewest = false,', replace: '{ takesNewest = true,' }],
-    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: 24, programs: 'none' },
+    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: 27, programs: 'none' },
   },
   {
     name: 'read-without-a-relay',

@@ -29,7 +29,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "'current'",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 62 },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 850 },
   },
   {
     name: 'older-disk-admitted',
@@ -42,7 +42,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "return 'current';",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 96 },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 58 },
   },
   {
     name: 'verdict-never-ends',
@@ -59,7 +59,7 @@ export const DISK_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /once the wrong nodes are gone|healed nodes become equal|healed cluster makes progress/,
       folders: true,
-      seed: 55,
+      seed: 49,
     },
   },
   {

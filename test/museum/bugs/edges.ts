@@ -7,7 +7,7 @@ export const EDGE_BUGS: readonly Bug[] = [
     title: 'A node that missed a change refuses a leader that joined meanwhile',
     source: 'release 0.2.0; dissertation §4.1',
     edits: [{ file: 'store/raft/members/admission.ts', find: ' && !mayHaveJoined)', replace: ')' }],
-    caught: { by: 'simulation', breaks: /nodes become equal|makes progress/, seed: 9 },
+    caught: { by: 'simulation', breaks: /nodes become equal|makes progress/, seed: 110 },
   },
   {
     name: 'quota-stops-deletes',

@@ -13,7 +13,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/, seed: 6 },
+    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/, seed: 32 },
   },
   {
     name: 'candidacy-before-durable',
@@ -29,7 +29,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
-      seed: 102,
+      seed: 191,
       scenario: 'storage-stall',
     },
   },
@@ -52,7 +52,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
-      seed: 102,
+      seed: 191,
       scenario: 'storage-stall',
     },
   },

@@ -131,6 +131,6 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'answer.lastIndex + last.index >= 0',
       },
     ],
-    caught: { by: 'simulation', breaks: /holds everything committed/, seed: 4 },
+    caught: { by: 'simulation', breaks: /holds everything committed/, seed: 23 },
   },
 ];

@@ -127,7 +127,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'incarnation !== -1;',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 51 },
+    caught: { by: 'simulation', breaks: LOST, seed: 14 },
   },
   {
     name: 'empty-disk-asks-one',
@@ -167,7 +167,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return asLogIndex(0);',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 4 },
+    caught: { by: 'simulation', breaks: LOST, seed: 15 },
   },
   {
     name: 'one-witness-of-three',

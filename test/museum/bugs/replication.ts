@@ -274,7 +274,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
     edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 5 },
+    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 16 },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',
@@ -287,7 +287,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 5 },
+    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 16 },
   },
   {
     name: 'round-of-an-old-reign-answered',
@@ -413,7 +413,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'if (read.index >= 0 || appliedIndex > 0) read.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 4 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 18 },
   },
   {
     name: 'question-asked-twice',

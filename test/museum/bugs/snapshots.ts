@@ -25,7 +25,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
-      seed: 31,
+      seed: 85,
     },
   },
   {
@@ -39,7 +39,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (state.log.lastIndex >= last.index) {',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 60 },
+    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 34 },
   },
   {
     name: 'snapshot-boot-keeps-tail',

@@ -88,7 +88,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^\/data|^what the disk acknowledged|^only rot damages/, seed: 33 },
+    caught: { by: 'simulation', breaks: /^\/data|^what the disk acknowledged|^only rot damages/, seed: 24 },
   },
   {
     name: 'two-processes-one-directory',
@@ -130,7 +130,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a log|^\/data|^what the disk acknowledged|^a node with an intact disk does not halt/,
-      seed: 163,
+      seed: 196,
     },
   },
   {

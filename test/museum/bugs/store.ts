@@ -66,7 +66,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'this.#reads.delete(ticket);\n    read.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 13 },
+    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 23 },
   },
   {
     name: 'read-before-applied',

@@ -29,7 +29,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'confirmLeadership: (_deadline, done) => done({ ok: true }),',
       },
     ],
-    caught: { by: 'simulation', breaks: EARLY_END, seed: 13, transactions: true },
+    caught: { by: 'simulation', breaks: EARLY_END, seed: 32, transactions: true },
   },
   {
     name: 'two-revisions-in-a-transaction',
