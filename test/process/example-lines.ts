@@ -66,6 +66,8 @@ const EDITS: Table<string> = [
   [/ (rm|recover|refill)\b(?!.*--yes).*/, '$& --yes'],
   // For a node on another machine, `refill` prints the steps and exits with 1.
   [/ refill .*\.\/prod.*/, "$& 2>&1 | grep 'do this by hand'"],
+  // The reader waits for an election, during which `status` exits with 4.
+  [/^raftkv-tui status --cluster real$/, "timeout 60 sh -c 'until $&; do sleep 0.2; done'"],
   // With `:?`, the shell refuses a line whose address the scene has not set. `init` and `restore` connect to no address.
   [/(?<! (?:init|restore) .*)host(\d):7000/g, `127.0.0.1:$\{PORT$1:?}`],
   [/host(\d):2379/g, `$\{ETCD$1:?}`],
