@@ -6,6 +6,8 @@ import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
 /** Long enough for any link on which a call can succeed within the default deadline. */
 const PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;
+/** A machine that has lost power has forgotten its connections, but the client learns that only when it sends something. */
+const REMIND_AFTER_MS = 1_000;
 
 const RoleStatus = z.object({
   id: z.string().min(1).max(64),
@@ -27,13 +29,19 @@ export interface RoleAnswer {
   readonly tookMs: number;
 }
 
+interface PendingProbe {
+  readonly askedAt: number;
+  readonly answer: Promise<RoleAnswer>;
+  remindedAt: number;
+}
+
 /**
  * Asks nodes for their Raft role. A survey is short, so that a silent node does not delay it, and a distant node may need longer
- * than that. Each node therefore has at most one request in flight, which all surveys share until it ends.
+ * than that. All surveys therefore share one request to each node, until it ends.
  */
 export class RoleProbes {
   readonly #pool: ConnectionPool;
-  readonly #pending = new WeakMap<NodeEndpoint, { readonly askedAt: number; readonly answer: Promise<RoleAnswer> }>();
+  readonly #pending = new WeakMap<NodeEndpoint, PendingProbe>();
   readonly #answers = new WeakMap<NodeEndpoint, RoleAnswer>();
   /** The nodes that do not know `node.role`, and are asked for their whole status. */
   readonly #olderNodes = new WeakSet<NodeEndpoint>();
@@ -44,9 +52,13 @@ export class RoleProbes {
 
   /** Never rejects. */
   ask(endpoint: NodeEndpoint): Promise<RoleAnswer> {
-    const askedAt = this.#pool.runtime.clock.now();
-    const pending = this.#pending.get(endpoint) ?? { askedAt, answer: this.#request(endpoint, askedAt) };
+    const now = this.#pool.runtime.clock.now();
+    const pending = this.#pending.get(endpoint) ?? { askedAt: now, remindedAt: now, answer: this.#request(endpoint, now) };
     this.#pending.set(endpoint, pending);
+    if (now - pending.remindedAt >= this.#pool.stretch(REMIND_AFTER_MS)) {
+      pending.remindedAt = now;
+      this.#remind(endpoint);
+    }
     return pending.answer;
   }
 
@@ -62,6 +74,12 @@ export class RoleProbes {
 
   lastAnswer(endpoint: NodeEndpoint): RoleAnswer | null {
     return this.#answers.get(endpoint) ?? null;
+  }
+
+  /** Repeats the question. Its response is not needed: either the first one arrives before it, or the connection closes. */
+  #remind(endpoint: NodeEndpoint): void {
+    const connection = this.#pool.current(endpoint);
+    if (connection !== null) this.#askForRole(endpoint, connection).catch(() => {});
   }
 
   async #request(endpoint: NodeEndpoint, askedAt: number): Promise<RoleAnswer> {
