@@ -12,6 +12,7 @@ import { type ClientDeadline, TIMED_OUT } from './deadline.ts';
 import type { LeaderFinder } from './leader-finder.ts';
 import { RoundRobin } from './round-robin.ts';
 import { jitter } from './runtime.ts';
+import { SharedPause } from './shared-pause.ts';
 import { authErrorKindOf } from './survey.ts';
 
 export interface ClientCall {
@@ -106,11 +107,13 @@ export class Caller {
   readonly #pool: ConnectionPool;
   readonly #finder: LeaderFinder;
   readonly #turns: RoundRobin;
+  readonly #overloadPause: SharedPause;
 
   constructor(pool: ConnectionPool, finder: LeaderFinder) {
     this.#pool = pool;
     this.#finder = finder;
     this.#turns = new RoundRobin(pool.runtime.clock);
+    this.#overloadPause = new SharedPause(pool.runtime.clock);
   }
 
   get isClosed(): boolean {
@@ -125,7 +128,7 @@ export class Caller {
     // The state for retries is created on first use: nearly every call succeeds at the first attempt without it.
     let known: Attempts | null = null;
     const attempts = (): Attempts => {
-      known ??= new Attempts(this.#finder, call, this.#turns, this.#pool);
+      known ??= new Attempts(this.#finder, call, this.#turns, this.#pool, this.#overloadPause);
       return known;
     };
     let silenceMs = FIRST_SURVEY_MS;
@@ -270,10 +273,12 @@ class Attempts {
   #maybeApplied = false;
   #last: RpcError | null = null;
   readonly #pool: ConnectionPool;
+  readonly #overloadPause: SharedPause;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, pool: ConnectionPool) {
+  constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, pool: ConnectionPool, overloadPause: SharedPause) {
     this.#pool = pool;
+    this.#overloadPause = overloadPause;
     this.#turns = turns;
     this.#finder = finder;
     this.#call = call;
@@ -420,16 +425,22 @@ class Attempts {
   }
 
   /** No retry starts just before the deadline: if it stayed unanswered, a definite refusal would become an unknown outcome. */
-  async #pauseAfterRefusal({ data }: RpcError): Promise<void> {
+  async #pauseAfterRefusal({ data, kind }: RpcError): Promise<void> {
     const { deadline } = this.#call;
-    await this.#pause(data.retryAfterMs);
+    const pauseMs = this.#beginPause(data.retryAfterMs);
+    await (kind === 'OVERLOADED' ? this.#overloadPause.wait(deadline, pauseMs) : deadline.sleep(pauseMs));
     if (deadline.remainingMs < this.#pauseMs) await deadline.sleep(deadline.remainingMs);
   }
 
-  async #pause(atLeastMs = 0): Promise<void> {
+  async #pause(): Promise<void> {
+    await this.#call.deadline.sleep(this.#beginPause());
+  }
+
+  /** Returns the length of the next pause. It has random jitter, so that clients refused together do not retry together. */
+  #beginPause(atLeastMs = 0): number {
+    const pauseMs = Math.max(atLeastMs, this.#pauseMs);
     this.#tried.clear();
-    // The pause before a retry has random jitter, so that clients refused together do not retry together.
-    await this.#call.deadline.sleep(jitter(this.#pool.runtime, Math.max(atLeastMs, this.#pauseMs)));
     this.#pauseMs = Math.min(2 * this.#pauseMs, this.#pool.stretch(LONGEST_PAUSE_MS));
+    return jitter(this.#pool.runtime, pauseMs);
   }
 }

@@ -21,3 +21,42 @@ it.each(['STORAGE_FULL', 'OVERLOADED'] as const)('reports %s, although its retri
   expect(new Set(await Promise.all(kinds))).toEqual(new Set([kind]));
   expect(request.mock.calls.length).toBeGreaterThan(5 * kinds.length);
 });
+
+/** Returns a caller whose node refuses every call, and the times at which the calls with each key were sent. */
+function overloadedCaller() {
+  vi.useFakeTimers();
+  const sentAt = new Map<string, number[]>();
+  const request = (_: string, { key }: { key: string }) => {
+    sentAt.set(key, [...(sentAt.get(key) ?? []), Date.now()]);
+    return new Promise((_, reject) => setTimeout(reject, 4, new RpcError('OVERLOADED')));
+  };
+  const pool = { runtime: REAL_RUNTIME, closed: false, current: () => ({ request }), stretch: (ms: number) => ms };
+  const finder = { target: { id: 'n1', url: '' }, failures: [], isRelay: () => false };
+  const caller = new Caller(pool as never, finder as never);
+  const put = (key: string, deadlineMs: number) =>
+    caller
+      .run({ method: 'kv.put', params: { key }, changes: true, to: 'leader', deadline: new ClientDeadline(deadlineMs) })
+      .catch(() => {});
+  return { put, sentAt };
+}
+
+it('sends writes again together if they were refused together', async () => {
+  const { put, sentAt } = overloadedCaller();
+  for (const key of ['a', 'b', 'c']) void put(key, 1_000);
+  await vi.runAllTimersAsync();
+  expect(sentAt.get('a')?.length).toBeGreaterThan(5);
+  expect([sentAt.get('b'), sentAt.get('c')]).toEqual([sentAt.get('a'), sentAt.get('a')]);
+});
+
+it('keeps the long pauses of a write that was often refused, although new writes have short ones', async () => {
+  const { put, sentAt } = overloadedCaller();
+  void put('old', 3_000);
+  for (let count = 0; count < 1_000; count += 1) {
+    void put(`new${count}`, 20);
+    await vi.advanceTimersByTimeAsync(3);
+  }
+  const times = sentAt.get('old') ?? [];
+  const pauses = times.slice(6).map((time, at) => time - (times[at + 5] ?? 0));
+  expect(pauses.length).toBeGreaterThan(10);
+  expect(Math.min(...pauses)).toBeGreaterThanOrEqual(37);
+});

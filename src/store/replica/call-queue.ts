@@ -1,7 +1,7 @@
 /**
  * Queues client writes and reads between two turns of the replica, so that the Raft core gets them as one batch. The replica
- * checks `isFull`, adds to `proposals` or `reads`, and calls `submitToCore` in its next turn. Calls that the core accepts move to
- * `PendingReplies`. The others fail here, and have definitely not happened.
+ * checks `refusesWrite` or `refusesRead`, adds to `proposals` or `reads`, and calls `submitToCore` in its next turn. Calls that
+ * the core accepts move to `PendingReplies`. The others fail here, and have definitely not happened.
  *
  * Each write is checked by itself. Those of one `kv.batch` that pass then share a log entry, once every member supports that.
  */
@@ -46,8 +46,13 @@ export class CallQueue {
     this.#limits = queueLimits;
   }
 
-  isFull(queue: 'proposals' | 'reads'): boolean {
-    if (queue === 'proposals') return this.proposals.length >= this.#limits.proposalQueue;
+  /** A batch whose first write has found room is admitted whole, since it needs only one log entry. */
+  refusesWrite(batch: symbol | undefined): boolean {
+    const continuesBatch = batch !== undefined && this.proposals.at(-1)?.batch === batch;
+    return this.proposals.length >= this.#limits.proposalQueue && !continuesBatch;
+  }
+
+  get refusesRead(): boolean {
     return this.reads.length + this.#pendingReplies.reads >= this.#limits.readQueue;
   }
 

@@ -304,7 +304,7 @@ export class Replica {
     }: ProposalAdmissionTraits = {},
     batch?: symbol,
   ): void {
-    const refusal = this.#findRefusal({ isQueueFull: this.#calls.isFull('proposals') }) ?? this.#findStorageRefusal(growsStore);
+    const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesWrite(batch) }) ?? this.#findStorageRefusal(growsStore);
     if (refusal !== null) {
       done({ ok: false, error: refusal });
       return;
@@ -329,7 +329,7 @@ export class Replica {
    * selects whether only the leader may answer, or any node that knows a leader.
    */
   read(deadline: Millis, done: (outcome: LinearizableReadOutcome) => void, path: LinearizableReadMode = 'leader'): void {
-    const refusal = this.#findRefusal({ isQueueFull: this.#calls.isFull('reads') });
+    const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesRead });
     if (refusal !== null) {
       done({ ok: false, error: refusal });
       return;

@@ -116,6 +116,14 @@ describe('writes that leave a client together', () => {
       expect(countEntries(await putMany(kv, 6, 'x'.repeat(LIMITS.batchUnits / 2 - 10)))).toBe(3);
     }));
 
+  it('need only one free place in the queue of the leader', () =>
+    inCluster(
+      async ({ kv }) => {
+        expect(countEntries(await putMany(kv, 20))).toBe(1);
+      },
+      { replicaSettings: { queueLimits: { proposalQueue: 1, readQueue: 1 } } },
+    ));
+
   it('are applied once by retry(), whether it sends them alone or together', () =>
     inCluster(async ({ kv, cluster, leader }) => {
       const heals = [...cluster.nodes.keys()].map((id) => cluster.network.sever(id, 'client'));
