@@ -59,7 +59,7 @@ export const DISK_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /once the wrong nodes are gone|healed nodes become equal|healed cluster makes progress/,
       folders: true,
-      seed: 49,
+      seed: 121,
     },
   },
   {
@@ -92,7 +92,7 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'A leader whose snapshot is damaged sends it again and again, although it has the data in memory',
     source: 'release 0.4.0',
     edits: [{ file: 'store/replica/snapshot-sender.ts', find: 'this.#damaged = snapshot.last;', replace: '' }],
-    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 3 },
+    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 11 },
   },
   {
     name: 'elections-faster-than-disks',

@@ -118,7 +118,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (current.removed?.includes(id) === null)',
       },
     ],
-    caught: { by: 'simulation', breaks: /name of a former member/, seed: 11 },
+    caught: { by: 'simulation', breaks: /name of a former member/, seed: 22 },
   },
   {
     name: 'repairing-voter-takes-any-log',

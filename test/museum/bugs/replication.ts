@@ -274,7 +274,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
     edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 16 },
+    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 21 },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',
@@ -287,7 +287,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 16 },
+    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 23 },
   },
   {
     name: 'round-of-an-old-reign-answered',
@@ -341,7 +341,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
           "if (this.#state === 'snapshot' || (this.#state === 'probe' && (hasIncreased || !this.#isProbeInFlight))) {\n      this.#state = 'replicate';",
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/, seed: 20 },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/, seed: 9 },
   },
   {
     name: 'slow-follower-stops-all',
