@@ -3,6 +3,7 @@ import { type DiskPosition, decodeDiskReport, isAtLeast } from '../../store/net/
 import type { ProbedParts } from '../../store/node/host.ts';
 import type { RaftStatus } from '../../store/raft/messages.ts';
 import type { Halt } from '../../store/replica/halt.ts';
+import type { StateDivergence } from '../../store/replica/state-comparison.ts';
 import type { PendingSimDiskOperation } from '../../store/storage/memory/memory-disk.ts';
 import type { SimInvariantMonitor } from './invariant-monitor.ts';
 import type { SimNetwork } from './machine/network.ts';
@@ -37,6 +38,8 @@ export class FolderMonitor {
   /** For each running node, the newest report that it has read from each member. */
   readonly #reports = new WeakMap<ProbedParts, Map<string, DiskPosition>>();
   readonly #suspects = new Map<string, Suspect>();
+  /** The members that have run on a folder from another history of the cluster. */
+  readonly #forkedMembers = new Set<string>();
   /** Whether a node has run on a folder from which it may take the intact disks of others for older. */
   #hasHadAccuser = false;
 
@@ -60,6 +63,7 @@ export class FolderMonitor {
   /** Keeps a node with its present folder away from all that have not seen its member beyond `copiedAt`. */
   suspect(node: SimNode, copiedAt: DiskPosition, term: number): void {
     const replacedAt = { term, index: this.#referee.commitIndex };
+    if (node.folder.kind === 'forked') this.#forkedMembers.add(node.id);
     this.#suspects.set(node.machine, { node, folder: node.folder, copiedAt, replacedAt });
   }
 
@@ -83,6 +87,12 @@ export class FolderMonitor {
     const isAccused = this.#hasHadAccuser && halt.cause !== 'log-conflict';
     const hasReason = isAboutFiles ? disk.isDetached || disk.isCorrupted : isAccused || folder.kind !== 'own';
     assert(hasReason, 'a node with an intact disk does not halt', () => ({ id, halt }));
+  }
+
+  /** A node with a new disk may admit a folder from another history. It then rightly reports a difference, but must go on serving. */
+  diverged({ folder, id }: SimNode, found: StateDivergence): void {
+    const isAboutFork = !found.stopped && found.from.every((peer) => this.#forkedMembers.has(peer));
+    assert(folder.isStranger || isAboutFork, 'replicas find no difference between their states', () => ({ id, found }));
   }
 
   diskStepped({ folder, id, parts }: SimNode, { operation, path }: PendingSimDiskOperation): void {

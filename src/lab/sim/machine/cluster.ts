@@ -432,6 +432,7 @@ export class SimCluster {
       onSent: (message) => this.#isInHistory(id) && this.referee.sent(message),
       onLog: (text) => note(id, text),
       onHalt: (node, halt) => this.folders.halted(node, halt),
+      onDivergence: (node, found) => this.folders.diverged(node, found),
       onTurn: (node) => this.#onTurn(node),
       onDiskStep: (node, step) => {
         this.folders.diskStepped(node, step);

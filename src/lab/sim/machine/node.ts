@@ -12,6 +12,7 @@ import type { ReplicaOptions } from '../../../store/replica/options.ts';
 import type { RecoveredNodeState, ReplicaClock } from '../../../store/replica/ports.ts';
 import type { Replica } from '../../../store/replica/replica.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
+import type { StateDivergence } from '../../../store/replica/state-comparison.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { MissingFileError } from '../../../store/storage/memory/memory-disk.ts';
 import type { RaftLogStoreOptions } from '../../../store/storage/open-log-store.ts';
@@ -47,6 +48,7 @@ export interface SimNodeOptions {
   readonly mayGetDamagedSnapshot: () => boolean;
   readonly onSent: (message: RaftMessage) => void;
   readonly onHalt: (node: SimNode, halt: Halt) => void;
+  readonly onDivergence: (node: SimNode, found: StateDivergence) => void;
   /** Called with the warnings and errors of the node's log. */
   readonly onLog: (text: string) => void;
   readonly onTurn: (node: SimNode) => void;
@@ -330,7 +332,7 @@ export class SimNode {
 
   /** Adds the simulator's checks to the ports and callbacks that the node has given its replica. */
   #observersOf(self: SimProcess, own: ReplicaOptions): Partial<ReplicaOptions> {
-    const { id, network, onEvent, onHalt, onHistoryLost, onSent, onSnapshotError } = this.#options;
+    const { id, network, onDivergence, onEvent, onHalt, onHistoryLost, onSent, onSnapshotError } = this.#options;
     const { transport } = own;
     return {
       clock: this.#replicaClockOf(self),
@@ -342,11 +344,7 @@ export class SimNode {
           transport.send(message);
         },
       },
-      onDivergence: (found) =>
-        assert(found === null || this.folder.isStranger, 'replicas find no difference between their states', () => ({
-          id,
-          found,
-        })),
+      onDivergence: (found) => found !== null && onDivergence(this, found),
       onEvent: (event) => {
         own.onEvent(event);
         onEvent(id, event);
