@@ -12,15 +12,17 @@ const COMMAND_NAMES = [...TOP_LEVEL_SPECS.map(({ name }) => name), 'fault', 'hel
 
 /** `message` is commander's. Throws, instead of returning, for a command that works only in the shell or the console. */
 export function explainArgvMistake(message: string, argv: readonly string[]): UsageError {
-  const { spec, words } = readArgvPosition(argv);
+  const { spec, words, positional } = readArgvPosition(argv);
   const [first = '', second] = words;
-  if (message.startsWith('unknown command')) return unknownCommandError(first, argv);
+  if (message.startsWith('unknown command')) return unknownCommandError(first, argv, second !== undefined);
   if (spec === null && first === 'fault' && second !== undefined) return unknownFaultError(second);
   const command = spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec);
   const help = `see raftkv-tui ${command === undefined ? '' : `${command} `}--help`;
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
-  if (option === undefined) return new UsageError(message, { next: help });
   const flags = [...flagsOf(spec).map(({ name }) => name), 'help', ...(command === undefined ? ['version'] : [])];
+  const bareFlag = message.startsWith('too many arguments') ? positional.find((word) => flags.includes(word)) : undefined;
+  if (bareFlag !== undefined) return new UsageError(message, { next: `did you mean --${bareFlag}? Otherwise ${help}` });
+  if (option === undefined) return new UsageError(message, { next: help });
   // A single letter is similar to too many flags.
   const near = option.length > 2 ? didYouMean(option.replace(/^--?/, ''), flags, '--') : null;
   if (near !== null) return new UsageError(`${message} (${near})`, { next: help });
@@ -43,9 +45,14 @@ export function unknownHelpError(name: string): UsageError {
   });
 }
 
-function unknownCommandError(name: string, argv: readonly string[]): UsageError {
+function unknownCommandError(name: string, argv: readonly string[], hasArguments: boolean): UsageError {
   const message = `unknown command '${name}'`;
-  if (findCommand(name, FAULT_SPECS) !== null) return new UsageError(message, { next: `raftkv-tui fault ${argv.join(' ')}` });
+  if (findCommand(name, FAULT_SPECS) !== null) {
+    const next = hasArguments ? `raftkv-tui fault ${argv.join(' ')}` : `see raftkv-tui fault ${name} --help`;
+    return new UsageError(message, { next });
+  }
+  if (name === 'logs')
+    return new UsageError(message, { next: 'each node writes NODE/node.log in the folder that raftkv-tui ls shows' });
   rejectCliOnlyCommand(name, name);
   if (HELP_TOPICS.has(name) || listManualPages().has(name))
     return new UsageError(message, { next: `see raftkv-tui help ${name}` });

@@ -28,7 +28,7 @@ describe('a cluster that has lost two of three disks', () => {
     for (const [command, result] of [
       ['backup monday.backup', /^saved 50 keys at revision 50 /],
       ['backup --verify monday.backup', /^monday.backup is valid: 50 keys /],
-      ['restore monday.backup 3 --cluster monday', /^restored 50 keys .* to monday, /],
+      ['restore monday.backup 3 --cluster monday', /^restored 50 keys .* to monday, .*\n {2}nodes: +3\n/s],
       ['start --cluster monday --detach', /^monday resumed: 3 nodes/],
     ] as const) {
       expect(await type(command)).toMatch(result);

@@ -87,6 +87,7 @@ const CAUSES: Readonly<Record<string, () => Promise<string>>> = {
   'The cluster has another size': () => run('start 3 --detach'),
   'The cluster is stopped': () => run('get k'),
   'The configuration is wrong': () => startDamaged(78, replaceInConfig('dataDir', 'dataDri')),
+  'The configuration is not JSON': () => startDamaged(78, replaceInConfig('{', '{,')),
   'A variable is missing': () => startDamaged(78, replaceInConfig('"data"', `"\${NO_SUCH_VARIABLE}"`)),
   'A file cannot be read': () => startDamaged(78, (dir) => rm(join(dir, 'node.json'))),
   'A secret is open to others': () => startDamaged(78, (dir) => chmod(join(dir, 'peer.token'), 0o644)),

@@ -44,7 +44,11 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
     { ...which, ...restored.settings, count, replaces: globals.yes },
     restored.seed,
   );
-  const lines = [...describe(restored, file.name), `  start:     raftkv-tui start${formatClusterSelectionFlags(invocation)}`];
+  const lines = [
+    ...describe(restored, file.name),
+    `  nodes:     ${count}`,
+    `  start:     raftkv-tui start${formatClusterSelectionFlags(invocation)}`,
+  ];
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
   await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored) });
   return 0;

@@ -140,7 +140,7 @@ describe('import', () => {
     const run = await cli(['import', file('a.tsv', 'a\t1\nb\t2\n'), '--in-flight', '1'], { cluster, env: env() });
     expect(run.exit).toBe(4);
     expect(run.err.trim().split('\n').at(-1)).toMatch(
-      /stopped after line 0: No leader .*; 0 records were written; the same command continues from there$/,
+      /stopped after line 0: the write of line 1 \(key "a"\) failed: No leader .*; 0 records were written; the same command continues from there$/,
     );
     expect(cluster.store.size).toBe(0);
   });

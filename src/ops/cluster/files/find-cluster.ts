@@ -63,10 +63,13 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
   const hint = name === DEFAULT_CLUSTER_NAME ? '' : folderHint(name);
   // The error message for an unknown cluster lists other names. It lists none if the folder with all clusters cannot be read.
   const names = await listClusterNames(resolveClustersHome(which)).catch(() => []);
-  const others = [...new Set([...suggestSimilarWords(name, names), ...names])];
+  const similar = suggestSimilarWords(name, names);
+  const others = [...new Set([...similar, ...names])];
   const more = others.length > MAX_NAMED ? ', …' : '';
   const here = others.length === 0 ? '' : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
-  const start = hint === '' ? ' Start one' : `${hint} Or start a new cluster`;
+  const guess = name === DEFAULT_CLUSTER_NAME || similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
+  const advice = guess + hint;
+  const start = advice === '' ? ' Start one' : `${advice} Or start a new cluster`;
   return `There is no cluster '${name}'.${here}${start} with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}`;
 }
 

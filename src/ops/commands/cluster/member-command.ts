@@ -94,9 +94,9 @@ function changeOf(args: Args): Change {
   const typed = args.values.get('change') ?? 'ls';
   // The word `list` is accepted for `ls`, since etcdctl uses it.
   const change = typed === 'list' ? 'ls' : typed;
-  if (!isChange(change))
-    throw new UsageError(`unknown action "${change}" for member`, { next: didYouMean(change, CHANGES) ?? CHANGES.join(', ') });
-  return change;
+  if (isChange(change)) return change;
+  const meant = ['delete', 'del', 'rm'].includes(change) ? 'remove' : change;
+  throw new UsageError(`unknown action "${change}" for member`, { next: didYouMean(meant, CHANGES) ?? CHANGES.join(', ') });
 }
 
 const isChange = (text: string): text is Change => CHANGES.some((change) => change === text);

@@ -74,6 +74,7 @@ describe('the folder of a cluster', () => {
     await expect(findCluster({ home, name: 'other' })).rejects.toThrow(
       "no cluster 'other'. Existing clusters: demo (--cluster NAME).",
     );
+    await expect(findCluster({ home, name: 'dmeo' })).rejects.toThrow('Did you mean demo? Or start a new cluster with');
     await expect(findCluster({ home: join(home, 'none') })).rejects.toThrow(
       "no cluster 'default'. Start one with: raftkv-tui start",
     );
