@@ -91,8 +91,9 @@ export class FolderMonitor {
 
   /** A node with a new disk may admit a folder from another history. It then rightly reports a difference, but must go on serving. */
   diverged({ folder, id }: SimNode, found: StateDivergence): void {
-    const isAboutFork = !found.stopped && found.from.every((peer) => this.#forkedMembers.has(peer));
-    assert(folder.isStranger || isAboutFork, 'replicas find no difference between their states', () => ({ id, found }));
+    const isAboutFork = found.from.length > 0 && found.from.every((peer) => this.#forkedMembers.has(peer));
+    const isExpected = isAboutFork && !folder.isOfFirstStart && !found.stopped;
+    assert(folder.isStranger || isExpected, 'replicas find no difference between their states', () => ({ id, found }));
   }
 
   diskStepped({ folder, id, parts }: SimNode, { operation, path }: PendingSimDiskOperation): void {
