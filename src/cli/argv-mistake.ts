@@ -47,8 +47,10 @@ export function unknownHelpError(name: string): UsageError {
 
 function unknownCommandError(name: string, argv: readonly string[], hasArguments: boolean): UsageError {
   const message = `unknown command '${name}'`;
-  if (findCommand(name, FAULT_SPECS) !== null) {
-    const next = hasArguments ? `raftkv-tui fault ${argv.join(' ')}` : `see raftkv-tui fault ${name} --help`;
+  const fault = findCommand(name, FAULT_SPECS);
+  if (fault !== null) {
+    const isIncomplete = !hasArguments && fault.params.some(({ kind, required }) => required || kind === 'node-set');
+    const next = isIncomplete ? `see raftkv-tui fault ${name} --help` : `raftkv-tui fault ${argv.join(' ')}`;
     return new UsageError(message, { next });
   }
   if (name === 'logs')

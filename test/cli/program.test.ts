@@ -166,6 +166,7 @@ describe('invalid arguments', () => {
     [['fault', 'kill', 'n9'], /there is no node "n9"/],
     [['kill', 'n1'], /unknown command 'kill'\n {2}raftkv-tui fault kill n1/],
     [['restart', '--cluster', 'demo'], /see raftkv-tui fault restart --help/],
+    [['heal'], /\n {2}raftkv-tui fault heal\n/],
     [['logs', 'n1'], /NODE\/node\.log/],
     [['backup', 'verify', 'x'], /did you mean --verify\?/],
     [['member', 'delete', 'n1'], /did you mean remove\?/],
