@@ -336,7 +336,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
 
 /** Covers the time, the state of each node and the messages in flight. `history` represents all that was delivered before. */
 function hashOfCluster({ network, nodes, queue }: SimCluster, history: string): string {
-  const states = [...nodes.values()].map(({ id, state, replica }) => [id, state, replica?.coreStatus(), replica?.machine.hash()]);
+  const states = [...nodes.values()].map(({ id, state, replica }) => [id, state, replica?.coreStatus(), replica?.appliedHash]);
   const hasher = new StateHasher();
   hasher.text(JSON.stringify([history, queue.now, states, network.flights?.list()]));
   return hasher.value().toString(16).padStart(14, '0');

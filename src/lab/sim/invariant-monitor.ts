@@ -149,7 +149,7 @@ export class SimInvariantMonitor {
     if (this.features.mayRefuse(status)) this.mayLoseHistory();
     const { appliedIndex } = replica;
     assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({ id, appliedIndex }));
-    if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.machine.hash());
+    if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.appliedHash);
     if (appliedIndex === this.#lookedBack.get(id)) return;
     this.#lookedBack.set(id, appliedIndex);
     this.#checkPast(id, replica);

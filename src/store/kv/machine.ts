@@ -1,12 +1,16 @@
 /**
  * The state machine of the key-value store: keys, leases, sessions and the recent history.
  *
- * The replica calls `applyEntry` for each committed entry, in the order of the log. The result depends only on the log, so every
+ * The replica calls `beginEntry` for each committed entry, in the order of the log. The result depends only on the log, so every
  * replica reaches the same state and the same `hash`. A command with a session passes through the session table first, so that a
  * retry is not applied twice. All key changes of one command share one revision. The other methods read the state; the caller
  * must make sure that it is recent enough (`Replica.read`).
+ *
+ * A command that changes many keys may leave its revision unfinished, for `continueRevision`. Every method that reads or writes
+ * keys finishes it first, so no caller sees half a revision (docs/decisions/0020-large-revisions.md).
  */
 
+import { assert } from '../../base/assert.ts';
 import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClockTime } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -51,7 +55,7 @@ import {
   hashTransactionMarker,
   hashWithRevision,
 } from './state-parts.ts';
-import { type EvaluatedTransaction, evaluateTransaction } from './transaction.ts';
+import { type EvaluatedTransaction, evaluateTransaction, type TransactionWrite } from './transaction.ts';
 import { VersionedKeyStore } from './versions.ts';
 
 type AnyTransaction = TransactionCommand | EtcdTransactionCommand;
@@ -90,6 +94,19 @@ export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvMachin
   };
 }
 
+/** A revision whose reply is decided, but whose keys are not all changed yet. */
+interface UnfinishedRevision {
+  /** In the order of the changes. */
+  readonly keys: readonly string[];
+  /** A key that has no write here is deleted. */
+  readonly writes: ReadonlyMap<string, TransactionWrite | null>;
+  readonly origin: KeyChangeOrigin;
+  /** The changes so far, one for each key. */
+  readonly changes: KeyChange[];
+  readonly sizeBefore: number;
+}
+
+const NO_WRITES: UnfinishedRevision['writes'] = new Map();
 const NO_CHANGES: readonly KeyChange[] = [];
 const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
 
@@ -103,6 +120,7 @@ export class KvMachine {
   #usesEtcd: boolean;
   #revision: Revision;
   #history: KvHistory;
+  #unfinished: UnfinishedRevision | null = null;
 
   /** Creates the key-value state machine: empty, or with the state that was restored from a snapshot (snapshot.ts). */
   constructor(restored: KvMachineParts = createEmptyParts()) {
@@ -124,7 +142,7 @@ export class KvMachine {
   }
 
   get size(): number {
-    return this.#versions.newest.size;
+    return this.#unfinished?.sizeBefore ?? this.#versions.newest.size;
   }
 
   /** Approximate memory of the store's keys and values in bytes: equal on all replicas. */
@@ -171,7 +189,39 @@ export class KvMachine {
 
   /** Applies the log entry at `index`, and returns the reply to each of its commands. A batch has several, other entries one. */
   applyEntry(index: LogIndex, data: string, time: WallClockTime): readonly KvCommandReply[] {
-    return splitBatch(data).map((command) => this.apply(index, command, time).reply);
+    return this.beginEntry(index, data, time, Number.POSITIVE_INFINITY);
+  }
+
+  /** Like `applyEntry`, but leaves a revision of more than `maxKeys` keys unfinished. */
+  beginEntry(index: LogIndex, data: string, time: WallClockTime, maxKeys: number): readonly KvCommandReply[] {
+    const replies = splitBatch(data).map((command) => this.#begin(index, command, time).reply);
+    if (this.#unfinished !== null && this.#unfinished.keys.length <= maxKeys) this.finishRevision();
+    return replies;
+  }
+
+  get hasUnfinishedRevision(): boolean {
+    return this.#unfinished !== null;
+  }
+
+  /** Changes up to `maxKeys` more keys of the unfinished revision, if there is one. The last key adds it to the history. */
+  continueRevision(maxKeys: number): void {
+    if (this.#unfinished === null) return;
+    const { keys, writes, origin, changes } = this.#unfinished;
+    this.#versions.inBulk(() => {
+      for (const key of keys.slice(changes.length, changes.length + maxKeys)) {
+        const write = writes.get(key) ?? null;
+        const change = write === null ? this.#delete(key, origin) : this.#put(key, write.value, origin, write.lease);
+        assert(change !== null, 'a revision deletes only keys that exist');
+        changes.push(change);
+      }
+    });
+    if (changes.length < keys.length) return;
+    this.#unfinished = null;
+    this.#recordRevision(changes);
+  }
+
+  finishRevision(): void {
+    this.continueRevision(Number.POSITIVE_INFINITY);
   }
 
   /**
@@ -180,6 +230,14 @@ export class KvMachine {
    * fail an assertion, because that would stop all replicas, again after each restart.
    */
   apply(index: LogIndex, data: string, time: WallClockTime = asWallClockTime(0)): AppliedCommandResult {
+    const result = this.#begin(index, data, time);
+    this.finishRevision();
+    return result;
+  }
+
+  /** The result's `changes` are complete once the revision is finished. */
+  #begin(index: LogIndex, data: string, time: WallClockTime): AppliedCommandResult {
+    this.finishRevision();
     const command = decodeKvCommand(data);
     if (command === null) return UNREADABLE;
     if (command.type === 'open-session') return { reply: this.#sessions.open(index), changes: NO_CHANGES };
@@ -194,27 +252,32 @@ export class KvMachine {
   }
 
   get(key: string): StoredKeyValue | null {
+    this.finishRevision();
     return this.#versions.get(key);
   }
 
   /** Throws RpcError COMPACTED below `compactedBelow`, and INVALID_PARAMS above `revision`. */
   getAt(key: string, at: Revision): StoredKeyValue | null {
+    this.finishRevision();
     this.#checkRevisionAvailable(at);
     return this.#history.at(key, this.#versions.get(key), at);
   }
 
   range(query: RangeQuery, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
+    this.finishRevision();
     return readCurrentRange(this.#versions, query, limits, this.#revision);
   }
 
   /** Reads a range of keys as they were at revision `at`; throws like `getAt`. */
   rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
+    this.finishRevision();
     this.#checkRevisionAvailable(at);
     return readRangeAtRevision(this.#versions, this.#history, query, limits, at);
   }
 
   /** Evaluates a read-only transaction on the current state, without a log entry. */
   readTransaction(command: AnyTransaction): KvCommandReply {
+    this.finishRevision();
     const evaluated = this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated).reply;
     const { succeeded, results, nested } = evaluated;
@@ -223,6 +286,7 @@ export class KvMachine {
 
   /** Counts keys, bytes and recent writes below `prefix`, grouped by the part of the key up to the next separator. */
   prefixUsage(prefix: string, separators: string, writerOf?: WriterLookup): PrefixUsageReport {
+    this.finishRevision();
     return measurePrefixUsage(this.#versions.ranked, this.#history, prefix, separators, writerOf);
   }
 
@@ -235,6 +299,7 @@ export class KvMachine {
   }
 
   keyHistory(query: KeyHistoryQuery, limits?: RangeLimits): HistoryResult<StoredValue> {
+    this.finishRevision();
     const result = readKeyHistory(this.#history, this.#versions.get(query.key), query, limits);
     return { ...result, compactedBelow: this.compactedBelow };
   }
@@ -252,12 +317,14 @@ export class KvMachine {
 
   /** Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use. */
   view(range: KeyRangeBounds, at: Revision): RevisionView {
+    this.finishRevision();
     this.#checkRevisionAvailable(at);
     return new RevisionView(this.#versions, this.#history, range, at);
   }
 
   /** The live parts, for a snapshot. Writes can continue, because the snapshot pins the current revision. */
   parts(): KvMachineParts {
+    this.finishRevision();
     return {
       versions: this.#versions,
       sessions: this.#sessions,
@@ -271,11 +338,13 @@ export class KvMachine {
 
   /** The hash of the whole state, sessions included, in [0, 2^53). It is updated with each change, so reading it is cheap. */
   hash(): number {
+    this.finishRevision();
     return hashWithRevision(this.#sum, this.#revision);
   }
 
   /** The hash of the store's state, recomputed from all data, to verify `hash`. For tests and restored stores. */
   recomputedHash(): number {
+    this.finishRevision();
     const sum = new StateHashSum();
     const list = this.#versions.newest;
     for (let place = list.first; place !== 0; place = list.next(place)) sum.add(hashKeyValue(list.payloadAt(place)));
@@ -371,15 +440,8 @@ export class KvMachine {
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
     const { changed, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
-    const changes: KeyChange[] = [];
-    this.#versions.inBulk(() => {
-      for (const [key, write] of changed) {
-        const change = write === null ? this.#delete(key, origin) : this.#put(key, write.value, origin, write.lease);
-        if (change !== null) changes.push(change);
-      }
-    });
-    this.#recordRevision(changes);
-    return { reply: { type: 'transaction', succeeded, revision: this.#revision, results, ...branches }, changes };
+    const { revision, changes } = this.#beginRevision([...changed.keys()], changed, origin);
+    return { reply: { type: 'transaction', succeeded, revision, results, ...branches }, changes };
   }
 
   #revoke(id: number, origin: KeyChangeOrigin): AppliedCommandResult {
@@ -388,10 +450,19 @@ export class KvMachine {
     const keys = lease === undefined ? [] : this.#versions.inOrder(lease.keys);
     this.#leases.compact(this.#history.heldAfter);
     this.#leases.remove(id, this.#nextRevision);
-    const deletions = this.#versions.inBulk(() => keys.map((key) => this.#delete(key, origin)));
-    const changes = this.#recordRevision(deletions.filter((change) => change !== null));
-    const reply = { type: 'revoked' as const, revoked: lease !== undefined, deleted: changes.length, revision: this.#revision };
-    return { reply, changes };
+    const { revision, changes } = this.#beginRevision(keys, NO_WRITES, origin);
+    return { reply: { type: 'revoked', revoked: lease !== undefined, deleted: keys.length, revision }, changes };
+  }
+
+  /** Returns the revision that the store will have after these keys are changed, and the list that collects their changes. */
+  #beginRevision(
+    keys: readonly string[],
+    writes: UnfinishedRevision['writes'],
+    origin: KeyChangeOrigin,
+  ): { readonly revision: Revision; readonly changes: readonly KeyChange[] } {
+    if (keys.length === 0) return { revision: this.#revision, changes: NO_CHANGES };
+    this.#unfinished = { keys, writes, origin, changes: [], sizeBefore: this.size };
+    return { revision: this.#nextRevision, changes: this.#unfinished.changes };
   }
 
   #compact(revision: Revision): AppliedCommandResult {
@@ -433,9 +504,8 @@ export class KvMachine {
     return { type: 'delete', revision, origin, key: previous.key, previous: this.#history.shared(previous) };
   }
 
-  /** Adds the command's key changes to the history as the next revision. Without changes, the revision stays the same. */
+  /** Adds the command's key changes to the history as the next revision. */
   #recordRevision(changes: readonly KeyChange[]): readonly KeyChange[] {
-    if (changes.length === 0) return NO_CHANGES;
     this.#revision = this.#nextRevision;
     this.#history.add(changes);
     return changes;

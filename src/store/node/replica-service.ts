@@ -337,6 +337,8 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   store(): Replica['machine'] {
     const { machine, waitsFor } = this.#options.replica;
     if (waitsFor !== null) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
+    // Otherwise the revision could change between two reads of the caller.
+    machine.finishRevision();
     return machine;
   }
 

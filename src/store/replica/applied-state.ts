@@ -10,24 +10,34 @@ import { CatchUp } from './catch-up.ts';
 import { Checkpoints, type StateHashCheckpoint } from './checkpoints.ts';
 import type { ReplicaOptions } from './options.ts';
 
-/** Maximum number of committed entries that the replica applies in one turn of its loop, which takes about a millisecond. */
-const ENTRIES_PER_TURN = 512;
+/** In one turn of its loop, the replica applies at most this many entries, or changes this many keys of a large revision. */
+const APPLY_SLICE = 512;
+
+type OnApplied = (entry: LogEntry, replies: readonly KvCommandReply[]) => void;
+
+/** An entry that the machine has begun, but that does not count as applied yet. */
+interface UnfinishedEntry {
+  readonly entry: LogEntry;
+  readonly replies: readonly KvCommandReply[];
+  readonly hashBefore: number;
+}
 
 export class ReplicaAppliedState {
   readonly #options: Pick<ReplicaOptions, 'clock' | 'historyLimits'>;
-  readonly #entriesPerTurn: number;
+  readonly #slice: number;
   readonly #backlog = new Backlog();
   readonly #checkpoints = new Checkpoints();
   readonly progress: CatchUp;
   #machine: KvMachine;
   #index: LogIndex;
+  #unfinished: UnfinishedEntry | null = null;
 
   constructor(options: Pick<ReplicaOptions, 'applySlice' | 'clock' | 'historyLimits' | 'recovered' | 'sessionLimits'>) {
-    const { applySlice = ENTRIES_PER_TURN, clock, historyLimits, recovered, sessionLimits } = options;
+    const { applySlice = APPLY_SLICE, clock, historyLimits, recovered, sessionLimits } = options;
     const { commitHint, snapshot } = recovered;
     // The recovered log and state (`recovered`) are not kept in the options: they would stay in memory.
     this.#options = { clock, ...(historyLimits === undefined ? {} : { historyLimits }) };
-    this.#entriesPerTurn = applySlice;
+    this.#slice = applySlice;
     this.#machine = this.#withHistory(snapshot?.machine ?? new KvMachine(createEmptyParts(sessionLimits)));
     this.#index = snapshot?.snapshot.last.index ?? asLogIndex(0);
     this.progress = new CatchUp(commitHint, this.#index);
@@ -42,20 +52,26 @@ export class ReplicaAppliedState {
     return this.#index;
   }
 
-  readonly hash = (): number => this.#machine.hash();
+  /** The hash of the state at `index`. */
+  readonly hash = (): number => this.#unfinished?.hashBefore ?? this.#machine.hash();
+
+  /** Whether the machine has begun the entry after `index`. */
+  get hasUnfinishedEntry(): boolean {
+    return this.#unfinished !== null;
+  }
 
   /** Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending. */
   checkpoints(): readonly StateHashCheckpoint[] {
-    return this.#checkpoints.upTo(this.#index, this.#machine.hash());
+    return this.#checkpoints.upTo(this.#index, this.hash());
   }
 
   get hasBacklog(): boolean {
-    return this.#backlog.length > 0;
+    return this.#backlog.length > 0 || this.hasUnfinishedEntry;
   }
 
   /** Committed entries stay packed in the log until nearly all earlier ones are applied. */
   get takesCommitted(): boolean {
-    return this.#backlog.length < this.#entriesPerTurn && this.#backlog.units < LIMITS.logStepBytes;
+    return this.#backlog.length < this.#slice && this.#backlog.units < LIMITS.logStepBytes;
   }
 
   addCommitted(entries: readonly LogEntry[]): void {
@@ -63,19 +79,36 @@ export class ReplicaAppliedState {
   }
 
   /** Applies entries up to the limit per turn. `onApplied` gets no replies for those that Raft itself appended. */
-  applySome(onApplied: (entry: LogEntry, replies: readonly KvCommandReply[]) => void): void {
-    const apply = (entry: LogEntry): void => {
-      assert(entry.index === this.#index + 1, 'entries are applied one by one, in order', () => ({
-        applied: this.#index,
-        entry: entry.index,
-      }));
-      this.#index = entry.index;
-      const replies = entry.kind === 'command' ? this.#machine.applyEntry(entry.index, entry.data, entry.time) : [];
-      this.#checkpoints.applied(entry.index, this.hash);
-      onApplied(entry, replies);
-    };
-    this.#backlog.slice(this.#entriesPerTurn, this.#options.clock, apply);
+  applySome(onApplied: OnApplied): void {
+    // The turn that finishes a large revision begins no other, so that reads and snapshots get their turn in between.
+    if (this.#unfinished !== null) this.#continue(this.#unfinished, onApplied);
+    else this.#backlog.slice(this.#slice, this.#options.clock, (entry) => this.#begin(entry, onApplied));
     this.progress.applied(this.#index);
+  }
+
+  /** Returns whether the entry is finished. */
+  #begin(entry: LogEntry, onApplied: OnApplied): boolean {
+    assert(entry.index === this.#index + 1, 'entries are applied one by one, in order', () => ({
+      applied: this.#index,
+      entry: entry.index,
+    }));
+    const hashBefore = this.#machine.hash();
+    const replies = entry.kind === 'command' ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice) : [];
+    if (this.#machine.hasUnfinishedRevision) this.#unfinished = { entry, replies, hashBefore };
+    else this.#finish(entry, replies, onApplied);
+    return this.#unfinished === null;
+  }
+
+  #continue({ entry, replies }: UnfinishedEntry, onApplied: OnApplied): void {
+    this.#machine.continueRevision(this.#slice);
+    if (!this.#machine.hasUnfinishedRevision) this.#finish(entry, replies, onApplied);
+  }
+
+  #finish(entry: LogEntry, replies: readonly KvCommandReply[], onApplied: OnApplied): void {
+    this.#unfinished = null;
+    this.#index = entry.index;
+    this.#checkpoints.applied(entry.index, this.hash);
+    onApplied(entry, replies);
   }
 
   /** Replaces this replica's whole state at once with a snapshot, so that no reader sees parts of both. */
@@ -83,6 +116,7 @@ export class ReplicaAppliedState {
     assert(last.index > this.#index, 'a state never goes back in time', () => [this.#index, last]);
     this.#machine = this.#withHistory(machine);
     this.#index = last.index;
+    this.#unfinished = null;
     this.#backlog.clear();
   }
 

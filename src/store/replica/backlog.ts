@@ -4,7 +4,7 @@ import type { ReplicaClock } from './ports.ts';
 
 /**
  * Milliseconds after which a turn stops applying entries, so that heartbeats are not delayed. The clock is read after each
- * entry: even a short one may delete thousands of keys.
+ * entry: even a short one may delete hundreds of keys.
  */
 const SLICE_MS = 10;
 
@@ -43,13 +43,12 @@ export class Backlog {
     return entry;
   }
 
-  /** Applies at most `max` of the oldest committed entries, and stops earlier if that takes too long. */
-  slice(max: number, clock: Pick<ReplicaClock, 'now'>, apply: (entry: LogEntry) => void): void {
+  /** Applies at most `max` of the oldest committed entries, and stops earlier if that takes too long or `apply` returns false. */
+  slice(max: number, clock: Pick<ReplicaClock, 'now'>, apply: (entry: LogEntry) => boolean): void {
     const startedAt = clock.now();
     for (let left = max; left > 0; left -= 1) {
       const entry = this.shift();
-      if (entry === null) break;
-      apply(entry);
+      if (entry === null || !apply(entry)) break;
       if (clock.now() - startedAt > SLICE_MS) break;
     }
   }

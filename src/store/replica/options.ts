@@ -37,7 +37,7 @@ export interface ReplicaOptions extends CoreOptions {
   readonly tracer?: MessageObserver | undefined;
   /** Called with the value of `knownFeatures` for the next start, whenever it changes. */
   readonly onFeatures?: (known: KnownFeatures) => void;
-  /** Maximum number of committed entries that the replica applies in one turn of its loop. Default: 512. */
+  /** The most entries, or keys of one revision, that the replica applies in one turn of its loop. Default: 512. */
   readonly applySlice?: number;
   /**
    * Called when the cluster's configuration has changed, with the URL of each member including this one. Also called in the first

@@ -74,6 +74,8 @@ export class Replica {
   readonly #status = (): RaftStatus => this.coreStatus();
   #inbox: RaftCoreInput[] = [];
   #followsLeader = false;
+  /** The revision at the last call of `onChange`. */
+  #announcedRevision: number;
   #cancelExpiry: CancelFunction | null = null;
   #stopped = false;
   #halted: Halt | null = null;
@@ -90,6 +92,7 @@ export class Replica {
     const { clock, logStore, transport } = options;
     const accept = (input: RaftCoreInput): void => this.#accept(input);
     this.#state = new ReplicaAppliedState({ ...options, recovered });
+    this.#announcedRevision = this.machine.revision;
     this.#turns = new TurnScheduler(clock, () => this.#stopOnError(() => this.#turn()));
     this.#core = createReplicaRaftCore({ ...options, recovered });
     this.members = new ReplicaMembership(this.#core, {
@@ -149,7 +152,6 @@ export class Replica {
     // heartbeat has already arrived.
     if (this.#core.deadline <= now && this.#halted === null) this.#core.step(now, { type: 'tick' });
     this.leases.turn(now);
-    const { revision } = this.machine;
     while (this.#core.hasReady(this.#state.takesCommitted)) this.#execute(this.#core.ready(this.#state.takesCommitted), now);
     this.#commitWait.update(this.#core, now);
     this.#state.applySome((entry, replies) => {
@@ -163,9 +165,15 @@ export class Replica {
     if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
     if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
     if (this.#halted === null) this.states.afterTurn(this.#state.progress.isFarBehind);
-    this.#pendingReplies.answerReads(this.appliedIndex);
-    if (this.machine.revision !== revision) this.#options.onChange?.();
+    if (!this.#state.hasUnfinishedEntry) this.#serveReaders();
     this.#prepareNextTurn();
+  }
+
+  #serveReaders(): void {
+    this.#pendingReplies.answerReads(this.appliedIndex);
+    if (this.machine.revision === this.#announcedRevision) return;
+    this.#announcedRevision = this.machine.revision;
+    this.#options.onChange?.();
   }
 
   #step(now: Millis, input: RaftCoreInput): void {
@@ -225,7 +233,8 @@ export class Replica {
     const { hasFinishedStart, isFarBehind } = this.#state.progress;
     // Takes a snapshot if one is due, but not while this member still applies the entries from before its start: that would delay
     // the start.
-    if (hasFinishedStart && !this.#looksRestored) this.#snapshotter.takeIfDue(this.#state.machine, this.appliedIndex);
+    const mayTakeSnapshot = hasFinishedStart && !this.#state.hasUnfinishedEntry && !this.#looksRestored;
+    if (mayTakeSnapshot) this.#snapshotter.takeIfDue(this.#state.machine, this.appliedIndex);
     this.#turns.arm(asMillis(Math.min(this.#core.deadline, this.leases.deadline)));
     this.#armExpiry();
     // A follower that catches up leaves processor time to the nodes that serve clients.
@@ -339,7 +348,7 @@ export class Replica {
   }
 
   /** The state machine with all applied entries, for reading. Installing a snapshot replaces the object. */
-  get machine(): Omit<KvMachine, 'apply' | 'applyEntry' | 'parts' | 'limitHistory' | 'restoreHistory'> {
+  get machine(): Omit<KvMachine, 'apply' | 'applyEntry' | 'beginEntry' | 'parts' | 'limitHistory' | 'restoreHistory'> {
     return this.#state.machine;
   }
 
@@ -349,6 +358,11 @@ export class Replica {
 
   get appliedIndex(): LogIndex {
     return this.#state.index;
+  }
+
+  /** The hash of the state at `appliedIndex`. The machine may have begun the next entry. */
+  get appliedHash(): number {
+    return this.#state.hash();
   }
 
   /** Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending. */

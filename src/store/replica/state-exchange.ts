@@ -32,7 +32,7 @@ type Options = Pick<ReplicaOptions, 'id' | 'clock' | 'transport' | 'divergence' 
 
 export interface StateHashSource {
   readonly appliedIndex: LogIndex;
-  readonly machine: { hash(): number };
+  readonly appliedHash: number;
   coreStatus(): { readonly configuration: MembershipConfiguration };
 }
 
@@ -191,8 +191,8 @@ export class StateExchange {
   }
 
   #currentReport(): StateHashReport {
-    const { appliedIndex: index, machine } = this.#replica;
-    return { index, term: this.#log.termAt(index) ?? asTerm(0), hash: machine.hash() };
+    const { appliedIndex: index, appliedHash: hash } = this.#replica;
+    return { index, term: this.#log.termAt(index) ?? asTerm(0), hash };
   }
 
   #send(to: StateHashMessage['to'], { index, term, hash }: StateHashReport, asks: boolean): void {

@@ -38,13 +38,13 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/kv/machine.ts',
-        find: 'if (change !== null) changes.push(change);',
-        replace: 'if (change !== null) changes.push(...this.#recordRevision([change]));',
+        find: 'changes.push(change);',
+        replace: 'changes.push(...this.#recordRevision([change]));',
       },
       {
         file: 'store/kv/machine.ts',
-        find: "this.#recordRevision(changes);\n    return { reply: { type: 'transaction'",
-        replace: "return { reply: { type: 'transaction'",
+        find: 'this.#recordRevision(changes);',
+        replace: '',
       },
     ],
     caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 8, transactions: true },

@@ -42,10 +42,11 @@ describe('a backlog', () => {
     let now = 0;
     const clock = { now: () => asMillis(now) };
     const applied: number[] = [];
-    backlog.slice(500, clock, ({ index }) => applied.push(index));
+    backlog.slice(500, clock, ({ index }) => applied.push(index) > 0);
     expect([applied.length, applied.at(-1), backlog.length]).toEqual([500, 500, 500]);
     backlog.slice(500, clock, () => {
       now += 1;
+      return true;
     });
     expect(now).toBeGreaterThan(10);
     expect(500 - backlog.length).toBe(11);

@@ -56,7 +56,12 @@ export function createLeaseRpcHandlers(
       calls.read('lease.timeToLive', params, async (deadlineMs) => {
         const status = await service.lease(params.lease, deadlineMs);
         if (status === null) throw new RpcError('LEASE_NOT_FOUND');
-        return params.keys === true ? pace(connection, () => ({ ...rowOf(status), keys: keysOf(status) })) : rowOf(status);
+        if (params.keys !== true) return rowOf(status);
+        return pace(connection, () => {
+          // `status` has the live set of keys, from which a large delete may have taken only some by now.
+          service.store().finishRevision();
+          return { ...rowOf(status), keys: keysOf(status) };
+        });
       }),
     'lease.list': (params, connection) =>
       calls.read('lease.list', params, async (deadlineMs) => {
