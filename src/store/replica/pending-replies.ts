@@ -14,13 +14,13 @@ type WaitingWrite = Pick<QueuedProposal, 'done' | 'request'>;
 
 interface WaitingProposal {
   /** The writes of the entry, in its order. */
-  readonly writes: readonly WaitingWrite[];
+  writes: readonly WaitingWrite[];
   readonly at: LogEntryId;
   readonly deadline: Millis;
 }
 interface WaitingRead {
   readonly deadline: Millis;
-  readonly done: (outcome: LinearizableReadOutcome) => void;
+  done: (outcome: LinearizableReadOutcome) => void;
 }
 interface GrantedRead extends WaitingRead {
   readonly index: LogIndex;
@@ -46,12 +46,18 @@ export interface QueuedLinearizableRead {
   readonly done: (outcome: LinearizableReadOutcome) => void;
 }
 
+const NO_WRITES: readonly WaitingWrite[] = [];
+const ignoreOutcome = (): void => {};
+
 /**
  * Holds the client calls that the Raft core has accepted, until their outcome is known. Each `done` is called exactly once.
  *
  * `CallQueue` adds writes under the index of their entry, and the replica ends them with `applied`, `truncated` or `skippedTo`.
  * A read is added under its ticket. It gets its read index from `granted`, and `answerReads` answers it once that index is
  * applied. `expire` and `abandon` fail the calls that remain.
+ *
+ * A record is emptied when it leaves its map. A long-lived Map keeps deleted values in memory until the next full garbage
+ * collection, and a record's callback would keep the whole call with it.
  */
 export class PendingReplies {
   readonly #proposals = new Map<LogIndex, WaitingProposal>();
@@ -117,17 +123,12 @@ export class PendingReplies {
   }
 
   granted(ticket: ReadIndexTicket, index: LogIndex): void {
-    const read = this.#reads.get(ticket);
-    if (read === undefined) return;
-    this.#reads.delete(ticket);
-    this.#granted.push({ ...read, index });
+    const read = this.#takeRead(ticket);
+    if (read !== undefined) this.#granted.push({ ...read, index });
   }
 
   readFailed(ticket: ReadIndexTicket): void {
-    const read = this.#reads.get(ticket);
-    if (read === undefined) return;
-    this.#reads.delete(ticket);
-    read.done({ ok: false, error: 'NO_QUORUM' });
+    this.#takeRead(ticket)?.done({ ok: false, error: 'NO_QUORUM' });
   }
 
   /** Answers every linearizable read whose read index is applied. */
@@ -172,7 +173,18 @@ export class PendingReplies {
     if (waiting === undefined) return undefined;
     this.#proposals.delete(index);
     this.#writeCount -= waiting.writes.length;
-    return waiting;
+    const taken = { ...waiting };
+    waiting.writes = NO_WRITES;
+    return taken;
+  }
+
+  #takeRead(ticket: ReadIndexTicket): WaitingRead | undefined {
+    const read = this.#reads.get(ticket);
+    if (read === undefined) return undefined;
+    this.#reads.delete(ticket);
+    const taken = { ...read };
+    read.done = ignoreOutcome;
+    return taken;
   }
 }
 

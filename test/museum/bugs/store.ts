@@ -62,8 +62,8 @@ export const STORE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/pending-replies.ts',
-        find: "this.#reads.delete(ticket);\n    read.done({ ok: false, error: 'NO_QUORUM' });",
-        replace: 'this.#reads.delete(ticket);\n    read.done({ ok: true });',
+        find: "this.#takeRead(ticket)?.done({ ok: false, error: 'NO_QUORUM' });",
+        replace: 'this.#takeRead(ticket)?.done({ ok: true });',
       },
     ],
     caught: { by: 'simulation', breaks: /^a read sees all/, seed: 23 },
