@@ -36,12 +36,12 @@ const PRIVATE_USES: readonly PrivateUse[] = [
     allowed: ["socket.removeListener('data', ours)", "getEventListeners(signal, 'abort')", 'this.#listeners.clear()'],
   },
   {
-    // `--expose-gc` and `--max-semi-space-size` are options that Node documents.
+    // `--expose-gc` is an option that Node documents.
     what: 'a flag of V8',
     pattern:
-      /\bsetFlagsFromString\b|--(?!max-semi-space-size)(?:allow-natives-syntax|expose-internals|gc-\w+|harmony|jitless|(?:initial|max|min)-(?:heap|lazy|old|semi)|no-opt|optimize-for-size|single-threaded|stack-size)/g,
+      /\bsetFlagsFromString\b|--(?:allow-natives-syntax|expose-internals|gc-\w+|harmony|jitless|(?:initial|max|min)-(?:heap|lazy|old|semi)|no-opt|optimize-for-size|single-threaded|stack-size)/g,
     examples: ["setFlagsFromString('--x')", 'node --max-old-space-size=64', "execArgv: ['--single-threaded']"],
-    allowed: ['node --enable-source-maps', 'raftkv-tui start --json', '--max-warnings', '--max-semi-space-size=8'],
+    allowed: ['node --enable-source-maps', 'raftkv-tui start --json', '--max-warnings'],
   },
   {
     what: 'a module inside of Node or of a package',

@@ -21,7 +21,6 @@ async function run(argv: readonly string[]): Promise<number> {
   const [command, flag, file, last] = argv;
   const isSource = import.meta.url.endsWith('.ts');
   const isNewCluster = last === '--new-cluster';
-  if (command === 'node') (await import('./resize-heap.ts')).restartWithNodeHeap();
   // Fast path for the command line with which `start` launches each node: it skips building the table of all commands.
   if (command === 'node' && flag === '--config' && file !== undefined && argv.length === (isNewCluster ? 4 : 3)) {
     if (!isSource) return runNodeFromBundle(file, { isNewCluster }, CACHE_DIR);

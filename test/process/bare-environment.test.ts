@@ -49,17 +49,3 @@ it("starts nodes although NODE_OPTIONS names a loader in the user's project", as
   const { stdout } = await run(process.execPath, [PROGRAM, 'start', '1', '--detach'], { cwd, env });
   expect(stdout).toContain('n1 leads');
 });
-
-const REPORT = '(await import("node:fs")).writeSync(2, [process.pid, process.env.NODE_OPTIONS.split(" ")[0]] + "\\n")';
-const REPORTER = `--import=data:text/javascript,${encodeURIComponent(REPORT)}`;
-
-it.runIf(process.execve !== undefined).each([
-  ['sizes its heap in the same process', { NODE_OPTIONS: REPORTER }, [REPORTER, '--max-semi-space-size=8']],
-  ["keeps the user's size", { NODE_OPTIONS: `--max-semi-space-size=32 ${REPORTER}` }, ['--max-semi-space-size=32']],
-  ["keeps its supervisor's descriptor", { NODE_OPTIONS: REPORTER, RAFTKV_READY_FD: '3' }, [REPORTER]],
-])('a node that is started directly %s', (_, variables, firstOptions) => {
-  const args = [PROGRAM, 'node', '--config', join(home.path, 'missing.json')];
-  const { pid, status, stderr } = spawnSync(process.execPath, args, { env: { ...process.env, ...variables }, encoding: 'utf8' });
-  expect(stderr.match(/^\d+,.*/gm)).toEqual(firstOptions.map((option) => `${pid},${option}`));
-  expect(status).toBe(78);
-});

@@ -83,7 +83,7 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
   const nodeArguments = launchArguments(resolve(clusterFilePaths.config(dir, id)), options.isNewCluster === true);
   const { pid } = existsSync(etcdConfig)
     ? await spawnDetachedProgram('etcd', ['--config-file', etcdConfig], settings)
-    : await spawnDetachedProgram(process.execPath, [nodeProgramFile(id), ...nodeArguments], { ...settings, isNode: true });
+    : await spawnDetachedProgram(process.execPath, [nodeProgramFile(id), ...nodeArguments], settings);
   const facts = await inspectOsProcess(pid);
   const record = { pid, started: facts?.started ?? 'unknown', ...(await recordWorkingDirectory(settings.folder)) };
   // The process record `pid.json` may be missing: if the disk is full, the node runs without it and is found by the lock of its

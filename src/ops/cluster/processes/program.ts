@@ -6,7 +6,6 @@ import { resolve as resolvePath, sep } from 'node:path';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
-import { withNodeHeapSize } from '../../../base/node-heap.ts';
 import { isLibrary, packageFileUrl, threadModuleUrl } from '../../../base/package-files.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/ready-descriptor.ts';
 import { withoutProjectLoaders } from './node-options.ts';
@@ -27,8 +26,6 @@ export interface DetachedCliOptions {
   /** Working directory of the program to start. Default: the current one, or the root in a user's program. */
   readonly folder?: string;
   readonly piped?: boolean;
-  /** Whether the program is a node of this store, whose heap is sized. */
-  readonly isNode?: boolean;
 }
 
 /**
@@ -72,14 +69,14 @@ function spawnDetached(
   program: string,
   args: readonly string[],
   logFd: number,
-  { folder, piped = false, isNode = false }: DetachedCliOptions,
+  { folder, piped = false }: DetachedCliOptions,
 ): Promise<DetachedCliProcess> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       detached: true,
       cwd: folder ?? (isLibrary() ? sep : undefined),
       stdio: [piped ? 'pipe' : 'ignore', logFd, logFd],
-      env: childEnvironment(isNode),
+      env: childEnvironment(),
     });
     child.once('error', reject);
     child.once('spawn', () => {
@@ -96,13 +93,12 @@ function spawnDetached(
 /** Variables that set up the Node of a user's program: its loaders, debugger, coverage, watch mode and supervisor. */
 const HOST_VARIABLE = /^(NODE_|VSCODE_INSPECTOR_OPTIONS$|WATCH_REPORT_DEPENDENCIES$|NOTIFY_SOCKET$)/;
 
-function childEnvironment(isNode: boolean): NodeJS.ProcessEnv {
+function childEnvironment(): NodeJS.ProcessEnv {
   const dropped = isLibrary() ? Object.keys(process.env).filter((name) => HOST_VARIABLE.test(name)) : [];
   // The new process does not get this program's readiness descriptor either. Node would add NODE_V8_COVERAGE if it were absent.
   const unset = [...dropped, NODE_READY_FD_ENV_VARIABLE].map((name) => [name, undefined]);
-  const inherited = isLibrary() ? '' : withoutProjectLoaders(process.env['NODE_OPTIONS'] ?? '');
-  const NODE_OPTIONS = isNode ? withNodeHeapSize(inherited) : inherited || undefined;
-  return { ...process.env, ...Object.fromEntries(unset), NODE_OPTIONS, NODE_ENV: 'production' };
+  const NODE_OPTIONS = withoutProjectLoaders(process.env['NODE_OPTIONS'] ?? '') || undefined;
+  return { ...process.env, NODE_OPTIONS, ...Object.fromEntries(unset), NODE_ENV: 'production' };
 }
 
 async function openLog(path: string): Promise<FileHandle> {
