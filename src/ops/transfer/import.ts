@@ -16,6 +16,9 @@ import { Importer } from './importer.ts';
 import { Tally } from './tally.ts';
 
 const CHECKPOINT_MS = 1_000;
+/** Longer than a failover. */
+const STALL_SECONDS = 5;
+const STALL_NOTICE = `The cluster has acknowledged no write for ${STALL_SECONDS} s. The import keeps trying until its --deadline, and \`doctor\` can tell you the cause.`;
 
 export async function runImportCommand(invocation: CliCommandInvocation<'import'>): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -69,10 +72,26 @@ interface ImportJob {
   readonly checkpoint: string | null;
 }
 
+/** Calls `onStall` once each time that writes have waited for STALL_SECONDS, and none was acknowledged. */
+function watchForStalls(importer: Importer, onStall: () => void): Disposable {
+  let { imported } = importer;
+  let stalledSeconds = 0;
+  const timer = setInterval(() => {
+    stalledSeconds = importer.hasWritesInFlight && importer.imported === imported ? stalledSeconds + 1 : 0;
+    imported = importer.imported;
+    if (stalledSeconds === STALL_SECONDS) onStall();
+  }, 1_000);
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}
+
 async function copy({ io, globals }: CliCommandInvocation<'import'>, work: ImportJob, importer: Importer): Promise<void> {
   const { source, reader, checkpoint, tally } = work;
   const { start } = work.resume;
   const progress = new ProgressBar(io.err, globals.quiet);
+  using _stalls = watchForStalls(importer, () => {
+    progress.end();
+    if (!globals.quiet) io.err.write(`${STALL_NOTICE}\n`);
+  });
   const size = reader.encoding === 'utf-8' ? (source.file?.stats.size ?? null) : null;
   let savedAt = performance.now();
   const save = (): void => {

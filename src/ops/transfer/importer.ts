@@ -74,6 +74,10 @@ export class Importer {
     return this.#failedRecord;
   }
 
+  get hasWritesInFlight(): boolean {
+    return this.#inFlight > 0;
+  }
+
   get stopped(): boolean {
     return this.#failure !== null || this.#options.signal.aborted;
   }

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asLogIndex, asTerm } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import type { KvClient, Written } from '../../../src/client/kv-client.ts';
@@ -33,7 +33,21 @@ describe('import', () => {
     expect(cluster.store.get('k499')?.value).toBe('v499');
   });
 
-  it('goes on where it stopped, and begins anew when asked to', async () => {
+  it('says once that it is waiting while the cluster acknowledges nothing', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const cluster = fakeCluster();
+    const put = cluster.kv.put.bind(cluster.kv);
+    cluster.kv.put = (key, value, options) => {
+      vi.advanceTimersByTime(30_000);
+      return put(key, value, options);
+    };
+    const run = await cli(['import', file('a.ndjson', records(1))], { cluster, env: env() });
+    expect(run.exit).toBe(0);
+    expect(run.err.match(/has acknowledged no write for 5 s.*doctor/g)).toHaveLength(1);
+  });
+
+  it('continues where it stopped, and starts again when asked to', async () => {
     const cluster = fakeCluster();
     const path = file('a.ndjson', `${records(100)}broken\n{"key":"last","value":"x"}\n`);
     const first = await cli(['import', path], { cluster, env: env() });
