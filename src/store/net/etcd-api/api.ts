@@ -47,6 +47,8 @@ const TICK_MS = 50;
 /** etcd's default is ten minutes, which Kubernetes' installers shorten to this. */
 const PROGRESS_MS = 5_000;
 const LEADERLESS_MS = 3_000;
+/** A follower of etcd believes in a dead leader for this long, so its clients do not expect "no leader" any sooner. */
+const ELECTION_WAIT_MS = 1_000;
 const KEEP_ALIVES_AT_ONCE = 256;
 /** Streams that are ended in one tick, so that the election is not held up. */
 const ENDED_AT_ONCE = 256;
@@ -79,6 +81,9 @@ export class EtcdApi {
   #firstRevision: Promise<unknown> | null = null;
   /** Whether this process has once applied all that a leader had committed. */
   #hasCaughtUp = false;
+  #leaderSeenAt = Number.NEGATIVE_INFINITY;
+  /** All calls share one wait for a new leader. */
+  #election: Promise<unknown> | null = null;
   /** Calls and messages of streams since the start, by method. */
   readonly calls: Record<string, number> = {};
 
@@ -112,13 +117,27 @@ export class EtcdApi {
   }
 
   async #endLeaderlessStreams(signal: AbortSignal): Promise<void> {
-    let leaderSeenAt = performance.now();
     for (; !signal.aborted; await pause(TICK_MS, signal)) {
-      if (this.#needLeader.size === 0 || this.#service.leader() !== null) leaderSeenAt = performance.now();
-      if (performance.now() - leaderSeenAt <= LEADERLESS_MS) continue;
+      if (this.#seesLeader() || performance.now() - this.#leaderSeenAt <= LEADERLESS_MS) continue;
       const error = etcdError('noLeader');
       for (const end of [...this.#needLeader].slice(0, ENDED_AT_ONCE)) end(error);
     }
+  }
+
+  /** Also notes the time if it does. */
+  #seesLeader(): boolean {
+    if (this.#service.leader() === null) return false;
+    this.#leaderSeenAt = performance.now();
+    return true;
+  }
+
+  /** Resolves when there is a leader, or when there has been none for ELECTION_WAIT_MS. */
+  async #waitForElection(): Promise<void> {
+    const timeoutMs = this.#leaderSeenAt + ELECTION_WAIT_MS - performance.now();
+    if (timeoutMs <= 0) return;
+    this.#election ??= poll(() => this.#seesLeader() || this.#isStopping, { timeoutMs });
+    await this.#election;
+    this.#election = null;
   }
 
   /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
@@ -152,6 +171,7 @@ export class EtcdApi {
 
   async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
     if (call.needsLeader && !this.#hasCaughtUp) await this.#waitUntilReady(timeLeftMs(call));
+    if (call.needsLeader && !this.#seesLeader()) await this.#waitForElection();
     this.#count(method, call);
     const answered = this.#respond(method, request as never, call);
     // The wait for a lock says nothing about the speed of the node.
@@ -353,6 +373,7 @@ export class EtcdApi {
         'unavailable',
         this.#service.servingError()?.message ?? 'this node is starting, and has not caught up with a leader',
       );
+    if (call.needsLeader && !this.#seesLeader()) await this.#waitForElection();
     if (call.needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
     // The deadline ends the stream as a whole, and does not apply to each of its messages.
     const each = { ...call, needsLeader: false, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false };

@@ -4,9 +4,10 @@ import { rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { messageFromJson, messageToJson } from '../../../../src/store/etcd-proto/json.ts';
+import { ReplicaService } from '../../../../src/store/node/replica-service.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
@@ -55,6 +56,22 @@ describe('a follower', () => {
     await expect(nodes.client(0).call('MoveLeader', move)).rejects.toMatchObject({ code: 7 });
     await nodes.client(0, { token: tokenOf('admin') }).call('MoveLeader', move);
     expect((await etcd.call('Status', {})).leader).toBe(header?.member_id);
+  });
+
+  // etcdctl's watch reconnected during the election after a kill, and ended with "no leader".
+  it('lets calls and streams that need a leader wait through a quick election', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    const strict = nodes.client(0, { token: tokenOf('client'), hasleader: 'true' });
+    await strict.call('Put', { key: bytes('k') });
+    await strict.call('Range', ALL);
+    const electedAt = performance.now() + 200;
+    const { leader } = ReplicaService.prototype;
+    using _election = vi.spyOn(ReplicaService.prototype, 'leader').mockImplementation(function (this: ReplicaService) {
+      return performance.now() < electedAt ? null : leader.call(this);
+    });
+    const watch = strict.stream('Watch');
+    watch.send({ create_request: ALL });
+    expect(await Promise.all([watch.next(), strict.call('Range', ALL)])).toMatchObject([{ created: true }, { count: 1 }]);
   });
 
   it('without a leader serves serializable reads, and ends only the streams that need one', async () => {
