@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
+import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
@@ -137,6 +137,13 @@ describe('the doctor', () => {
     expect(examine(slow)).toMatchObject([
       { kind: 'slow-disk', evidence: [expect.stringContaining('election timeout is 700 ms')] },
     ]);
+  });
+
+  it('does not judge a disk by the short timer that follows a closed connection', () => {
+    const sync = { p50Ms: 1, p99Ms: 69, maxMs: 90, count: 90 };
+    const election = { elapsedMs: asMillis(1), timeoutMs: asMillis(78) };
+    const findings = examine(withNode(fakeClusterStatus(3), 'n2', {}, { sync, election }));
+    expect(findings.flatMap(({ evidence }) => evidence)).toEqual([]);
   });
 
   it('puts the worst first', () => {

@@ -1,6 +1,5 @@
 /** Finds out whether the cluster takes writes. These are symptoms: they count whether or not a cause is known. */
 
-import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -8,7 +7,7 @@ import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
 import { listAwaited } from '../node-texts.ts';
 import { isLocal, recoverFromLostDisks, startNodes } from './remedies.ts';
-import { findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
+import { electionTimeoutMsOf, findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
 
 const CAUSES: readonly FindingKind[] = [
   'halted',
@@ -173,6 +172,6 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
       ? { text: 'No leader: an election starts at the next election timeout.', clause: 'no leader, election starts soon' }
       : { text: `No leader. Election in progress: ${list(candidates)}.`, clause: 'no leader, election in progress' };
   // A vote needs one sync. Occasional slow ones do not explain why there is no leader.
-  const delaysVotes = reporting.some(({ status }) => status.sync.p50Ms > (status.election?.timeoutMs ?? LIMITS.electionMs) / 2);
+  const delaysVotes = reporting.some(({ status }) => status.sync.p50Ms > electionTimeoutMsOf(status) / 2);
   return { kind, ...wording, ignores: delaysVotes ? ['node-down'] : ['node-down', 'slow-disk'] };
 }

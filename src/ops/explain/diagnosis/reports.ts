@@ -1,5 +1,6 @@
 /** What the nodes report of themselves and of each other. */
 import type { NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import { isPeerSilent, type MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type ClusterConnectivity, canReplicate, faultsBlockingLink, listVoters } from '../connectivity.ts';
@@ -14,6 +15,11 @@ export const isReporting = (node: ObservedNode): node is ReportingNode =>
 export function findNamedLeader({ leader, nodes, term }: ClusterStatus): NodeId | null {
   const named = nodes.filter(isReporting).flatMap(({ status }) => (status.term === term ? [status.leader] : []));
   return leader ?? nodes.find(({ id, unknown }) => unknown !== undefined && named.includes(id))?.id ?? null;
+}
+
+/** The node's election timeout. Its running timer may be much shorter, for example after the leader's connection has closed. */
+export function electionTimeoutMsOf({ election, settings }: MemberStatus): number {
+  return Math.max(election?.timeoutMs ?? 0, settings?.electionMs ?? LIMITS.electionMs);
 }
 
 /** A disk that has not answered for this long counts as stalled, and a leader that has not committed as stuck. */

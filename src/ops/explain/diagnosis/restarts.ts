@@ -70,7 +70,7 @@ function findSeenLoop(cluster: ClusterStatus, node: ObservedNode): Finding | nul
 }
 
 const ENDS: Readonly<Record<EndedRun['end'], string>> = {
-  killed: 'ended without a word, as after SIGKILL or a power failure',
+  killed: 'ended without logging a reason, as after SIGKILL or a power failure',
   failed: 'exited with a fatal error',
   stopped: 'was told to stop, by SIGTERM or SIGINT',
 };

@@ -11,7 +11,7 @@ import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
 import { listAwaited, shortageKind } from '../node-texts.ts';
 import { onMachines, startNodes } from './remedies.ts';
-import { isDiskStalled, isReporting, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
+import { electionTimeoutMsOf, isDiskStalled, isReporting, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
 const SLOW_SYNC_MS = 10;
@@ -147,14 +147,16 @@ function raiseQuota({ dir, operatorDir = "the operator's folder" }: ClusterStatu
 function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
   const measured = nodes.filter(({ status }) => status.sync.count >= MIN_SYNCS && status.fullDisk === undefined);
   const quickest = Math.min(...measured.map(({ status }) => status.sync.p99Ms));
-  return measured.flatMap(({ id, status: { election, sync } }) => {
-    const endangers = election !== null && sync.p99Ms > MAX_SYNC_SHARE * election.timeoutMs;
+  return measured.flatMap(({ id, status }) => {
+    const { election, sync } = status;
+    const timeoutMs = electionTimeoutMsOf(status);
+    const endangers = election !== null && sync.p99Ms > MAX_SYNC_SHARE * timeoutMs;
     if (!endangers && (sync.p99Ms <= SLOW_SYNC_MS || sync.p99Ms <= 4 * quickest)) return [];
     const times = Math.round(sync.p99Ms / Math.max(0.1, quickest));
     const beside = times >= 4 ? `, ${times} times as long as on the fastest node` : '';
     const text = `A sync of the log takes ${sync.p99Ms.toFixed(1)} ms on ${id} (p99)${beside}.`;
     const evidence = endangers
-      ? [`The election timeout is ${Math.round(election.timeoutMs)} ms: the leader may change without a failure.`]
+      ? [`The election timeout is ${Math.round(timeoutMs)} ms: the leader may change without a failure.`]
       : [];
     const remedy = [onMachines(cluster, [id], `move the data of ${id} to a faster or dedicated disk`)];
     return [{ kind: 'slow-disk', severity: 'warn', nodes: [id], text, evidence, remedy }];
