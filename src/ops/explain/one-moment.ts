@@ -3,7 +3,7 @@
  * entries that its leader has not written yet. This file takes each status back to the moment of the leader's. It invents nothing:
  * it only leaves out what a node did after that moment, and it does not change statuses that are of one moment already.
  */
-import { asLogIndex, asRevision } from '../../base/brand.ts';
+import { asLogIndex } from '../../base/brand.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { isReporting } from './diagnosis/reports.ts';
@@ -34,14 +34,14 @@ const hasNotWon = ({ role, term }: MemberStatus, wanted: number): boolean =>
 function beforeElection(own: MemberStatus, winner: MemberStatus): MemberStatus {
   const waiting = { ...own, leader: null };
   if (own.lastTerm !== own.term || own.tail.first === 0) return waiting;
-  return withCommitUpTo(withLogOf(waiting, winner), winner.commitIndex, winner.revision);
+  return withCommitUpTo(withLogOf(waiting, winner), winner.commitIndex, winner);
 }
 
 function behindLeader(own: MemberStatus, leader: MemberStatus): MemberStatus {
   // A new leader may know less about the commits of earlier terms than its followers do.
   const earlier = own.tail.terms.findLastIndex((term) => term < leader.term);
   const commitIndex = Math.max(leader.commitIndex, earlier < 0 ? 0 : own.tail.first + earlier);
-  return withCommitUpTo(own.lastIndex > leader.lastIndex ? withLogOf(own, leader) : own, commitIndex, leader.revision);
+  return withCommitUpTo(own.lastIndex > leader.lastIndex ? withLogOf(own, leader) : own, commitIndex, leader);
 }
 
 /** The log of `source` is the beginning of the node's own (Log Matching, Raft §5.3). */
@@ -58,12 +58,12 @@ function withLogOf(own: MemberStatus, { lastIndex, lastTerm, tail }: MemberStatu
   };
 }
 
-function withCommitUpTo(own: MemberStatus, index: number, revision: number): MemberStatus {
+function withCommitUpTo(own: MemberStatus, index: number, { revision, keys }: MemberStatus): MemberStatus {
   if (own.commitIndex <= index) return own;
   return {
     ...own,
     commitIndex: asLogIndex(index),
     appliedIndex: asLogIndex(Math.min(own.appliedIndex, index)),
-    revision: asRevision(Math.min(own.revision, revision)),
+    ...(own.revision > revision && { revision, keys }),
   };
 }

@@ -103,7 +103,6 @@ interface UnfinishedRevision {
   readonly origin: KeyChangeOrigin;
   /** The changes so far, one for each key. */
   readonly changes: KeyChange[];
-  readonly sizeBefore: number;
 }
 
 const NO_WRITES: UnfinishedRevision['writes'] = new Map();
@@ -142,7 +141,7 @@ export class KvMachine {
   }
 
   get size(): number {
-    return this.#unfinished?.sizeBefore ?? this.#versions.newest.size;
+    return this.#versions.newest.size;
   }
 
   /** Approximate memory of the store's keys and values in bytes: equal on all replicas. */
@@ -461,7 +460,7 @@ export class KvMachine {
     origin: KeyChangeOrigin,
   ): { readonly revision: Revision; readonly changes: readonly KeyChange[] } {
     if (keys.length === 0) return { revision: this.#revision, changes: NO_CHANGES };
-    this.#unfinished = { keys, writes, origin, changes: [], sizeBefore: this.size };
+    this.#unfinished = { keys, writes, origin, changes: [] };
     return { revision: this.#nextRevision, changes: this.#unfinished.changes };
   }
 

@@ -98,14 +98,15 @@ export function replicaStatus(
 ): Omit<MemberStatus, 'cluster' | 'links' | 'loopDelay' | 'sync' | 'memoryBytes' | 'uptimeMs'> {
   const core = replica.coreStatus();
   const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
+  const { revision, keys, leases } = replica.appliedCounts;
   const { commitMs, diskMs } = replica.waits();
   return {
     ...core,
     appliedIndex: replica.appliedIndex,
-    revision: replica.machine.revision,
-    keys: replica.machine.size,
+    revision,
+    keys,
     sessions: replica.machine.sessionCount,
-    leases: replica.machine.leases.size,
+    leases,
     tail: { first, terms: replica.terms(first, core.lastIndex) },
     checkpoints: replica.checkpoints(),
     ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),

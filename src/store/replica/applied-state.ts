@@ -1,6 +1,6 @@
 /** The state machine with all applied entries, and the committed entries that are not applied yet. */
 import { assert } from '../../base/assert.ts';
-import { asLogIndex, type LogIndex } from '../../base/brand.ts';
+import { asLogIndex, type LogIndex, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
 import { createEmptyParts, KvMachine } from '../kv/machine.ts';
@@ -15,11 +15,18 @@ const APPLY_SLICE = 512;
 
 type OnApplied = (entry: LogEntry, replies: readonly KvCommandReply[]) => void;
 
+export interface StoreCounts {
+  readonly revision: Revision;
+  readonly keys: number;
+  readonly leases: number;
+}
+
 /** An entry that the machine has begun, but that does not count as applied yet. */
 interface UnfinishedEntry {
   readonly entry: LogEntry;
   readonly replies: readonly KvCommandReply[];
   readonly hashBefore: number;
+  readonly countsBefore: StoreCounts;
 }
 
 export class ReplicaAppliedState {
@@ -54,6 +61,12 @@ export class ReplicaAppliedState {
 
   /** The hash of the state at `index`. */
   readonly hash = (): number => this.#unfinished?.hashBefore ?? this.#machine.hash();
+
+  /** The counts of the state at `index`. */
+  get counts(): StoreCounts {
+    const { revision, size, leases } = this.#machine;
+    return this.#unfinished?.countsBefore ?? { revision, keys: size, leases: leases.size };
+  }
 
   /** Whether the machine has begun the entry after `index`. */
   get hasUnfinishedEntry(): boolean {
@@ -93,8 +106,9 @@ export class ReplicaAppliedState {
       entry: entry.index,
     }));
     const hashBefore = this.#machine.hash();
+    const countsBefore = this.counts;
     const replies = entry.kind === 'command' ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice) : [];
-    if (this.#machine.hasUnfinishedRevision) this.#unfinished = { entry, replies, hashBefore };
+    if (this.#machine.hasUnfinishedRevision) this.#unfinished = { entry, replies, hashBefore, countsBefore };
     else this.#finish(entry, replies, onApplied);
     return this.#unfinished === null;
   }

@@ -20,7 +20,7 @@ import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from 
 import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftReady, RaftStatus } from '../raft/messages.ts';
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
-import { ReplicaAppliedState } from './applied-state.ts';
+import { ReplicaAppliedState, type StoreCounts } from './applied-state.ts';
 import { BatchGate } from './batch-gate.ts';
 import { CallQueue } from './call-queue.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
@@ -363,6 +363,10 @@ export class Replica {
   /** The hash of the state at `appliedIndex`. The machine may have begun the next entry. */
   get appliedHash(): number {
     return this.#state.hash();
+  }
+
+  get appliedCounts(): StoreCounts {
+    return this.#state.counts;
   }
 
   /** Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { asLogIndex, asTerm } from '../../../src/base/brand.ts';
+import { asLogIndex, asRevision, asTerm } from '../../../src/base/brand.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../src/console/frame/frame.ts';
@@ -44,6 +44,12 @@ it('does not show an entry as absent that the leader knows to be on the follower
   const [, node] = status.nodes;
   const states = [500, 901].map((index) => node && logMatrixCellAt(node, index, { status, loaded: new Map() }).state);
   expect(states).toEqual(['logged', 'absent']);
+});
+
+it('takes the number of keys back together with the revision', () => {
+  const ahead = withNode(later, 'n2', {}, { revision: asRevision(900), keys: 777 });
+  const [leader, follower] = alignStatuses(ahead).nodes.map(({ status }) => [status?.revision, status?.keys]);
+  expect(follower).toEqual(leader);
 });
 
 it('leaves a longer log of an earlier term as it is', () => {

@@ -45,7 +45,7 @@ describe.each<[string, KvCommand]>([
 ])('%s of more keys than fit into a turn', (_, command) => {
   it('deletes a slice in each turn, and reports the state before it until the end', () => {
     const { state, turn, replies } = withCommitted(command);
-    const report = () => [state.hash(), state.checkpoints(), state.machine.revision, state.machine.size, replies.length];
+    const report = () => [state.hash(), state.checkpoints(), state.counts, replies.length];
     const before = report();
     using deletes = vi.spyOn(VersionedKeyStore.prototype, 'delete');
     for (let turns = 1; state.index === FILL.length && turns < KEYS; turns += 1) {
@@ -70,7 +70,7 @@ describe.each<[string, KvCommand]>([
     const hash = state.hash();
     for (let turns = 0; turns < 3; turns += 1) turn();
     expect(read(state.machine)).toEqual(result);
-    expect([state.index, state.hash()]).toEqual([FILL.length, hash]);
+    expect([state.index, state.hash(), state.counts]).toEqual([FILL.length, hash, { revision: 1, keys: KEYS, leases: 1 }]);
     drain();
     expect([replies, state.hash()]).toEqual([expected, reference.hash()]);
     expect(state.machine.history.changesOf(2)).toEqual(reference.history.changesOf(2));

@@ -18,7 +18,7 @@ type LeaseMethods = {
 };
 
 export function createLeaseRpcHandlers(
-  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases'>,
+  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases' | 'store'>,
   calls: ReplicatedCalls,
   pace: PaceRead,
 ): LeaseMethods {
