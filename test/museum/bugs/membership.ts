@@ -79,7 +79,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
           'if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;\n    if (this.#state.log.termAt(membership.since) !== this.#state.term) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /completes its change/, seed: 10 },
+    caught: { by: 'simulation', breaks: /completes its change/, seed: 22 },
   },
   {
     name: 'removed-leader-stays',

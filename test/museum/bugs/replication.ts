@@ -34,7 +34,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|^a leader of a later term|holds everything committed|agrees with what is committed/,
-      seed: 5,
+      seed: 13,
     },
   },
   {

@@ -123,8 +123,10 @@ export class RaftLeader extends RaftRoleHandler {
     this.#lease.forget(from);
     if (!this.#state.membership.current.learners.includes(from)) return;
     // The learner's disk is empty, so entries acknowledged with its former disk must not make it a voter. It has to acknowledge
-    // them again.
-    this.#followers.get(from)?.becomeProbe();
+    // them again. A probe or snapshot that is under way continues: the learner repeats its hello, and a copy for each would
+    // clog a slow link.
+    const progress = this.#followers.get(from);
+    if (progress?.state === 'replicate') progress.becomeProbe();
     this.#reads.add({ learner: from, incarnation });
   }
 
