@@ -54,6 +54,8 @@ export class LeaderFinder {
   #askAgain: (endpoint: NodeEndpoint) => void = () => {};
   readonly #suspectedAt = new WeakMap<NodeEndpoint, number>();
   #learnedAt: number;
+  /** Since when no node has named a leader, or when all were last asked for the members because of that; else null. */
+  #leaderlessSince: number | null = null;
   #cancelRefresh: CancelTimer = () => {};
   #failures: readonly string[] = [];
 
@@ -254,14 +256,33 @@ export class LeaderFinder {
     this.#refreshLater();
     if (this.#endpoints.every(({ id }) => id !== null) && now - this.#learnedAt <= this.#learnEveryMs) return;
     this.#learnedAt = now;
+    await this.#askForMembers(from, connection, { dropsFormer: true });
+  }
+
+  /**
+   * Asks every connected node for the members during a long outage. They may all have been removed, and only the last of them
+   * knows the nodes that have taken over. Their lists differ, so none of them drops an endpoint.
+   */
+  #widenSearch(): void {
+    const now = this.#clock.now();
+    this.#leaderlessSince ??= now;
+    if (now - this.#leaderlessSince <= this.#learnEveryMs) return;
+    this.#leaderlessSince = now;
+    // `refreshMembers` asks the first one.
+    for (const endpoint of this.#endpoints.filter((each) => this.#pool.current(each) !== null).slice(1)) {
+      const connection = this.#pool.current(endpoint);
+      if (connection !== null) void this.#askForMembers(endpoint, connection, { dropsFormer: false });
+    }
+  }
+
+  async #askForMembers(from: NodeEndpoint, connection: NodeConnection, { dropsFormer }: { dropsFormer: boolean }): Promise<void> {
     try {
       const { self, members, pollMs } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
       from.id = self;
       // It falls slowly: right after a failover, the clients of the old leader have not reached the others yet.
       this.#pool.pollMs = Math.min(Math.max(pollMs, this.#pool.pollMs / 2), LIMITS.maxPollMs);
       this.#refreshLater();
-      this.#dropFormer(members);
-      for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
+      if (dropsFormer) this.#dropFormer(members);
       for (const member of members) this.#learnMember(member, from);
     } catch {
       // A failed request for the member list is harmless: leader hints and surveys also find the leader, as long as one of the
@@ -286,6 +307,7 @@ export class LeaderFinder {
       this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1);
       this.#unreachable.delete(endpoint);
     }
+    for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
   }
 
   #learnFrom(candidates: readonly (NodeEndpoint | null)[]): void {
@@ -334,6 +356,7 @@ export class LeaderFinder {
   #aimAt(endpoint: NodeEndpoint): void {
     if (endpoint !== this.#target) this.#pace.wakeAll();
     this.#target = endpoint;
+    this.#leaderlessSince = null;
   }
 
   /** A node that was paused or far away may name the leader after the survey has ended. */
@@ -378,6 +401,7 @@ export class LeaderFinder {
     this.#failures = leader === null ? survey.reasons : [];
     if (leader !== null) this.#aimAt(leader);
     else if (follower !== null) this.#followNamed(follower.leader, follower.endpoint);
+    else this.#widenSearch();
     return survey;
   }
 }

@@ -113,6 +113,29 @@ describe('a node with 10,000 connections', () => {
 });
 
 describe('members that have changed', () => {
+  itInFakeTime('are learned from any removed node that knows them', async () => {
+    const pool: ConnectionPool = new ConnectionPool({
+      dial: async ({ url }) => {
+        const id = members.find((member) => member.url === url)?.id;
+        const known = id === 'n1' ? members.slice(0, 2) : members.slice(3);
+        const response = { self: id, members: known, id, role: id === 'n4' ? 'leader' : 'learner', term: 1 };
+        return { open: true, close: () => {}, request: async () => response };
+      },
+      token: 'token',
+      ca: null,
+      dialTimeoutMs: 1_000,
+      onNotification: () => {},
+      onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
+      onClose: () => {},
+    });
+    const finder: LeaderFinder = new LeaderFinder(pool, structuredClone(members.slice(0, 2)));
+    for (const endpoint of finder.endpoints) finder.lost(endpoint);
+    const leader = await finder.locate(new ClientDeadline(8_000));
+    pool.close();
+    finder.close();
+    expect(leader?.id).toBe('n4');
+  });
+
   it('are learned while the old ones still answer, so that a client survives them all', async () => {
     let present = ['n1', 'n2', 'n3'];
     const pool: ConnectionPool = new ConnectionPool({
