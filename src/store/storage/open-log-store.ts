@@ -63,13 +63,13 @@ export function openRaftLogStore(options: RaftLogStoreOptions, done: ErrorFirstR
   run(open(createContext(disk, dir, identity, options), { alone, acceptLoss }), finish);
 }
 
-function* open(context: DirectoryContext, policy: LogDamagePolicy): Procedure<OpenedRaftLogStore> {
+function* open(context: DirectoryContext, policy: LogDamagePolicy, mayStartOver = true): Procedure<OpenedRaftLogStore> {
   const { disk, dir, walDir, snapDir } = context;
   yield* waitForAll([dir, walDir, snapDir], (path, done) => disk.makeDir(path, done));
   let found = yield* readDirectory(context, { skipCompacted: true });
   if (found.segments.length === 0 && isNewDataDirectory(context, found)) {
     yield* createDirectory(context);
-    return yield* reopen(context, policy);
+    found = yield* readDirectory(context);
   }
   let plan = planStorageRecovery(context, found, policy);
   const isIntact = !(plan instanceof StorageError) && plan.damage === null && !plan.resetsLog;
@@ -82,22 +82,19 @@ function* open(context: DirectoryContext, policy: LogDamagePolicy): Procedure<Op
   if (plan.damage === null) return yield* cleanUpAndOpen(context, found, plan);
 
   yield* repairDirectory(context, plan);
-  const opened = yield* reopen(context, policy);
+  const repaired = yield* readDirectory(context);
+  const nextPlan = planStorageRecovery(context, repaired, policy);
+  if (nextPlan instanceof StorageError) throw nextPlan;
+  // The files were damaged again meanwhile. Starting over is as safe as a restart at this point.
+  if (nextPlan.damage !== null && mayStartOver) return yield* open(context, policy, false);
+  if (nextPlan.damage !== null) throw nextPlan.damage;
+  const opened = yield* cleanUpAndOpen(context, repaired, nextPlan);
   const recovered = { ...opened.recovered, damage: createLogDamageReport(context, plan.damage, plan) };
   const { salvaged } = plan.scanned;
   const entries = mergeSalvaged(recovered, salvaged);
   if (entries !== null)
     yield (done) => opened.store.append({ hardState: null, entries: salvaged, commit: recovered.commitHint }, done);
   return { ...opened, recovered: { ...recovered, entries: entries ?? recovered.entries } };
-}
-
-/** Opens a directory that was just created or repaired, with all checks. */
-function* reopen(context: DirectoryContext, policy: LogDamagePolicy): Procedure<OpenedRaftLogStore> {
-  const found = yield* readDirectory(context);
-  const plan = planStorageRecovery(context, found, policy);
-  if (plan instanceof StorageError) throw plan;
-  if (plan.damage !== null) throw plan.damage;
-  return yield* cleanUpAndOpen(context, found, plan);
 }
 
 /** Repairs what a crash can leave behind, such as a torn write, and opens the files for writing. */
