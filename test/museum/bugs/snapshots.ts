@@ -25,7 +25,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
-      seed: 85,
+      seed: 231,
     },
   },
   {
