@@ -174,3 +174,19 @@ describe('a loss that is accepted', () => {
     expect(openAmongOthers(disk).recovered?.hardState.repairFrom).toBeNull();
   });
 });
+
+it.each([
+  ['created', () => new CrashableMemoryDisk()],
+  ['repaired', () => image(1, 3).disk],
+])('repairs a log that is damaged just after it was %s', (_, createDisk) => {
+  const disk = createDisk();
+  let readings = 0;
+  disk.fault = (operation, path) => {
+    const segment = disk.paths().find((each) => each.includes('/wal/'));
+    if (operation === 'list' && path.endsWith('/wal') && ++readings <= 2 && segment !== undefined) disk.flip(segment, 21, 0);
+    return null;
+  };
+  const { error, recovered } = openAmongOthers(disk);
+  expect(error).toBeNull();
+  expect(recovered?.damage?.quarantined).toHaveLength(1);
+});
