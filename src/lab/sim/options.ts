@@ -286,10 +286,10 @@ function drawAims({
 }
 
 const MANY_CLIENTS = 16;
-const MIN_WRITES_FOR_MANY = 8;
+const MIN_CALLS_FOR_MANY = 8;
 const MIN_PIECE_FOR_MANY = 300;
 
-/** Drops the limits that allow one or two writes per round trip, since the cluster could never keep up with so many callers. */
+/** Drops the limits that allow one or two calls per round trip, since the cluster could never keep up with so many callers. */
 function fitLogToClients(options: SimOptions): SimOptions {
   if (options.clients < MANY_CLIENTS) return options;
   const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
@@ -301,8 +301,11 @@ function fitLogToClients(options: SimOptions): SimOptions {
   const { sessionLimits, queueLimits } = options.memberLimits;
   const memberLimits = {
     ...options.memberLimits,
-    sessionLimits: { ...sessionLimits, sessionReplies: Math.max(sessionLimits.sessionReplies, MIN_WRITES_FOR_MANY) },
-    queueLimits: { ...queueLimits, proposalQueue: Math.max(queueLimits.proposalQueue, MIN_WRITES_FOR_MANY) },
+    sessionLimits: { ...sessionLimits, sessionReplies: Math.max(sessionLimits.sessionReplies, MIN_CALLS_FOR_MANY) },
+    queueLimits: {
+      proposalQueue: Math.max(queueLimits.proposalQueue, MIN_CALLS_FOR_MANY),
+      readQueue: Math.max(queueLimits.readQueue, MIN_CALLS_FOR_MANY),
+    },
   };
   return { ...options, limits, memberLimits };
 }
