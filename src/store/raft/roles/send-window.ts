@@ -4,6 +4,9 @@ import type { RaftState } from '../state.ts';
 import type { LogEntry } from '../stored-state.ts';
 import type { Progress } from './progress.ts';
 
+/** A link of 1 Mbit/s carries this much in a quarter of the default election timeout. */
+const FIRST_APPEND_BYTES = 16 * 1_024;
+
 /** Whether a follower whose log reaches `index` is so far behind the commit index that no write waits for it. */
 export function isFollowerFarBehindCommit({ commitIndex, limits }: RaftState, index: LogIndex): boolean {
   return commitIndex - index > limits.uncommittedEntries;
@@ -16,14 +19,18 @@ export function canSendEntries(state: RaftState, progress: Progress): boolean {
   return isInLog && progress.maySendEntries(limits.inflightAppends, windowBytes(state, progress));
 }
 
-/** The size is limited, since leader and follower each process a message in one turn. */
+/**
+ * The size is limited, since leader and follower each process a message in one turn. It starts small and grows with what the
+ * follower has acknowledged. On a slow link, a new leader's whole backlog in one message would hold up its heartbeats, and it
+ * would be deposed before it has committed anything.
+ */
 export function nextAppendBatch(
   state: RaftState,
   progress: Progress,
 ): { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } {
   const { limits, log } = state;
   const most = isFollowerFarBehindCommit(state, progress.nextIndex) ? limits.catchUpBytes : limits.appendBytes;
-  const bytes = Math.min(most, windowBytes(state, progress));
+  const bytes = Math.min(most, windowBytes(state, progress), Math.max(FIRST_APPEND_BYTES, progress.acknowledgedBytes));
   return { from: progress.nextIndex, ...log.batch(progress.nextIndex, limits.appendEntries, bytes) };
 }
 
