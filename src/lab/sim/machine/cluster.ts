@@ -149,8 +149,10 @@ export class SimCluster {
     return isCommitted && status.configuration.outgoing.length === 0 && status.configuration.voters.includes(status.id);
   }
 
+  /** A node may take itself for a voter because of a promotion that the leader's log does not have. */
   get voters(): readonly SimNode[] {
-    return this.members.filter(({ replica }) => replica?.coreStatus().role !== 'learner');
+    const learners = this.leader()?.replica?.coreStatus().configuration.learners ?? [];
+    return this.members.filter(({ id, replica }) => !learners.includes(id) && replica?.coreStatus().role !== 'learner');
   }
 
   /** Whether a majority would keep intact disks without these, in each configuration that may be in force. */

@@ -13,6 +13,8 @@ const PROGRAMS = 2;
 const FAULT_GAP: MillisecondRange = [100, 2_500];
 const FAULT_LENGTH: MillisecondRange = [50, 4_000];
 const SLOW_LINK_MS = 700;
+/** A connected client asks for the members every 5 s. */
+const LEARN_MEMBERS_MS = 6_000;
 /** Longer than the default deadline, and than the leases of the programs. */
 const OUTAGE: MillisecondRange = [3_000, 9_000];
 /** A round of tasks has fewer calls than this. */
@@ -58,6 +60,8 @@ export class ProgramLoad {
   async finish(fault: LastClientFault, crashLeader: () => void): Promise<boolean> {
     const cluster = this.#cluster;
     const { network, queue } = cluster;
+    // A follower is a path only if the client has heard of it.
+    if (fault === 'cut from the leader' && cluster.membersMayChange) await cluster.pass(LEARN_MEMBERS_MS);
     const nodes = [...cluster.nodes.keys()];
     const leader = cluster.leader()?.id;
     this.#options.note('sim', `last fault of the programs: ${fault}`);
