@@ -141,7 +141,9 @@ describe('a disk that went back in time', () => {
     expect((await status('n2')).leader).toBeNull();
     await start('n1');
     await reaches('n3', { repairing: false, keys: 2, outdatedDisk: { keptIn: expect.stringContaining(data('n3')) } });
-    expect(readdirSync((await status('n3')).outdatedDisk?.keptIn ?? '')).toContain('wal');
+    expect(readdirSync((await status('n3')).outdatedDisk?.keptIn ?? '')).toEqual(
+      expect.arrayContaining(['wal', 'peer-disks.json']),
+    );
     await stop('n1');
     await has('n3', 'precious');
   }, 60_000);

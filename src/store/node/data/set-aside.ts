@@ -6,11 +6,14 @@ import type { Disk } from '../../storage/disk.ts';
 import { DURABLE_MARK_FILE } from '../../storage/durable-mark.ts';
 import { HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import type { NodeHost } from '../host.ts';
-import { DISK_FILE } from './disk-files.ts';
+import { DISK_FILE, PEER_DISKS_FILE } from './disk-files.ts';
 import { FIRST_START_FILE } from './first-start-mark.ts';
 
-/** After a crash between any two steps the node starts either empty, or damaged and still halted by disk.json. */
-const ORDER = [FIRST_START_FILE, 'snap', 'wal', DURABLE_MARK_FILE, ...HARD_STATE_FILE_NAMES, DISK_FILE];
+/**
+ * After a crash between any two steps the node starts either empty, or damaged and still halted by disk.json. What it knew of its
+ * peers' disks goes too: that may come from a rehearsal, and would make it refuse intact disks.
+ */
+const ORDER = [FIRST_START_FILE, PEER_DISKS_FILE, 'snap', 'wal', DURABLE_MARK_FILE, ...HARD_STATE_FILE_NAMES, DISK_FILE];
 
 /** Returns the folder with the old data. The caller holds the lock, and has closed the log. */
 export async function setDataAside({ clock, files }: NodeHost, disk: Disk, dataDir: string): Promise<string> {
