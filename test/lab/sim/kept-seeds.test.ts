@@ -9,7 +9,7 @@ import { searchCases, searchSample } from '../../support/search-size.ts';
 
 interface KeptSeed {
   readonly seed: number;
-  readonly overrides: SimOptionOverrides;
+  readonly overrides: SimOptionOverrides | null;
   readonly schedule: readonly ScheduledSimFault[] | null;
   readonly broke: string;
   readonly why: string;
@@ -29,7 +29,7 @@ describe('a kept seed', () => {
     const kept = read(file);
     expect(kept).toEqual({
       seed: expect.any(Number),
-      overrides: expect.any(Object),
+      overrides: kept.overrides === null ? null : expect.any(Object),
       schedule: kept.schedule === null ? null : expect.any(Array),
       broke: expect.stringMatching(/.{10}/),
       why: expect.stringMatching(/.{40}/),
@@ -44,7 +44,8 @@ describe('a kept seed', () => {
     '%s violates no invariant, with its few faults and, in a full search, with all that the seed draws',
     async (file) => {
       const { seed, overrides, schedule } = read(file);
-      const options = generateSimOptions(seed, { distant: false, folders: false, hardship: null, ...overrides });
+      const chosen = overrides === null ? {} : { distant: false, folders: false, hardship: null, ...overrides };
+      const options = generateSimOptions(seed, chosen);
       const shrunk = schedule === null ? [] : [{ options, schedule }];
       for (const setting of searchCases([...shrunk, { options }], shrunk)) {
         const { failure, figures } = await simulateCluster(setting);
