@@ -49,6 +49,12 @@ export class FeatureMonitor {
     return role === 'leader' && !listMemberIds(configuration).every(isKnown);
   }
 
+  /** Whether this node may send a snapshot without its history. The receiver may be a node that it has just removed. */
+  mayWithholdHistory(status: RaftStatus): boolean {
+    const heard = this.#heard.get(status.id);
+    return this.mayRefuse(status) || status.peers.some(({ id, state }) => state === 'snapshot' && heard?.has(id) !== true);
+  }
+
   committed(command: KvCommand, { configuration }: RaftStatus, isInBatch = false): void {
     if (command.type === 'open-session') return;
     const needs = [

@@ -146,7 +146,7 @@ export class SimInvariantMonitor {
       if (entry.kind === 'command') this.#reference.applyEntry(entry.index, entry.data, entry.time);
       this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());
     }
-    if (this.features.mayRefuse(status)) this.mayLoseHistory();
+    if (this.features.mayWithholdHistory(status)) this.mayLoseHistory();
     const { appliedIndex } = replica;
     assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({ id, appliedIndex }));
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.appliedHash);
