@@ -119,6 +119,7 @@ export class FakeService implements NodeKvService, NodeAdminService {
   store(): ReadableStore {
     const reads: Partial<ReadableStore> = {
       revision: asRevision(this.#revision),
+      finishRevision: () => {},
       get: (key) => this.get(key, null),
       getAt: (key, at) => this.get(key, at),
       range: (query) => this.range(query, null),
