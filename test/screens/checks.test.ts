@@ -1,15 +1,16 @@
 /** The view of the checks on a real cluster: green while all is well, red when one node's store differs. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { ids, leaderOf, testCluster } from '../process/in-home.ts';
+import { runCommand } from '../process/run-command.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { startRotten } from '../support/rotten-node.ts';
 
 const line = (text: string, part: string): string => text.split('\n').find((each) => each.includes(part)) ?? '';
 
 describe('the view of the checks', () => {
-  it('sees promises hold, and the one that a rotten store breaks', async () => {
+  it('shows the invariants that hold, and the one that a damaged store violates', async () => {
     const cluster = await testCluster();
     const { dir } = cluster;
     const client = await cluster.client();
@@ -30,9 +31,10 @@ describe('the view of the checks', () => {
     expect(line(red, 'election safety')).toContain('✓');
     await screen.press('5', (text) => text.includes('state-machine-safety is broken'));
     await screen.press('9', (text) => text.includes('OPERATIONS OF THIS CONSOLE'));
-    // What broke stays broken, also when the store is itself again.
-    await killNode(dir, 'n3');
-    await spawnNodeProcess(dir, 'n3');
+    // The nodes find the difference by themselves, which may be later than the console.
+    await screen.until((text) => text.includes('2/3 up'));
+    // The violation stays on the screen after the node is repaired.
+    expect(await runCommand(['refill', 'n3', '--yes'], { RAFTKV_HOME: cluster.home })).toMatchObject({ exit: 0 });
     await screen.until((text) => text.includes('3/3 up') && text.includes('✗ state machine safety'));
   });
 });
