@@ -58,7 +58,7 @@ export default defineConfig({
           name: 'unit',
           // More workers than processors, since some tests wait for timers.
           maxWorkers: availableParallelism() + 1,
-          setupFiles: [NO_LEAKS, './test/support/seeded-properties.ts', './test/support/stored-values.ts'],
+          setupFiles: [NO_LEAKS, './test/support/unit-setup.ts'],
           // Bounds for what hangs, not for what is slow on a loaded machine.
           testTimeout: 60_000,
           expect: { poll: { timeout: 20_000 } },

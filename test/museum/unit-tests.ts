@@ -28,7 +28,7 @@ export async function failuresOf(bug: Bug | null, tests: readonly NamedTest[]): 
       reporters: [{}],
       fsModuleCache: false,
       // As in vitest.config.ts, so that a test fails here only if it fails there.
-      setupFiles: ['./test/support/seeded-properties.ts', './test/support/stored-values.ts'],
+      setupFiles: ['./test/support/unit-setup.ts'],
       testTimeout: 60_000,
       expect: { poll: { timeout: 20_000 } },
       testNamePattern: `^(?:${names.join('|')})`,

@@ -4,7 +4,7 @@
  */
 import { createHook } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, vi } from 'vitest';
 
@@ -35,10 +35,11 @@ const mark = randomUUID();
 process.env['TEST_FILE_MARK'] = mark;
 
 function markedProcesses(): string[] {
-  return globSync('/proc/[0-9]*').flatMap((dir) => {
+  const pids = existsSync('/proc') ? readdirSync('/proc').filter((name) => /^\d+$/.test(name)) : [];
+  return pids.flatMap((pid) => {
     try {
-      if (!readFileSync(`${dir}/environ`).includes(mark)) return [];
-      return `process ${readFileSync(`${dir}/cmdline`, 'utf8').replaceAll('\0', ' ')}`;
+      if (!readFileSync(`/proc/${pid}/environ`).includes(mark)) return [];
+      return `process ${readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')}`;
     } catch {
       return [];
     }
@@ -61,8 +62,12 @@ afterAll(async () => {
   await nextTurn();
   const findLeaks = () => [...[...open.values()].flatMap(describe), ...(hasSpawned ? markedProcesses() : [])];
   const deadline = performance.now() + GRACE_MS;
-  while (findLeaks().length > 0 && performance.now() < deadline) await sleep(10);
+  let found = findLeaks();
+  while (found.length > 0 && performance.now() < deadline) {
+    await sleep(10);
+    found = findLeaks();
+  }
   hook.disable();
-  const leaks = new Set([...fakeTimers, ...findLeaks()]);
+  const leaks = new Set([...fakeTimers, ...found]);
   if (leaks.size > 0) throw new Error(`left behind: ${[...leaks].join('; ')}`);
 }, GRACE_MS + 30_000);

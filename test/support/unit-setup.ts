@@ -1,0 +1,3 @@
+/** Vitest runs a setup file again for each test file. What this one imports runs only once in each worker. */
+import './seeded-properties.ts';
+import './stored-values.ts';
