@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
 import { editedText } from '../../base/text/edited-text.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
 import type { AccessToken } from '../net/handshake-authenticator.ts';
 import { parseAccessTokens } from './access-tokens.ts';
 import { NodeConfig } from './config.ts';
@@ -104,7 +105,8 @@ class ConfigFileReader {
   problems(): readonly string[] {
     const open = this.#openToOthers;
     if (open.length === 0) return this.#problems;
-    return [`${open.join(', ')} may be read by others; run: chmod 600 ${open.join(' ')}`, ...this.#problems];
+    const command = `chmod 600 ${open.map(quoteForPosixShell).join(' ')}`;
+    return [`${open.join(', ')} may be read by others; run \`${command}\``, ...this.#problems];
   }
 
   add(message: string): void {
@@ -139,7 +141,7 @@ class ConfigFileReader {
       return parseAccessTokens(text, role);
     } catch (error) {
       const problem = errorMessageOf(error);
-      this.add(`${path} ${problem}; make a token with: openssl rand -hex 32`);
+      this.add(`${path} ${problem}; make a token with \`openssl rand -hex 32\``);
       return [];
     }
   }

@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { chmodSync, chownSync, copyFileSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +27,7 @@ function write(value: unknown): string {
 }
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'raftkv-config-'));
+  folder = mkdtempSync(join(tmpdir(), "raftkv's config-"));
   for (const role of ['client', 'admin', 'peer'])
     writeFileSync(join(folder, `${role}.token`), `${tokenOf(role)}\n`, { mode: 0o600 });
 });
@@ -78,9 +79,12 @@ describe('loadConfig', () => {
     expect((await loadNodeConfig(write(config), { anyOwner: true })).tokens.admin).toBe(tokenOf('admin'));
   });
 
-  it('refuses several such secrets at once', async () => {
+  it('refuses several such secrets at once, with a command that a shell can run', async () => {
     for (const name of ['client.token', 'peer.token']) chmodSync(join(folder, name), 0o644);
-    await expect(loadNodeConfig(write(config))).rejects.toThrow(/chmod 600 \S+client\.token \S+peer\.token$/);
+    const failure = await loadNodeConfig(write(config)).catch(String);
+    // `doctor` puts the message into a sentence, so the end of the command must be marked.
+    execSync(/`(chmod .*)`/.exec(String(failure))?.[1] ?? expect.fail(String(failure)));
+    expect((await loadNodeConfig(write(config))).tokens.peer).toBe(tokenOf('peer'));
   });
 
   it('names all mistakes at once, those in the files it names included', async () => {

@@ -10,6 +10,7 @@ import { type FileHandle, lstat, mkdir, open, readdir, rename, stat, unlink } fr
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
+import { quoteForPosixShell } from '../../../base/text/quote.ts';
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDONLY, O_WRONLY } = constants;
 const GROUP_OR_OTHERS = 0o077;
@@ -25,7 +26,7 @@ export async function ensureClustersHome(path: string): Promise<void> {
   if (!found.isDirectory()) throw new ClusterError(`${path} is not a folder.`);
   refuseForeignOwner(path, found.uid);
   if ((found.mode & WRITABLE_BY_OTHERS) !== 0) {
-    throw new ClusterError(`${path} can be written by other users. Fix it with: chmod go-w '${path}'`);
+    throw new ClusterError(`${path} can be written by other users. Fix it with: chmod go-w ${quoteForPosixShell(path)}`);
   }
 }
 
@@ -140,9 +141,10 @@ async function openToOthers(path: string, folder: string, mode: string): Promise
   const others = names.map((name) => join(folder, name)).filter((each) => each !== path);
   const modes = await Promise.all(others.map((each) => lstat(each).catch(() => null)));
   const open = modes.filter((found) => found?.isFile() === true && (found.mode & GROUP_OR_OTHERS) !== 0).length;
-  if (open === 0) return new ClusterError(`${path} is open to other users. Fix it with: chmod ${mode} '${path}'`);
+  if (open === 0)
+    return new ClusterError(`${path} is open to other users. Fix it with: chmod ${mode} ${quoteForPosixShell(path)}`);
   const what = `${path} and ${open} ${open === 1 ? 'file' : 'files'} ${folder === path ? 'in' : 'beside'} it are open to other users`;
-  return new ClusterError(`${what}. Fix all with: chmod -R go= '${folder}'`);
+  return new ClusterError(`${what}. Fix all with: chmod -R go= ${quoteForPosixShell(folder)}`);
 }
 
 function refuseForeignOwner(path: string, uid: number): void {

@@ -136,7 +136,7 @@ describe('the folder of a cluster', () => {
       await chmod(path, path === dir ? 0o755 : 0o644);
     }
     const failure = await readClusterConfig(dir).catch((error: unknown) => String(error));
-    const command = /chmod -R go= '(.+)'$/.exec(String(failure));
+    const command = /chmod -R go= (.+)$/.exec(String(failure));
     expect(command?.[1]).toBe(dir);
     execFileSync('chmod', ['-R', 'go=', dir]);
     await expect(readClusterConfig(dir)).resolves.toMatchObject({ name: FILE.name });
@@ -145,10 +145,10 @@ describe('the folder of a cluster', () => {
 
   // The bug: for a token in /etc the error told people to run chmod -R there.
   it('has nothing to do with the folder of a token elsewhere', async () => {
-    const token = join(home, 'token');
+    const token = join(home, "ann's token");
     for (const path of [token, join(home, 'of-somebody-else')]) await writeFile(path, 'text', { mode: 0o644 });
     await expect(readPrivateFile(token, 100)).rejects.toThrow(
-      `${token} is open to other users. Fix it with: chmod 600 '${token}'`,
+      `${token} is open to other users. Fix it with: chmod 600 '${home}/ann'\\''s token'`,
     );
   });
 
