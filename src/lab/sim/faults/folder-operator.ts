@@ -16,6 +16,10 @@ type Later = (delayMs: number, run: () => void) => void;
 /** Nodes can tell two lives apart only once their disks hold the ids. */
 const hasLife = ({ parts }: SimNode): boolean => parts?.status().life !== undefined;
 
+/** A copy of a folder may hold an id that was lost with the original, before any peer had stored it. */
+const haveOtherLives = (a: SimNode, b: SimNode): boolean =>
+  hasLife(a) && hasLife(b) && a.parts?.status().life !== b.parts?.status().life;
+
 /**
  * Does to data folders what operators and machines do by mistake: restores old copies, starts clones, swaps two folders, and
  * boots without the volume. The faults in kinds/folder.ts call it. At the end of a run, `stopWrongNodes` and then
@@ -153,9 +157,8 @@ export class FolderOperator {
   get expectsRefill(): boolean {
     const { folders, nodes } = this.#cluster;
     const all = [...nodes.values()];
-    return all.some(
-      (node) => node.folder.kind === 'outdated' && all.every((peer) => peer === node || folders.isWitness(peer, node)),
-    );
+    const canJudge = (peer: SimNode, node: SimNode): boolean => folders.isWitness(peer, node) && !haveOtherLives(peer, node);
+    return all.some((node) => node.folder.kind === 'outdated' && all.every((peer) => peer === node || canJudge(peer, node)));
   }
 
   lacksVolume(node: SimNode): boolean {
