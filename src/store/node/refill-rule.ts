@@ -16,7 +16,8 @@ export function maySetAside(replica: Replica, peers: PeerDisks, peer: NodeId, cl
   // Two voters cannot serve without each other, but each of them has every committed entry.
   const isPair = listMemberIds(configuration).every((member) => member === id || member === peer);
   if (!isServingLeader && !isPair) return false;
-  return claim.state === 'empty' || isEarlierImage(peers.known.get(peer), claim) || hasLastEntry(replica, claim);
+  const hasNoEntries = claim.state === 'empty' || claim.last.index === 0;
+  return hasNoEntries || isEarlierImage(peers.known.get(peer), claim) || hasLastEntry(replica, claim);
 }
 
 /** The claim's commit index is no evidence: it lags, so the disk may have acknowledged writes beyond it. */
