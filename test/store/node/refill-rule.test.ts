@@ -1,0 +1,66 @@
+import { describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import type { DiskClaim, DiskReport } from '../../../src/store/net/peers/disk-messages.ts';
+import { PeerDisks } from '../../../src/store/net/peers/peer-disks.ts';
+import { maySetAside } from '../../../src/store/node/refill-rule.ts';
+import type { Replica } from '../../../src/store/replica/replica.ts';
+
+const [N2, N3] = [asNodeId('n2'), asNodeId('n3')];
+const NOW = { term: 5, index: 50 };
+const EARLIER = { term: 4, index: 40 };
+
+const LEADER = {
+  halted: null,
+  states: { isStopped: false },
+  disk: { state: 'whole' },
+  terms: () => [NOW.term],
+  coreStatus: () => ({
+    id: 'n1',
+    role: 'leader',
+    term: NOW.term,
+    commitIndex: NOW.index,
+    configuration: { voters: ['n1', N2, N3], outgoing: [], learners: [] },
+  }),
+} as unknown as Replica;
+
+const claimOf = (run: string, last: typeof NOW): DiskClaim => ({
+  disk: run,
+  beganEmpty: true,
+  runs: [{ number: 1, id: run, term: 0, index: 0 }],
+  process: run,
+  url: 'ws://127.0.0.1/',
+  state: 'whole',
+  last,
+  committed: last,
+});
+
+/** Asks the leader about a claim of n3, which has left. `ofN2` is the last report of n2, or null if it has left too. */
+function allows(claim: DiskClaim, ofN2: Partial<DiskReport> | null = {}): boolean {
+  const peers = new PeerDisks({ known: new Map(), now: () => 0, memberUrl: () => '', onMilestone: () => {}, onReport: () => {} });
+  for (const id of [N2, N3]) {
+    const admitted = peers.admit(id, { claim: claimOf(id, NOW), url: '', ip: '' });
+    peers.reported(id, admitted, { ...NOW, state: 'whole', room: 'free', ...(id === N2 && ofN2) });
+    if (id === N3 || ofN2 === null) peers.closed(id, admitted);
+  }
+  return maySetAside(LEADER, peers, N3, claim);
+}
+
+describe('the leader of three nodes', () => {
+  it.each([
+    ['has left', null],
+    ['is being repaired', { state: 'repairing' }],
+    ['is in a later term', { term: 6 }],
+  ] as const)('allows the refill of an earlier image, but not if its other follower %s', (_, ofN2) => {
+    expect(allows(claimOf(N3, EARLIER))).toBe(true);
+    expect(allows(claimOf(N3, EARLIER), ofN2)).toBe(false);
+  });
+
+  it('allows no refill of a disk that has continued in a later term', () => {
+    expect(allows(claimOf(N3, { term: 6, index: 60 }))).toBe(false);
+  });
+
+  it('allows the refill of an unknown disk only if it has no entries', () => {
+    expect(allows(claimOf('unknown', { term: 3, index: 0 }))).toBe(true);
+    expect(allows(claimOf('unknown', { term: 3, index: 1 }))).toBe(false);
+  });
+});
