@@ -297,7 +297,7 @@ function fitLogToClients(options: SimOptions): SimOptions {
     limits.uncommittedEntries = Math.max(limits.uncommittedEntries, options.clients >> 2);
   // Their sessions make snapshots large.
   if (limits.snapshotPieceBytes !== undefined)
-    limits.snapshotPieceBytes = Math.max(limits.snapshotPieceBytes, MIN_PIECE_FOR_MANY);
+    limits.snapshotPieceBytes = Math.max(limits.snapshotPieceBytes, MIN_PIECE_FOR_MANY, options.valueUnits);
   const { sessionLimits, queueLimits } = options.memberLimits;
   const memberLimits = {
     ...options.memberLimits,

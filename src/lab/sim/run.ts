@@ -10,7 +10,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/linearizability-checker.ts';
 import type { RaftMessage } from '../../store/raft/messages.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
-import { ProgramLoad } from './clients/programs/program-load.ts';
+import { LEARN_MEMBERS_MS, ProgramLoad } from './clients/programs/program-load.ts';
 import type { InjectedSimClientBugs } from './clients/shared-client.ts';
 import { type SimOperationOutcomeCounts, SimWorkload } from './clients/workload.ts';
 import { SimFaultInjector } from './faults/fault-injector.ts';
@@ -315,6 +315,7 @@ class Simulation {
     if (ailment === null) return;
     // A requested removal may leave so few voters that none can fail.
     await this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS * this.#slowdown);
+    if (ailment.kind === 'paused') await this.#letClientsLearnMembers();
     const heal = await injectUnhealedSimFault(this.#cluster, ailment);
     if (heal === null) return;
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
@@ -331,6 +332,14 @@ class Simulation {
     }));
     this.#trace.note('sim', 'cured');
     heal();
+  }
+
+  /** A client that knows only one of the voters cannot find the others while that one is paused. */
+  async #letClientsLearnMembers(): Promise<void> {
+    const cluster = this.#cluster;
+    const firstMembers = [...cluster.nodes.values()].slice(0, this.#setting.options.nodes);
+    const knownVoters = cluster.voters.filter((voter) => firstMembers.includes(voter));
+    if (cluster.membersMayChange && knownVoters.length < 2) await cluster.pass(LEARN_MEMBERS_MS);
   }
 
   #crashLeader(): void {

@@ -14,6 +14,9 @@ import { LeaderChurn } from './leader-churn.ts';
 import { SimMemberChangeInjector } from './member-change-injector.ts';
 import { sumWindowCounts, type Window, windowOfDisk, windowsOfLeader } from './windows.ts';
 
+/** The file watch looks twice a second, and its last timer may have been set by a slow clock. */
+const NOTICE_ROT_MS = 1_500;
+
 export interface SimFaultInjectorOptions {
   readonly cluster: SimCluster;
   readonly random: RandomSource;
@@ -87,7 +90,18 @@ export class SimFaultInjector {
       node.resume();
       if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted)) node.crash('it has lost files');
       node.start();
+      if (node.disk.isCorrupted) this.#restartIfHalted(node);
     }
+  }
+
+  /** A running node may notice a flipped bit only after the healing. */
+  #restartIfHalted(node: SimNode): void {
+    const { life } = node;
+    this.#options.cluster.queue.after(NOTICE_ROT_MS, () => {
+      if (node.life !== life || node.replica?.halted?.cause !== 'files-replaced') return;
+      node.crash('it has lost files');
+      node.start();
+    });
   }
 
   get hasPendingMemberChange(): boolean {

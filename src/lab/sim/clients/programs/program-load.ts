@@ -14,7 +14,7 @@ const FAULT_GAP: MillisecondRange = [100, 2_500];
 const FAULT_LENGTH: MillisecondRange = [50, 4_000];
 const SLOW_LINK_MS = 700;
 /** A connected client asks for the members every 5 s. */
-const LEARN_MEMBERS_MS = 6_000;
+export const LEARN_MEMBERS_MS = 6_000;
 /** Longer than the default deadline, and than the leases of the programs. */
 const OUTAGE: MillisecondRange = [3_000, 9_000];
 /** A round of tasks has fewer calls than this. */
