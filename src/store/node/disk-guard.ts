@@ -5,6 +5,7 @@
  */
 
 import type { IncomingHttpHeaders } from 'node:http';
+import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../base/brand.ts';
 import type { CancelTimer } from '../../base/clock.ts';
 import { sameUrl } from '../../base/same-url.ts';
@@ -219,6 +220,7 @@ export class DiskGuard implements DiskGate {
     const replica = this.#replica;
     const { commitIndex, compactedIndex, lastIndex, term } = replica.coreStatus();
     const [lastEntry] = lastIndex > compactedIndex ? replica.entries(lastIndex, 1) : [];
+    const checksum = lastEntry !== undefined && this.isHalted ? crc32(lastEntry.data) : undefined;
     return {
       ...this.#options.opened.ownDisk.history,
       process: this.#processId,
@@ -230,7 +232,7 @@ export class DiskGuard implements DiskGate {
       life: this.life.savedId,
       isServing: this.#servingStatus() !== null,
       isFirstStart: this.#options.isFirstStart && replica.disk.state === 'empty',
-      lastEntry: lastEntry && { term: lastEntry.term, index: lastEntry.index, time: lastEntry.time },
+      lastEntry: lastEntry && { term: lastEntry.term, index: lastEntry.index, time: lastEntry.time, checksum },
     };
   }
 

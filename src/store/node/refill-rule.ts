@@ -1,4 +1,5 @@
 /** Decides whether an outdated node may move its data aside and start again empty (docs/decisions/0017-one-disk.md). */
+import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../base/brand.ts';
 import { asLogIndex } from '../../base/brand.ts';
 import { isEarlierImage } from '../net/peers/disk-judge.ts';
@@ -36,11 +37,16 @@ function leadsMajority(replica: Replica, peers: PeerDisks): boolean {
   return tallyVotes(configuration, new Set([id, ...followers]), new Set()) === 'won';
 }
 
-/** The claim's commit index is no evidence: it lags, so the disk may have acknowledged writes beyond it. */
-function hasLastEntry(replica: Replica, { lastEntry }: DiskClaim): boolean {
+/**
+ * The claim's commit index is not enough: it lags, so the disk may have acknowledged writes beyond it. Another history may reach
+ * the same term and index. Its time usually differs, but the time of a log stands still after a leader whose clock was ahead.
+ */
+function hasLastEntry(replica: Replica, { committed, lastEntry }: DiskClaim): boolean {
   if (lastEntry === undefined) return false;
   const { compactedIndex, lastIndex } = replica.coreStatus();
   if (lastEntry.index <= compactedIndex || lastEntry.index > lastIndex) return false;
+  const commitIndex = asLogIndex(committed.index);
+  if (commitIndex > compactedIndex && replica.terms(commitIndex, commitIndex)[0] !== committed.term) return false;
   const [own] = replica.entries(asLogIndex(lastEntry.index), 1);
-  return own?.term === lastEntry.term && own.time === lastEntry.time;
+  return own?.term === lastEntry.term && own.time === lastEntry.time && crc32(own.data) === lastEntry.checksum;
 }

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { DiskClaim, DiskReport } from '../../../src/store/net/peers/disk-messages.ts';
@@ -14,11 +15,14 @@ const LEADER = {
   states: { isStopped: false },
   disk: { state: 'whole' },
   terms: () => [NOW.term],
+  entries: () => [{ ...NOW, time: 1, data: 'real' }],
   coreStatus: () => ({
     id: 'n1',
     role: 'leader',
     term: NOW.term,
+    compactedIndex: 0,
     commitIndex: NOW.index,
+    lastIndex: NOW.index,
     configuration: { voters: ['n1', N2, N3], outgoing: [], learners: [] },
   }),
 } as unknown as Replica;
@@ -57,6 +61,13 @@ describe('the leader of three nodes', () => {
 
   it('allows no refill of a disk that has continued in a later term', () => {
     expect(allows(claimOf(N3, { term: 6, index: 60 }))).toBe(false);
+  });
+
+  it('tells a rehearsal from its own log although the last entries have the same index, term and time', () => {
+    const endingIn = (data: string) => ({ ...claimOf('unknown', NOW), lastEntry: { ...NOW, time: 1, checksum: crc32(data) } });
+    expect(allows(endingIn('real'))).toBe(true);
+    expect(allows(endingIn('rehearsed'))).toBe(false);
+    expect(allows({ ...endingIn('real'), committed: EARLIER })).toBe(false);
   });
 
   it('allows the refill of an unknown disk only if it has no entries', () => {

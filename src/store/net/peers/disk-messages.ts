@@ -64,8 +64,8 @@ const claimSchema = lazyValue(() =>
     isServing: z.boolean().optional(),
     /** Whether the disk is empty and its cluster was confirmed as new, so that it votes without asking the members. */
     isFirstStart: z.boolean().optional(),
-    /** The time tells it from an entry with the same term and index in another history. Absent if it is compacted. */
-    lastEntry: z.object({ ...position, time: z.number() }).optional(),
+    /** Absent if it is compacted. Only a halted node adds the checksum of its data. */
+    lastEntry: z.object({ ...position, time: z.number(), checksum: z.number().optional() }).optional(),
   }),
 );
 export type DiskClaim = z.infer<ReturnType<typeof claimSchema>>;
