@@ -2,10 +2,12 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';
+import { FEATURES_FILE } from '../../store/node/data/features-file.ts';
 import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
 import type { MemberHello, RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import { listMemberIds } from '../../store/raft/quorum.ts';
 import { BATCH_FEATURE, HISTORY_FEATURE, REPLICA_FEATURES } from '../../store/replica/features.ts';
+import type { SimDisk } from './machine/disk.ts';
 
 export class FeatureMonitor {
   /** Hellos that wait for the next turn of their receiver. */
@@ -22,6 +24,12 @@ export class FeatureMonitor {
   /** Called when a node has lost its disk, or may have failed to store the reports on it. */
   mayForget(id: NodeId): void {
     this.#heard.delete(id);
+  }
+
+  /** A process may end before it has stored a report. The last step of that is a sync of the data folder. */
+  ended(id: NodeId, { failed, unfinished }: SimDisk): void {
+    const wasStoring = [...unfinished].some(({ path }) => path.includes(FEATURES_FILE) || path === '/data');
+    if (failed || wasStoring) this.mayForget(id);
   }
 
   delivered(message: RaftMessage): void {

@@ -500,7 +500,7 @@ export class SimCluster {
     this.#options.note(id, `down: ${why}`);
     this.network.flights?.ended(id, why);
     this.#ends += 1;
-    if (node.disk.failed) this.referee.features.mayForget(id);
+    this.referee.features.ended(id, node.disk);
     this.referee.ended(id);
     this.#options.onDown?.(node, byItself);
   }

@@ -42,6 +42,8 @@ export class SimDisk {
   readonly #options: SimDiskOptions;
   readonly #config = new CrashableMemoryDisk();
   #folder: SimFolder;
+  /** The operations that the node has requested since its last start, and that were not carried out. */
+  readonly unfinished = new Set<PendingSimDiskOperation>();
   #stuck: PendingSimDiskOperation[] = [];
   #slowMs: MillisecondRange | null = null;
   #hung = false;
@@ -194,6 +196,7 @@ export class SimDisk {
 
   #schedule(step: PendingSimDiskOperation): void {
     const memory = this.#memory;
+    this.unfinished.add(step);
     this.#options.queue.after(this.#duration(step.operation), () => {
       if (memory === this.#memory) this.#options.enter(() => this.#due(memory, step));
     });
@@ -214,6 +217,7 @@ export class SimDisk {
       point.left -= 1;
     }
     this.#options.onStep?.(step);
+    this.unfinished.delete(step);
     memory.carryOut(step);
   }
 

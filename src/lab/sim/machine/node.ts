@@ -419,6 +419,7 @@ export class SimNode {
     ended?.end();
     if (ended !== null) this.#options.network.ports.abandon(ended, why === POWER_LOST);
     this.#options.onDown(this, why, byItself);
+    this.disk.unfinished.clear();
   }
 }
 
