@@ -32,6 +32,8 @@ const TEXT_EVERY = 8;
 const GAP_MS = 1e-6;
 /** A message that occupies its link for longer than this arrives in parts. */
 const PART_MS = 500;
+/** No router queues more than this. The rest waits in the sender's socket. */
+const MAX_QUEUED_MS = 5_000;
 const LARGE_UNITS = 64 * 1_024;
 
 /** The links between simulated machines. Like TCP, they deliver everything in order, unless a fault is injected. */
@@ -105,6 +107,14 @@ export class SimNetwork implements SimCarrier {
     if (this.flights === null) queue.after(travelMs, arrive);
     else this.flights.carry(message, { isOpen, decode, deliver }, travelMs);
     if (this.echo !== null && random.next() < this.echo.probability) queue.after(drawMs(random, this.echo.delayMs), arrive);
+  }
+
+  /** Called when a sender gives up its connection. What it has not sent yet no longer occupies a narrow link. */
+  dropUnsent(link: SimLink): void {
+    const { now } = this.#options.queue;
+    if (link.distanceMs === 0 || link.busyUntil - now - link.extraMs <= MAX_QUEUED_MS) return;
+    link.busyUntil = now;
+    link.epoch += 1;
   }
 
   /** Cuts a link in one direction until the returned function is called. Cuts may overlap. Raft messages on it are lost. */

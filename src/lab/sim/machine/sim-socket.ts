@@ -21,6 +21,7 @@ export interface SimLink {
 
 /** What sockets need of the network. */
 export interface SimCarrier {
+  dropUnsent(link: SimLink): void;
   link(from: string, to: string): SimLink;
   /** Calls `arrive` when a frame has crossed the link. */
   transmit(link: SimLink, arrive: () => void): void;
@@ -126,6 +127,7 @@ export class SimSocket implements FrameSocket {
     if (this.readyState === STATE.closed) return;
     this.readyState = STATE.closing;
     this.#closedBy ??= 'self';
+    this.#network.dropUnsent(this.link);
     this.#hangUp();
     this.owner?.clock.nextTurn(() => this.end());
   }
