@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../base/brand.ts';
 import { asLogIndex } from '../../base/brand.ts';
 import { isEarlierImage } from '../net/peers/disk-judge.ts';
-import type { DiskClaim } from '../net/peers/disk-messages.ts';
+import { type DiskClaim, storesVerdicts } from '../net/peers/disk-messages.ts';
 import type { PeerDisks } from '../net/peers/peer-disks.ts';
 import { listMemberIds, tallyVotes } from '../raft/quorum.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -13,6 +13,8 @@ export function maySetAside(replica: Replica, peers: PeerDisks, peer: NodeId, cl
   const { configuration, id, term } = replica.coreStatus();
   if (replica.halted !== null || replica.states.isStopped || replica.disk.state !== 'whole') return false;
   if (peers.holderOf(peer) !== null) return false;
+  // A second copy may be intact. Once the other process has gone, it is judged by its disk, except in release 0.4.0.
+  if (claim.halt === 'second-copy' && !storesVerdicts(claim)) return false;
   // Two voters cannot serve without each other, but each of them has every committed entry.
   const isPair = listMemberIds(configuration).every((member) => member === id || member === peer);
   if (!isPair && !leadsMajority(replica, peers)) return false;

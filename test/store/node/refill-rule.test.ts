@@ -63,6 +63,12 @@ describe('the leader of three nodes', () => {
     expect(allows(claimOf(N3, { term: 6, index: 60 }))).toBe(false);
   });
 
+  it('allows no refill of a disk that was refused only because another process was running', () => {
+    const claim = { ...claimOf(N3, NOW), isServing: false };
+    expect(allows({ ...claim, halt: 'second-copy' })).toBe(false);
+    expect(allows({ ...claim, halt: 'older-disk' })).toBe(true);
+  });
+
   it('tells a rehearsal from its own log although the last entries have the same index, term and time', () => {
     const endingIn = (data: string) => ({ ...claimOf('unknown', NOW), lastEntry: { ...NOW, time: 1, checksum: crc32(data) } });
     expect(allows(endingIn('real'))).toBe(true);

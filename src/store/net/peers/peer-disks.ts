@@ -13,6 +13,8 @@ import { type DiskPosition, type DiskRefusal, type DiskReport, isAtLeast } from 
 
 /** Two processes are copies once both were heard for this long. A process that has ended may leave unread messages. */
 const OVERLAP_MS = 2_000;
+/** The most that counts between two handshakes, because this node may have been paused with those messages still unread. */
+const MAX_OVERLAP_STEP_MS = 1_000;
 /** A refused copy dials about once a second. */
 const COPY_SHOWN_MS = 10_000;
 
@@ -40,8 +42,9 @@ export interface AdmittedProcess {
 
 interface Refusal {
   readonly process: string;
-  readonly firstAt: number;
   readonly lastAt: number;
+  /** How long the admitted process has been heard since this one was first refused. */
+  readonly overlapMs: number;
   readonly copy: RefusedCopy | null;
 }
 
@@ -75,11 +78,12 @@ export class PeerDisks {
 
     const member = holder?.applicant ?? this.#known.get(peer) ?? applicant;
     const earlier = this.#recent(peer).find(({ process }) => process === processOf(applicant));
-    const hasOverlap = holder !== null && earlier !== undefined && holder.heardAt - earlier.firstAt > OVERLAP_MS;
+    const overlapMs = measureOverlap(holder, earlier);
+    const hasOverlap = holder !== null && overlapMs > OVERLAP_MS;
     const isSecond = hasOverlap || (holder !== null && !isSameAddress(member, applicant));
     const isProven = hasOverlap || (isOlder && earlier !== undefined);
     const copy = { kind: isSecond ? 'second' : 'older', copy: addressOf(applicant), member: addressOf(member) } as const;
-    this.#noteRefusal(peer, applicant, earlier, isProven ? copy : null);
+    this.#noteRefusal(peer, earlier, { process: processOf(applicant), overlapMs, copy: isProven ? copy : null });
 
     const hint =
       holder === null
@@ -170,12 +174,17 @@ export class PeerDisks {
     return (this.#refused.get(peer) ?? []).filter(({ lastAt }) => this.#options.now() - lastAt < COPY_SHOWN_MS);
   }
 
-  #noteRefusal(peer: NodeId, applicant: Applicant, earlier: Refusal | undefined, copy: RefusedCopy | null): void {
-    const lastAt = this.#options.now();
-    const noted = { process: processOf(applicant), firstAt: earlier?.firstAt ?? lastAt, lastAt, copy };
+  #noteRefusal(peer: NodeId, earlier: Refusal | undefined, refusal: Omit<Refusal, 'lastAt'>): void {
+    const noted = { ...refusal, lastAt: this.#options.now() };
     const recent = this.#recent(peer);
     this.#refused.set(peer, earlier === undefined ? [...recent, noted] : recent.map((each) => (each === earlier ? noted : each)));
   }
+}
+
+function measureOverlap(holder: AdmittedProcess | null, earlier: Refusal | undefined): number {
+  if (holder === null || earlier === undefined) return 0;
+  const stepMs = Math.max(0, holder.heardAt - earlier.lastAt);
+  return earlier.overlapMs + Math.min(stepMs, MAX_OVERLAP_STEP_MS);
 }
 
 /** A virtual machine that was cloned with its memory has the same process id, and older releases send none. */

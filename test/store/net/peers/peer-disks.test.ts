@@ -40,13 +40,24 @@ it('lets a restarted process wait, without blame, until the old connection is cl
   expect(closing.disks.judge(N3, NEXT)).toBeNull();
 });
 
+it('does not blame a restarted process when this node was paused and then reads the last messages of the old one', () => {
+  const { disks, hearAt } = connected();
+  for (const now of [0, 2_400, 2_500, 2_700]) {
+    hearAt(now);
+    expect([disks.judge(N3, NEXT)?.cause, disks.status(N3)]).toEqual([undefined, {}]);
+  }
+});
+
 it.each([
   ['a clone', { ...NEXT, ip: '127.0.0.9' }, 'second-copy'],
   ['a clone with the same memory', applicantOf(claimOf(), '127.0.0.9'), 'second-copy'],
   ['an empty disk', applicantOf(claimOf({ process: 'new', disk: 'B', state: 'empty' }), '127.0.0.9'), undefined],
 ])('names %s once both processes were heard for two seconds, and forgets it when it stops', (_, second, cause) => {
   const { disks, hearAt } = connected();
-  disks.judge(N3, second);
+  for (const now of [0, 700, 1_400]) {
+    hearAt(now);
+    expect(disks.judge(N3, second)?.cause).toBeUndefined();
+  }
   hearAt(2_100);
   expect(disks.judge(N3, second)).toEqual({ hint: expect.any(String), ...(cause && { cause, url: HERE }) });
   const [copy, member] = ['127.0.0.9', '127.0.0.1'].map((ip) => ({ url: HERE, ip }));
