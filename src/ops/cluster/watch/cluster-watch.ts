@@ -328,7 +328,8 @@ export class ClusterWatch {
   #reportDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {
     if (now?.stopped === before?.stopped) return;
     if (now === undefined) this.#emit(node, 'note', 'info', 'has the same data as the others again');
-    else this.#emit(node, 'note', 'error', describeStateDivergence(node, now));
+    // An event is shown after the name of its node.
+    else this.#emit(node, 'note', 'error', describeStateDivergence(node, now).replace(`${node} `, ''));
   }
 
   #emit(

@@ -62,7 +62,7 @@ describe('watching a cluster', () => {
     const heard: ClusterEvent[] = [];
     watch.onEvent((event) => heard.push(event));
     expect(heard.filter(({ kind }) => kind === 'note').map(({ node, severity, text }) => [node, severity, text])).toEqual([
-      ['n2', 'error', expect.stringMatching(/^n2 does not serve: .*refill n2/)],
+      ['n2', 'error', expect.stringMatching(/^does not serve: .*refill n2/)],
       ['n2', 'info', 'has the same data as the others again'],
     ]);
     watch.stop();
