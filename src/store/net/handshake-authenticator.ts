@@ -1,6 +1,6 @@
 /** Authorizes connections on the HTTP upgrade, before a WebSocket exists. */
 
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -216,7 +216,7 @@ function refuse(status: number, hint: string): Extract<HandshakeAuthResult, { ok
 }
 
 function digestOf(token: string): Buffer {
-  return createHash('sha256').update(token).digest();
+  return hash('sha256', token, 'buffer');
 }
 
 /** True for a program, which sends no browser headers, and for a page that this host and port has served. */

@@ -95,7 +95,8 @@ export class SimPorts {
   ): void {
     if (!owner.isAlive) return;
     const { url, timeoutMs = LIMITS.handshakeMs, signal } = options;
-    const near = this.#createConnection(owner, new URL(url).hostname);
+    const address = new URL(url);
+    const near = this.#createConnection(owner, address.hostname);
     const giveUp = (error: Error): void => {
       settle();
       reject(error);
@@ -122,7 +123,7 @@ export class SimPorts {
       rememberConnectionFeatures(near, null, answer.headers);
       take(near);
     };
-    const request = requestOf(owner.machine, options);
+    const request = requestOf(owner.machine, address, options);
     this.#network.transmit(near.link, () => {
       if (isWaiting && owner.isAlive) this.#accept(near.other, request, onAnswer);
     });
@@ -168,11 +169,14 @@ export class SimPorts {
   }
 }
 
-function requestOf(machine: string, options: WebSocketDialOptions): HandshakeRequest {
-  const { host, pathname } = new URL(options.url);
-  const lines = Object.entries({ host, ...handshakeHeadersOf(options) });
-  const headers = Object.fromEntries(lines.map(([name, value]) => [name.toLowerCase(), value]));
-  return { method: 'GET', url: pathname, headers, rawHeaders: lines.flat(), socket: { remoteAddress: machine } };
+function requestOf(machine: string, { host, pathname }: URL, options: WebSocketDialOptions): HandshakeRequest {
+  const headers: Record<string, string> = { host };
+  const rawHeaders = ['host', host];
+  for (const [name, value] of Object.entries(handshakeHeadersOf(options))) {
+    headers[name.toLowerCase()] = value;
+    rawHeaders.push(name, value);
+  }
+  return { method: 'GET', url: pathname, headers, rawHeaders, socket: { remoteAddress: machine } };
 }
 
 function errorOf({ url, onRefused }: WebSocketDialOptions, refusal: (GateVerdict & { readonly ok: false }) | null): Error {
