@@ -76,6 +76,7 @@ const TIMEOUT_MS = 15_000;
 const SUPERVISOR_MS = 500;
 /** An election is acceptable for this long after a new fault. For as long again, there must be none. */
 const SETTLING_MS = 3_000;
+const STEADY_LOAD_SHARE = 0.2;
 const LAST_LINES = 40;
 /** The most that a leader needs for one entry: it retries a refused one after 100 ms, and commits within as long. */
 const ENTRY_MS = 200;
@@ -245,6 +246,7 @@ class Simulation {
       cluster,
       random: createSeededRandom(options.seed).fork(hardship),
       note: (who, what) => this.#trace.note(who, what),
+      wait: (ms) => this.#waitUnchanged(ms),
       expect: (invariant, done) => this.#until(invariant, done),
       expectProgress: (invariant) => this.#expectProgress(invariant),
     });
@@ -320,11 +322,11 @@ class Simulation {
     if (heal === null) return;
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
     await this.#expectProgress('a cluster with one faulty part makes progress');
-    await this.#cluster.pass(SETTLING_MS * this.#slowdown);
+    await this.#waitUnchanged(SETTLING_MS * this.#slowdown);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
     await this.#until('a cluster with one faulty part has a leader', () => this.#cluster.hasLeader());
     const { elections } = this.#cluster;
-    await this.#cluster.pass(SETTLING_MS * this.#slowdown);
+    await this.#waitUnchanged(SETTLING_MS * this.#slowdown);
     assert(this.#cluster.elections === elections, 'a leader that a majority hears is not deposed', () => ({
       ailment,
       elections: this.#cluster.elections - elections,
@@ -339,7 +341,15 @@ class Simulation {
     const cluster = this.#cluster;
     const firstMembers = [...cluster.nodes.values()].slice(0, this.#setting.options.nodes);
     const knownVoters = cluster.voters.filter((voter) => firstMembers.includes(voter));
-    if (cluster.membersMayChange && knownVoters.length < 2) await cluster.pass(LEARN_MEMBERS_MS);
+    if (cluster.membersMayChange && knownVoters.length < 2) await this.#waitUnchanged(LEARN_MEMBERS_MS);
+  }
+
+  /** Lets time pass in which no fault begins or ends. A full load then costs much and shows little, so few seeds keep it. */
+  async #waitUnchanged(ms: number): Promise<void> {
+    const keepsLoad = createSeededRandom(this.#setting.options.seed).fork('steady load').next() < STEADY_LOAD_SHARE;
+    this.#workload.setQuiet(!keepsLoad);
+    await this.#cluster.pass(ms);
+    this.#workload.setQuiet(false);
   }
 
   #crashLeader(): void {

@@ -41,6 +41,7 @@ interface Operation {
 }
 
 const SHORT_PAUSE: MillisecondRange = [0, 400];
+const QUIET_PAUSE_MS = 400;
 /** Two comparisons with a value at the limit would not fit into a log record. */
 const MAX_COMPARED_UNITS = 8_192;
 const AFTER_HEALING = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0 };
@@ -67,6 +68,8 @@ export class SimCaller {
   succeededFrom = -1;
   /** The same for its last operation that a leader had reason to refuse. */
   mayFailFrom = -1;
+  /** Whether the caller makes only a few calls a second. */
+  isQuiet = false;
 
   constructor(name: string, options: SimCallerOptions) {
     this.#name = name;
@@ -106,7 +109,8 @@ export class SimCaller {
       this.#cancelPause();
       this.#operate().catch((error: unknown) => queue.fail(error));
     };
-    this.#cancelPause = queue.after(drawMs(this.#options.random, pause), () => this.#options.client.whenDue(begin));
+    const pauseMs = Math.max(drawMs(this.#options.random, pause), this.isQuiet ? QUIET_PAUSE_MS : 0);
+    this.#cancelPause = queue.after(pauseMs, () => this.#options.client.whenDue(begin));
   }
 
   async #operate(): Promise<void> {

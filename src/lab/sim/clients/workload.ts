@@ -138,6 +138,10 @@ export class SimWorkload {
     for (const client of this.#callers) client.expectProgress();
   }
 
+  setQuiet(isQuiet: boolean): void {
+    for (const caller of this.#callers) caller.isQuiet = isQuiet;
+  }
+
   /** Call it when all callers are idle. */
   close(): void {
     for (const { kv } of this.#shared) kv.close();

@@ -21,6 +21,7 @@ export interface HardshipContext {
   readonly cluster: SimCluster;
   readonly random: RandomSource;
   readonly note: (who: string, what: string) => void;
+  readonly wait: (ms: number) => Promise<void>;
   /** Fails the run with this invariant unless `done` comes true in time. */
   readonly expect: (invariant: string, done: () => boolean) => Promise<void>;
   /** The same for a success of every client, and a write. */
@@ -52,12 +53,12 @@ export async function slowAllDisks({ cluster, expect, note, random }: HardshipCo
 }
 
 /** All disks fill up, and later a bare majority gets room. */
-export async function fillAllDisks({ cluster, expectProgress, note, random }: HardshipContext): Promise<void> {
+export async function fillAllDisks({ cluster, expectProgress, note, random, wait }: HardshipContext): Promise<void> {
   const { voters } = cluster;
   if (!hasSpareVoter(cluster)) return;
   note('sim', 'all disks are full');
   for (const { disk } of voters) disk.fill(true);
-  await cluster.pass(random.integer(0, MAX_FULL_MS));
+  await wait(random.integer(0, MAX_FULL_MS));
   const leader = cluster.leader();
   const freed = voters.filter((voter) => voter !== leader).slice(0, majority(voters.length));
   note('sim', `${freed.map(({ id }) => id).join(', ')} have room`);
