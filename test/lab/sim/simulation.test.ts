@@ -4,7 +4,7 @@ import { SIM_FAULT_KINDS } from '../../../src/lab/sim/faults/faults.ts';
 import { randomFaultSchedule } from '../../../src/lab/sim/faults/nemesis.ts';
 import { generateSimOptions, type SimOptions } from '../../../src/lab/sim/options.ts';
 import { type SimResult, simulateCluster } from '../../../src/lab/sim/run.ts';
-import { RUNS_FULL_SEARCHES, searchSize } from '../../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchCases, searchSize } from '../../support/search-size.ts';
 
 const SEEDS = searchSize(20, 3);
 
@@ -54,7 +54,7 @@ describe('a simulated cluster', () => {
 
   it('lets transactions change several keys at once, and leases expire', async () => {
     const done = new Map<string, number>();
-    for (let seed = 1; seed <= searchSize(6, 3); seed += 1) {
+    for (const seed of searchCases([1, 2, 3, 4, 5, 6], [1, 3, 6])) {
       // A hardship begins when the load is over. The first test has those of these seeds.
       const { failure, figures, operations } = await simulateOnce(
         generateSimOptions(seed, { transactions: true, hardship: null }),
