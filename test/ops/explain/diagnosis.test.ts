@@ -151,7 +151,14 @@ describe('symptoms', () => {
     );
     const [finding] = examine({ ...status, leader: null });
     expect(finding?.evidence).toEqual(['No node has any data.']);
-    expect(finding?.fix).toContain('if the cluster is not new: restore a backup');
+    expect(finding?.fix).toMatch(/mount its data volume.*if the cluster is not new: restore a backup/);
+  });
+
+  it('advise mounting the volumes of empty disks before a recovery, which may lose writes', () => {
+    const empty = { repairing: true, role: 'follower', lastIndex: asLogIndex(0), leader: null } as const;
+    const status = ['n1', 'n2'].reduce((sofar, id) => withNode(sofar, id, {}, empty), onMachines(3));
+    const [finding] = examine({ ...withNode(status, 'n3', {}, { leader: null }), leader: null });
+    expect(finding?.fix).toMatch(/^if the volume of n1 or n2 is missing.*mount its data volume.*skip the next steps.*recover/);
   });
 
   it('name the machine with data when most disks are empty', () => {

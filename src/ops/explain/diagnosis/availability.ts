@@ -6,7 +6,7 @@ import type { ClusterStatus } from '../../cluster/driver.ts';
 import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
 import { listAwaited } from '../node-texts.ts';
-import { isLocal, recoverFromLostDisks, startNodes } from './remedies.ts';
+import { isLocal, mountMissingVolumes, recoverFromLostDisks, startNodes } from './remedies.ts';
 import { electionTimeoutMsOf, findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
 
 const CAUSES: readonly FindingKind[] = [
@@ -148,7 +148,7 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   const allReport = reporting.length === cluster.nodes.length;
   const hasHalted = allReport && reporting.some(({ status }) => status.lastIndex > 0);
   if (waitsFor !== undefined && allReport && !hasHalted) {
-    const firstSteps = [{ ...byHand('restore a backup'), when: 'if the cluster is not new' }];
+    const firstSteps = [...mountMissingVolumes(cluster), { ...byHand('restore a backup'), when: 'if the cluster is not new' }];
     return { kind, ...no(`leader: ${waitsFor}`), evidence: ['No node has any data.'], firstSteps };
   }
   if (waitsFor !== undefined && (intact >= quorum || !hasHalted))
@@ -156,7 +156,8 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   if (intact < quorum) {
     const cause = `${list(damaged)} lost entries, and ${formatCountWithNoun(intact, 'undamaged log')} cannot elect a leader`;
     const evidence = waitsFor === undefined ? [] : [`${waitsFor}.`];
-    return { kind, nodes: damaged, ...writesAre('stopped', cause), evidence, remedy: recoverFromLostDisks(cluster) };
+    const remedy = [...mountMissingVolumes(cluster), ...recoverFromLostDisks(cluster)];
+    return { kind, nodes: damaged, ...writesAre('stopped', cause), evidence, remedy };
   }
   if (unknown.length > 0)
     return {

@@ -2,6 +2,7 @@
 
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
+import { isVerdict } from '../../../store/replica/halt.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -131,6 +132,7 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
     ];
   const { id } = best;
   return [
+    ...stopRefusedNodes(cluster),
     onMachines(
       cluster,
       cluster.nodes.map((node) => node.id),
@@ -143,6 +145,21 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
     ),
     ...(cluster.operatorDir === undefined ? [] : [runCommand('sync', id)]),
   ];
+}
+
+/** A verdict ends with the peer that gave it, so a majority of old disks would serve once that peer has stopped. */
+function stopRefusedNodes(cluster: ClusterStatus): readonly RemedyStep[] {
+  const ids = cluster.nodes.filter(({ status }) => isVerdict(status?.halted?.cause)).map(({ id }) => id);
+  const text = `stop ${joinWithConjunction(ids)} first, because old disks begin to serve when no running node refuses them`;
+  return ids.length === 0 ? [] : [onMachines(cluster, ids, text)];
+}
+
+/** An empty disk may be only the folder on which a volume should be mounted. */
+export function mountMissingVolumes(cluster: ClusterStatus): readonly RemedyStep[] {
+  const ids = cluster.nodes.filter(({ status }) => status?.lastIndex === 0).map(({ id }) => id);
+  if (ids.length === 0 || isLocal(cluster)) return [];
+  const when = `if the volume of ${joinWithConjunction(ids, 'or')} is missing`;
+  return [{ ...onMachines(cluster, ids, 'stop the node, mount its data volume, start it again, and skip the next steps'), when }];
 }
 
 export const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);

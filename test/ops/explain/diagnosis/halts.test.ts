@@ -36,6 +36,13 @@ describe('a halted node', () => {
     expect(examine(halt(cut, 'n3', halted))).toMatchObject([{ kind: 'halted', nodes: ['n3'], fix: expect.stringMatching(fix) }]);
   });
 
+  // The bug: the operator stopped the intact node first, and the two old disks began to serve.
+  it('is stopped before the node that refuses it, when most disks are old', () => {
+    const older = { cause: 'older-disk', peer: asNodeId('n1') } as const;
+    const [outage] = examine({ ...halt(halt(remote, 'n2', older), 'n3', older), leader: null });
+    expect(outage?.fix).toMatch(/^on 127.0.0.1: stop n2 and n3 first.*stop the nodes that still run.*folder of n1/);
+  });
+
   it('is saved from the newest revision, and not restarted, when most nodes have lost their files', () => {
     const [outage] = examine({ ...halt(halt(remote, 'n2', removed, 9), 'n3', removed), leader: null });
     expect(outage?.fix).toMatch(/^raftkv-tui backup n2.backup --from n2 .*restore n2.backup --node n1=/);
