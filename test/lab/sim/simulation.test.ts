@@ -6,7 +6,7 @@ import { generateSimOptions, type SimOptions } from '../../../src/lab/sim/option
 import { type SimResult, simulateCluster } from '../../../src/lab/sim/run.ts';
 import { RUNS_FULL_SEARCHES, searchCases, searchSize } from '../../support/search-size.ts';
 
-const SEEDS = searchSize(20, 3);
+const SEEDS = searchSize(40, 3);
 
 const runs = new Map<string, Promise<SimResult>>();
 afterAll(() => runs.clear());
