@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import { RPC_ERRORS } from '../../src/base/errors.ts';
 import { clusterFilePaths, writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
 import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
@@ -53,26 +52,35 @@ describe('a node that comes back with an empty data folder', () => {
 });
 
 describe('two of three nodes that come back with empty data folders', () => {
-  it('do not make a new history without the third: nothing is served, and everybody is told why', async () => {
+  it('do not serve without the third, and tell a running client why', async () => {
     const cluster = await testCluster();
     const { dir } = cluster;
     const client = await cluster.client();
+    // The client asks the former leader first, so that node is one of the empty ones.
+    const leader = await leaderOf(client, ids(3));
+    const [intact = N1, other = N2] = ids(3).filter((id) => id !== leader);
+    const empty = [leader, other].toSorted();
+    for (const id of ids(3)) await until(async () => (await client.status(id)).life ?? null);
+    await loseDisk(dir, other);
     await client.put('key', 'old');
-    // The log says of an entry that it is committed when it takes a later one.
+    // The log records that an entry is committed when it takes a later one.
     for (let later = 0; later < 5; later += 1) await client.put('later', String(later));
-    for (const id of [N1, N2, N3]) await killNode(dir, id);
-    for (const id of [N2, N3]) await loseDisk(dir, id);
+    await killNode(dir, intact);
+    await loseDisk(dir, leader);
     const waitsFor = async (id: NodeId): Promise<string> =>
       (await client.status(id, { deadlineMs: 500, retry: false }).catch(() => null))?.waitsFor ?? '';
-    for (const id of [N2, N3]) await spawnNodeProcess(dir, id);
-    await until(async () => ((await waitsFor(N2)).endsWith('waits for n1 to answer') ? true : null));
-    await spawnNodeProcess(dir, N1);
-    for (const id of [N2, N3])
-      await until(async () => ((await waitsFor(id)).startsWith('2 of 3 disks are empty (n2, n3)') ? true : null));
-    const refusal = await client.put('key', 'new', { deadlineMs: 1_500 }).catch((error: unknown) => error);
-    expect(refusal).toMatchObject({ kind: 'NOT_LEADER', message: expect.stringContaining('2 of 3 disks are empty (n2, n3)') });
-    expect(RPC_ERRORS.NOT_LEADER.outcome).toBe('definite');
-    // From the one that has data, whichever is asked first.
+    for (const id of empty) await spawnNodeProcess(dir, id);
+    await until(async () => (await waitsFor(other)).endsWith(`waits for ${intact} to answer`));
+    await spawnNodeProcess(dir, intact);
+    const cause = `2 of 3 disks are empty (${empty.join(', ')})`;
+    for (const id of empty) await until(async () => (await waitsFor(id)).startsWith(cause));
+    await expect(client.put('key', 'new', { deadlineMs: 1_500 })).rejects.toMatchObject({
+      // The kind depends on whether the client has learned the cluster's life.
+      kind: expect.toBeOneOf(['NO_QUORUM', 'NOT_LEADER']),
+      outcome: 'definite',
+      message: expect.stringContaining(cause),
+    });
+    // The intact node answers, whichever node is asked first.
     expect((await client.get('key', { consistency: 'stale' })).kv?.value).toBe('old');
     for (const id of [N1, N2, N3]) expect((await client.status(id)).leader).toBeNull();
   });

@@ -17,12 +17,19 @@ import { containsVoterMajority, listMemberIds } from '../raft/quorum.ts';
 /** An operator must be able to inspect a node of another life, and to save its data with `backup --from`. */
 const OPEN_METHODS = /^(node|cluster|fault|trace|rpc)\.|^view\.(?!open$)/;
 
+const NOT_JOINED = 'This node has started with an empty disk, and has not joined the cluster that this client has used';
+const OTHER_LIFE =
+  'The cluster has started again from empty disks, so it lacks the data that this client has used. Check that the data ' +
+  'volumes are mounted, and run raftkv-tui doctor. If the empty cluster is intended, running programs must open a new client';
+
 export interface ClusterLifeOptions {
   readonly stored: string | undefined;
   /** Whether this disk was empty when it got its id. Any other disk continues data that a client may know. */
   readonly beganEmpty: boolean;
   /** This node's status if it serves; otherwise null. */
   readonly servingStatus: () => RaftStatus | null;
+  /** Why this node, with its empty disk, does not participate yet; otherwise null. */
+  readonly waitsFor: () => string | null;
   /** The newest report of a connected peer whose release knows lives. */
   readonly reportOf: (peer: NodeId) => DiskReport | null;
   readonly createId: () => string;
@@ -123,11 +130,7 @@ export class ClusterLife {
 
   /** Clients try again after this kind of error, so they continue by themselves when the volumes are back. */
   #refusal(): RpcError {
-    const detail =
-      this.#id === undefined
-        ? 'This node has started with an empty disk, and has not joined the cluster that this client has used.'
-        : 'The cluster has started again from empty disks, so it lacks the data that this client has used. Check that the ' +
-          'data volumes are mounted, and run raftkv-tui doctor. If the empty cluster is intended, open a new client.';
-    return new RpcError('NO_QUORUM', { detail });
+    const cause = this.#id === undefined ? (this.#options.waitsFor() ?? NOT_JOINED) : OTHER_LIFE;
+    return new RpcError('NO_QUORUM', { detail: `${cause}.` });
   }
 }

@@ -5,11 +5,12 @@ import type { RaftStatus } from '../../../src/store/raft/messages.ts';
 const FOLLOWER = { id: 'n2', leader: 'n1', term: 3, configuration: { voters: ['n1', 'n2', 'n3'], outgoing: [], learners: [] } };
 
 function refilledNode() {
-  const node = { status: null as RaftStatus | null };
+  const node = { status: null as RaftStatus | null, waitsFor: null as string | null };
   const life = new ClusterLife({
     stored: undefined,
     beganEmpty: true,
     servingStatus: () => node.status,
+    waitsFor: () => node.waitsFor,
     reportOf: (peer) => (peer === 'n1' ? { term: 3, index: 9, state: 'whole', room: 'free', life: 'first' } : null),
     createId: () => 'drawn',
     save: () => {},
@@ -35,4 +36,10 @@ it("serves the clients of its leader's life as soon as it has been filled", () =
   node.status = FOLLOWER as never;
   expect(read('first')).toBe('value');
   expect(() => read('other')).toThrow('has started again from empty disks');
+});
+
+it('tells the clients of an earlier life why it cannot join the cluster', () => {
+  const { node, read } = refilledNode();
+  node.waitsFor = '2 of 3 disks are empty (n2, n3)';
+  expect(() => read('first')).toThrow(node.waitsFor);
 });
