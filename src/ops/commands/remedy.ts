@@ -100,7 +100,7 @@ export const listProblems = (context: DiagnosisContext): readonly Finding[] =>
 
 /** The findings that can explain each kind of failed request. */
 const EXPLAINS: Partial<Record<ErrorKind, (finding: Finding) => boolean>> = {
-  NO_QUORUM: isOutage,
+  NO_QUORUM: (finding) => isOutage(finding) || finding.kind === 'other-life',
   NOT_LEADER: isOutage,
   UNKNOWN_OUTCOME: isOutage,
   STORAGE_FULL: ({ kind, severity }) => severity === 'error' && ['alarm', 'disk-full', 'shortage'].includes(kind),

@@ -42,7 +42,9 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
   const quorum = majority(now.voters.length);
   const verdict = { remaining, quorum, reasons };
   const [otherLife] = findOtherLives(cluster);
-  if (otherLife !== undefined)
+  const ofWrongLife = cluster.nodes.map(({ id }) => id).filter((id) => otherLife?.nodes.includes(id));
+  const isRealStoreUnaffected = ids.every((id) => ofWrongLife.includes(id)) && hasQuorum(withoutNodes(now, ofWrongLife));
+  if (otherLife !== undefined && !isRealStoreUnaffected)
     return { ...verdict, canStop: false, text: `Do not stop ${list(ids)} before you have run doctor. ${otherLife.text}` };
   if (leader === null) return { ...verdict, canStop: false, text: `Do not stop ${list(ids)}: there is no leader.` };
   const needed =

@@ -49,7 +49,8 @@ export class ClusterStatusStore {
     const old = this.node(id);
     if (old === null || isSame(old, change)) return;
     const nodes = this.#status.nodes.map((node) => (node === old ? { ...node, ...change } : node));
-    this.#status = { ...this.#status, nodes, leader: leaderOf(nodes), term: termOf(nodes) };
+    const leader = leaderOf(nodes);
+    this.#status = { ...this.#status, nodes, leader, term: termOf(nodes, leader) };
     this.#announce();
   }
 
@@ -143,6 +144,9 @@ function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
     : null;
 }
 
-function termOf(nodes: readonly ObservedNode[]): Term {
-  return asTerm(Math.max(0, ...nodes.map((node) => node.status?.term ?? 0)));
+/** Each life of a cluster counts its own terms, so nodes of another life than the leader's are left out. */
+function termOf(nodes: readonly ObservedNode[], leader: NodeId | null): Term {
+  const life = nodes.find(({ id }) => id === leader)?.status?.life;
+  const comparable = life === undefined ? nodes : nodes.filter(({ status }) => (status?.life ?? life) === life);
+  return asTerm(Math.max(0, ...comparable.map((node) => node.status?.term ?? 0)));
 }

@@ -2,9 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { asNodeId, asRevision } from '../../../../src/base/brand.ts';
+import { asNodeId, asRevision, asTerm } from '../../../../src/base/brand.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { rememberLife } from '../../../../src/ops/cluster/files/life-file.ts';
+import { ClusterStatusStore } from '../../../../src/ops/cluster/watch/status-store.ts';
+import { COMMAND_REGISTRY } from '../../../../src/ops/commands/registry.ts';
+import { diagnoseFailure } from '../../../../src/ops/commands/remedy.ts';
 import { judgeStop } from '../../../../src/ops/explain/can-stop.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
@@ -24,6 +28,25 @@ it.each([
   const cluster = clusterWith(lives, expected);
   expect(examine(cluster)).toMatchObject([{ kind: 'other-life', severity: 'error', nodes, fix: expect.stringMatching(fix) }]);
   expect(judgeStop(cluster, [asNodeId('n2')]).canStop).toBe(false);
+});
+
+it('lets only the node of the wrong life stop while the real store serves', () => {
+  const cluster = withNode(clusterWith([OLD, OLD, NEW], OLD), 'n3', {}, { leader: null });
+  expect(['n1', 'n2', 'n3'].map((id) => judgeStop(cluster, [asNodeId(id)]).canStop)).toEqual([false, false, true]);
+});
+
+it('explains a refused command by the wrong life', async () => {
+  const driver = { status: () => clusterWith([NEW, NEW, NEW], OLD), refresh: async () => {}, onEvent: () => () => {} };
+  const context = { driver, commands: COMMAND_REGISTRY, signal: new AbortController().signal };
+  const hint = await diagnoseFailure(new RpcError('NO_QUORUM'), context as never);
+  expect(hint).toMatch(/began from empty disks.*mount its data volume/);
+});
+
+it("shows the term of the leader's life", () => {
+  const { nodes, term, ...cluster } = withNode(clusterWith([OLD, OLD, NEW], OLD), 'n3', {}, { leader: null, term: asTerm(99) });
+  const store = new ClusterStatusStore({ ...cluster, nodes });
+  for (const node of nodes) store.updateNode(node.id, node);
+  expect(store.status).toMatchObject({ leader: 'n1', term });
 });
 
 it('saves what was written to the empty store before it is left', () => {
