@@ -61,9 +61,11 @@ describe('nodes with different member lists', () => {
     const { dir } = cluster;
     const client = await cluster.client();
     await client.put('k', 'v');
-    await restart(dir, ids(5), (id, config) =>
-      id === n1 || id === n2 ? without(asNodeId('n4'), asNodeId('n5'))(id, config) : {},
-    );
+    const [n4, n5] = [asNodeId('n4'), asNodeId('n5')];
+    const misconfigure = (id: NodeId, config: NodeConfig) => (id === n1 || id === n2 ? without(n4, n5)(id, config) : {});
+    // A group may elect a leader before it hears of the other one, so one node of each group starts first.
+    for (const id of ids(5)) await killNode(dir, id);
+    await restart(dir, [n1, n3], misconfigure);
     const reason =
       'n3 counts n1, n2, n3, n4, n5 as voters, n1 counts n1, n2, n3: correct `members` in the node.json that is wrong, and restart that node';
     await until(async () => {
@@ -71,6 +73,9 @@ describe('nodes with different member lists', () => {
       return links.some(({ peer, refusal }) => peer === n1 && refusal === reason) ? true : null;
     });
     expect(readFileSync(clusterFilePaths.log(dir, n3), 'utf8')).toContain(reason);
+    await until(() => readFileSync(clusterFilePaths.log(dir, n1), 'utf8').includes('n1 counts n1, n2, n3 as voters, n3 counts'));
+    await restart(dir, [n2, n4, n5], misconfigure);
+    await Promise.all(ids(5).map((id) => until(() => client.status(id).catch(() => null))));
     await expect(client.put('k', 'w', { deadlineMs: 3_000 })).rejects.toThrow();
     const told = await Promise.all(ids(5).map((id) => client.status(id)));
     expect(told.map(({ role }) => role)).not.toContain('leader');
