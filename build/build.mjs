@@ -1,6 +1,6 @@
 /** Compiles and bundles the program into dist/. Arguments go to the compiler: `--noCheck` leaves out the types, which `npm run lint` checks too. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -11,6 +11,10 @@ if (!existsSync(TSC)) {
   process.exit(1);
 }
 rmSync(`${ROOT}dist`, { recursive: true, force: true });
+mkdirSync(`${ROOT}dist`);
+// The time of this file tells changed-files.ts which edits the build may have missed.
+writeFileSync(`${ROOT}dist/building`, '');
 const { status } = spawnSync(process.execPath, [TSC, '-p', `${ROOT}tsconfig.json`, ...process.argv.slice(2)], { stdio: 'inherit' });
 if (status !== 0) process.exit(status ?? 1);
 await import('./bundle.mjs');
+renameSync(`${ROOT}dist/building`, `${ROOT}dist/built`);
