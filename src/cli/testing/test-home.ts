@@ -1,5 +1,5 @@
 /** A temporary folder for clusters. It is removed with their nodes, also when this process is killed. */
-import { accessSync } from 'node:fs';
+import { accessSync, existsSync } from 'node:fs';
 import { mkdtemp, realpath, rm } from 'node:fs/promises';
 import { devNull, tmpdir } from 'node:os';
 import { basename, join, sep } from 'node:path';
@@ -10,6 +10,9 @@ import { commandLineOf, listProcesses, trySignal } from '../../ops/cluster/proce
 import { programFile, spawnDetachedProgram } from '../../ops/cluster/processes/program.ts';
 
 const PREFIX = 'raftkv-test-';
+const SHELL = '/bin/sh';
+/** Waits in place of the guard, and becomes the guard unless it is released. A shell starts in a fraction of Node's time. */
+const WAIT_FOR_RELEASE = `trap '' INT TERM HUP; read -r word; [ "$word" = ${GUARD_RELEASE} ] || exec "$@"`;
 
 export interface TestHome {
   readonly path: string;
@@ -19,7 +22,11 @@ export interface TestHome {
 export async function createTestHome(): Promise<TestHome> {
   const guardFile = findGuardFile();
   const path = await mkdtemp(join(await realpath(tmpdir()), PREFIX));
-  const { input } = await spawnDetachedProgram(process.execPath, [guardFile, path], { logFile: devNull, piped: true });
+  const options = { logFile: devNull, piped: true };
+  // Some container images have no shell.
+  const { input } = existsSync(SHELL)
+    ? await spawnDetachedProgram(SHELL, ['-c', WAIT_FOR_RELEASE, 'sh', process.execPath, guardFile, path], options)
+    : await spawnDetachedProgram(process.execPath, [guardFile, path], options);
   // An error only means that the guard has ended.
   input?.on('error', () => {});
   return {
