@@ -4,7 +4,8 @@
  */
 
 import { execFile } from 'node:child_process';
-import { readdir, readlink, stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { readdir, readlink } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { promisify } from 'node:util';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -54,29 +55,29 @@ export async function inspectOsProcessWithPs(pid: number): Promise<OsProcessInfo
 }
 
 /** What a process record needs so that `isProcessWorkingDirectory` can answer without /proc. */
-export async function recordWorkingDirectory(folder: string): Promise<{ readonly folder?: string }> {
-  const number = HAS_PROC ? null : await fileNumber(folder);
+export function recordWorkingDirectory(folder: string): { readonly folder?: string } {
+  const number = HAS_PROC ? null : fileNumber(folder);
   return number === null ? {} : { folder: number };
 }
 
 /** Also true if the folder was moved. Null if the system does not say, as while the process is ending. */
-export async function isProcessWorkingDirectory(
+export function isProcessWorkingDirectory(
   record: { readonly pid: number; readonly folder?: string | undefined },
   folder: string,
-): Promise<boolean | null> {
+): boolean | null {
   const link = procPath(`${record.pid}/cwd`);
-  const [found, wanted] = await Promise.all([link === null ? record.folder : fileNumber(link), fileNumber(folder)]);
-  return found === null ? null : found === wanted;
+  const found = link === null ? record.folder : fileNumber(link);
+  return found === null ? null : found === fileNumber(folder);
 }
 
 /** True if a process has `file` open. Without /proc: true if the process is any node of raftkv-tui. */
 export async function hasProcessFileOpen(pid: number, file: string): Promise<boolean> {
   const folder = procPath(`${pid}/fd`);
   if (folder === null) return / node .*--config/.test(await commandLineOf(pid));
-  const wanted = await fileNumber(file);
+  const wanted = fileNumber(file);
   if (wanted === null) return false;
   const names = await readdir(folder).catch(() => []);
-  return (await Promise.all(names.map((name) => fileNumber(`${folder}/${name}`)))).includes(wanted);
+  return names.some((name) => fileNumber(`${folder}/${name}`) === wanted);
 }
 
 /** Which of `pids` has the TCP connection from port `from` to port `to` on this machine; null if none has, or it is not known. */
@@ -102,9 +103,9 @@ export async function findConnectionOwner(pids: readonly number[], from: number,
 }
 
 /** Returns device and inode number of a file, which are the same for all paths to it. */
-async function fileNumber(path: string): Promise<string | null> {
+function fileNumber(path: string): string | null {
   try {
-    const { dev, ino } = await stat(path, { bigint: true });
+    const { dev, ino } = statSync(path, { bigint: true });
     return `${dev}:${ino}`;
   } catch {
     return null;

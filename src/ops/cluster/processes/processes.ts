@@ -42,11 +42,7 @@ const POLL_MS = 10;
 export async function findNodeProcess(dir: string, id: string): Promise<ClusterNodeProcess> {
   const record = await readRecord(dir, id);
   const recorded = record === null ? DOWN : await inspectRecord(record);
-  if (
-    record !== null &&
-    recorded.pid !== null &&
-    (await isProcessWorkingDirectory(record, clusterFilePaths.node(dir, id))) !== false
-  )
+  if (record !== null && recorded.pid !== null && isProcessWorkingDirectory(record, clusterFilePaths.node(dir, id)) !== false)
     return recorded;
   const holder = await findNodeDataLockHolder(clusterFilePaths.data(dir, id));
   if (holder === null) return record === null && (await isForgotten(dir, id)) ? STOPPED : DOWN;
@@ -85,7 +81,7 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
     ? await spawnDetachedProgram('etcd', ['--config-file', etcdConfig], settings)
     : await spawnDetachedProgram(process.execPath, [nodeProgramFile(id), ...nodeArguments], settings);
   const facts = await inspectOsProcess(pid);
-  const record = { pid, started: facts?.started ?? 'unknown', ...(await recordWorkingDirectory(settings.folder)) };
+  const record = { pid, started: facts?.started ?? 'unknown', ...recordWorkingDirectory(settings.folder) };
   // The process record `pid.json` may be missing: if the disk is full, the node runs without it and is found by the lock of its
   // data.
   await replacePrivateFile(clusterFilePaths.process(dir, id), `${JSON.stringify(record)}\n`, { durable: false }).catch(

@@ -55,7 +55,7 @@ async function stand(
 
 async function record(pid: number, started?: string, folder = clusterFilePaths.node(dir, 'n1')): Promise<void> {
   const facts = await inspectOsProcess(pid);
-  const text = JSON.stringify({ pid, started: started ?? facts?.started ?? 'none', ...(await recordWorkingDirectory(folder)) });
+  const text = JSON.stringify({ pid, started: started ?? facts?.started ?? 'none', ...recordWorkingDirectory(folder) });
   await writeFile(clusterFilePaths.process(dir, 'n1'), text, { mode: 0o600 });
 }
 
