@@ -29,7 +29,7 @@ export interface Place {
   state: 'active' | 'unknown' | 'dropped' | 'cancelled' | 'superseded' | 'finished';
   readonly blockers: Set<Place>;
   readonly dependents: Set<Place>;
-  /** True once a later write has entered the log after this one's number. */
+  /** True once a later conflicting write, or its cancellation, is in the log. */
   isOvertaken: boolean;
   /** The identity of the attempt in flight, if later writes may name it in `after`. */
   inFlight: SessionRequestId | null;
@@ -39,7 +39,7 @@ export interface Place {
   cancel: (() => void) | null;
 }
 
-/** The newest write that changes a key, and those after it that only read the key. Older ones are ahead of these. */
+/** The newest write that changes a key, and those after it that only read the key. These already follow all older writes. */
 interface KeyUsers {
   writer: Place | null;
   readers: Set<Place> | null;

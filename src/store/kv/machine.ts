@@ -74,7 +74,7 @@ export interface KvMachineParts {
   readonly sum: StateHashSum;
   readonly revision: Revision;
   readonly leases: LeaseTable;
-  /** A user has compacted the revisions before this one; null until an extended command is applied (commands.ts). */
+  /** A user has compacted the revisions before this one; null until the first extended command is applied. */
   readonly userCompactedBelow: Revision | null;
   readonly usesEtcd: boolean;
 }
@@ -399,6 +399,7 @@ export class KvMachine {
       case 'transaction':
         return this.#transact(command, origin);
       case 'etcd-transaction':
+        // A new etcd starts at revision 1, so an empty store first gets a revision without changes.
         if (this.#revision === 0) {
           this.#revision = this.#nextRevision;
           this.#history.addEmptyFirst();

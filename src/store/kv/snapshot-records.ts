@@ -8,7 +8,7 @@
  *    reply     4, sequence u48, bytes u32, the reply as JSON: belongs to the session before it
  *
  * The state comes first, then the sessions from the least to the most recently used, then the keys in ascending order.
- * The records below occur only if the store has applied an extended command (commands.ts); release 0.1.0 refuses
+ * The records below occur only if the store has applied an extended command; release 0.1.0 refuses
  * them. The last two come after the keys.
  *
  *    other key      5, lease u48 or 0, then the fields of a key: for a lease, or a value that is not UTF-8
@@ -45,7 +45,7 @@ export interface SnapshotRecordVisitor {
   key(key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void;
   session(session: Omit<ClientSessionRecord, 'replies'>): void;
   reply(sequence: number, reply: KvCommandReply): void;
-  /** Called for a snapshot of a store that has applied an extended command, such as a transaction (commands.ts). */
+  /** Called for a snapshot of a store that has applied an extended command, such as a transaction. */
   transactions(userCompactedBelow: number): void;
   lease(id: number, ttlMs: number): void;
   etcd(): void;

@@ -111,7 +111,7 @@ export function hashLease(id: number, ttlMs: number): StateHasher {
   return hash;
 }
 
-/** Hashes the fact that an extended command was applied (commands.ts), together with the compacted revision. */
+/** Hashes the fact that an extended command was applied, together with the compacted revision. */
 export function hashTransactionMarker(compactedBelow: number): StateHasher {
   begin(KIND.transactions);
   hash.number(compactedBelow);

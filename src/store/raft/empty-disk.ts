@@ -24,10 +24,12 @@ export interface EmptyDiskMemberState {
   readonly term: Term;
   readonly commitIndex: LogIndex;
   readonly repairing: boolean;
+  /** The first term in which the former disk cannot have voted or acknowledged entries; null unless the node repairs. */
   readonly repairFrom: Term | null;
   readonly durability: Durability;
   readonly hellos: HelloExchange;
   readonly log: RaftLog;
+  /** The entry after which the cluster's log begins. Its index is 0 unless the cluster was restored from a backup. */
   readonly origin: LogEntryId;
   readonly membership: MembershipHistory;
   readonly timer: ElectionTimer;
@@ -96,8 +98,8 @@ export class EmptyDisk {
 
   /**
    * Whether a log that ends in `last` has every entry that the former disk may have helped to commit. It has if it is as up to
-   * date as a leader's log, or as the logs of witnesses that meet every majority. A witness has a whole disk, and has left the
-   * terms in which the former disk acknowledged entries.
+   * date as a leader's log, or as the logs of witnesses that meet every majority. A witness has a whole disk and a term of at
+   * least `repairFrom`, so it can acknowledge nothing more in the terms of the former disk.
    */
   isCovered(last: LogEntryId): boolean {
     if (coveredBy(last, this.#recentLeaderAnswers).length > 0) return true;
@@ -135,7 +137,7 @@ export class EmptyDisk {
     }
     const unanswered = this.#unanswered(configuration);
     if (unanswered.length > 0) return `${id} has an empty disk and waits for ${unanswered.join(', ')} to answer`;
-    const mayDecideSoon = this.#processesWithoutEntries !== null || meetsEveryMajority(configuration, this.#intactAnswers);
+    const mayDecideSoon = this.#processesWithoutEntries !== null || meetsEveryMajority(configuration, this.#wholeDiskAnswers);
     if (mayDecideSoon) return `${id} has an empty disk and is asking the other nodes again`;
     const members = listMemberIds(configuration);
     const empty = members.filter((member) => member === id || hellos.lastAnswerFrom(member)?.disk === 'empty');
@@ -170,7 +172,7 @@ export class EmptyDisk {
       if (this.#hasSeenNoEntries && highest <= origin.term) this.#isConfirmed = true;
       else if (
         this.#hasSeenNoEntries ||
-        (this.#processesWithoutEntries === null && meetsEveryMajority(configuration, this.#intactAnswers))
+        (this.#processesWithoutEntries === null && meetsEveryMajority(configuration, this.#wholeDiskAnswers))
       )
         this.#beginRepair(highest);
     }
@@ -195,7 +197,7 @@ export class EmptyDisk {
     return newestConfiguration(answers) ?? membership.at(commitIndex).configuration;
   }
 
-  get #intactAnswers(): readonly MemberHello[] {
+  get #wholeDiskAnswers(): readonly MemberHello[] {
     return this.#state.hellos.answers.filter(({ disk }) => disk === 'whole');
   }
 

@@ -46,7 +46,7 @@ export class FullDiskHandler {
     this.#options = options;
   }
 
-  /** Whether a write must be refused because of full disks. Deletes are accepted as long as the log has any room. */
+  /** Whether a write must be refused because of full disks. Deletes are refused only while earlier entries wait for room. */
   refuses(growsStore: boolean): boolean {
     return this.#lacksRoom || (growsStore && (this.#options.logStore.isFull || this.neededFullPeers.length > 0));
   }

@@ -1,6 +1,6 @@
 /**
- * Counts the remaining time of the clients' leases. Only the leader does so, by its monotonic clock, and no log entry contains
- * the time. A new leader gives each lease its full time to live again, so no lease expires early
+ * Counts the remaining time of the clients' leases. Only the leader does so, by its monotonic clock, and that time is not
+ * replicated. A new leader gives each lease its full time to live again, so no lease expires early
  * (docs/decisions/0014-transactions-and-leases.md).
  *
  * The replica calls `setLeadership` when its role changes, and `applied` for each entry. Counting begins with the first applied
@@ -13,7 +13,7 @@ import { TimeHeap } from '../../base/time-heap.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
 import type { LinearizableReadOutcome } from './pending-replies.ts';
 
-/** `ttlMs` counts from the call. It is null if the lease is gone or about to expire. */
+/** `ttlMs` counts from the call. It is null if the lease is gone, or if it has expired and the leader is revoking it. */
 export interface LeaseRenewalResult {
   readonly lease: number;
   readonly ttlMs: Millis | null;

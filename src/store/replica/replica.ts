@@ -219,7 +219,8 @@ export class Replica {
   #sendAndStore(ready: RaftReady, now: Millis): void {
     const { transport } = this.#options;
     for (const message of ready.messages) transport.send(this.#batchGate.filter(message));
-    // The Raft messages are sent now, so that the other members can work while this turn continues.
+    // These messages do not depend on the disk. They are sent now, so that the other members can work while this turn continues.
+    // The persister sends `messagesAfterPersist`, such as votes and acknowledgements, after the sync.
     if (ready.messages.length > 0) transport.flush?.();
     for (const piece of ready.piecesToSend) this.#snapshotter.sendPiece(piece);
     this.#persister.persist(ready, now);
@@ -242,7 +243,10 @@ export class Replica {
     if (this.#state.hasBacklog || this.#core.hasReady()) this.#turns.schedule();
   }
 
-  /** With batches, the revision can catch up with the index. `originOf` would take a snapshot of that state for a restored one. */
+  /**
+   * Whether `originOf` would mistake a snapshot of this state for one that `restore` wrote: its term is 1, and its revision equals
+   * its index. A batch of writes adds several revisions in one entry, so a running store can reach such a state.
+   */
   get #looksRestored(): boolean {
     const { revision, sessionCount } = this.machine;
     return Number(revision) === this.appliedIndex && sessionCount > 0 && this.#core.termAt(this.appliedIndex) === RESTORE_TERM;
@@ -299,7 +303,10 @@ export class Replica {
     this.#accept({ type: 'campaign' });
   }
 
-  /** Replicates a client's encoded command. `done` is called exactly once, at the latest shortly after `deadline`. */
+  /**
+   * Replicates a client's encoded command. `done` is called exactly once, at the latest shortly after `deadline`. Consecutive
+   * writes with the same `batch` symbol may share a log entry.
+   */
   propose(
     data: string,
     deadline: Millis,

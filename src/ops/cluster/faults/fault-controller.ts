@@ -241,7 +241,7 @@ export class FaultController {
     return { text: `${command} (${unreached})`, unreached, fault: next.id };
   }
 
-  /** Every node must, since the leader cannot tell the calls that an older follower forwards from those of a client. */
+  /** All nodes must know these faults: the leader cannot tell the calls that an older follower forwards from a client's own. */
   async #assertKnowClientFaults(action: ClientFaultAction): Promise<void> {
     if (this.#host.clientFaultSupport === undefined) throw new ClusterError(NO_CLIENT_FAULTS);
     const states = await this.#states(this.#nodes);
@@ -331,7 +331,7 @@ function describeFaults(
 function refuseMajority(rotten: readonly NodeId[], count: number, force: boolean): void {
   if (force || rotten.length <= count - majority(count)) return;
   throw new ClusterError(
-    `With ${rotten.join(', ')} a majority of ${count} would have been damaged, and acknowledged writes could be lost. Damage a node a second time, or add --force.`,
+    `Together with earlier faults, this would damage ${rotten.length} of ${count} nodes (${rotten.join(', ')}), and acknowledged writes could be lost. Keep a majority undamaged, or add --force.`,
   );
 }
 

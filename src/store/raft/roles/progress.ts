@@ -112,7 +112,7 @@ export class Progress {
     return this.#readRoundSent < readRound;
   }
 
-  /** Whether the peer, which replicates without delay, was not yet sent this commit index. */
+  /** Whether the peer is in the replicate state and was not yet sent this commit index. */
   lacksCommit(commit: LogIndex): boolean {
     return this.#state === 'replicate' && this.#commitSent < commit;
   }
@@ -137,7 +137,7 @@ export class Progress {
 
   /**
    * Processes the peer's acknowledgement: it has the leader's log up to `matched` on disk, and up to `held` at least in memory.
-   * Late and repeated answers change nothing: `matchIndex` decreases only if the peer lost its disk (Raft §5.3). Returns whether
+   * Late and repeated answers never lower `matchIndex`, but any of them ends the probe or snapshot state. Returns whether
    * `matchIndex` has increased.
    */
   onAccepted(matched: LogIndex, held: LogIndex): boolean {

@@ -1,12 +1,12 @@
 /**
- * Saves a busy leader messages by delaying what no client waits for: the commit index, and entries for followers beyond a
- * majority. While writes follow each other closely, these wait for a few milliseconds and share a message.
+ * Reduces the messages of a busy leader by delaying what no client waits for: the commit index, and entries for followers beyond
+ * a majority. While writes follow each other closely, these wait for a few milliseconds and share a message.
  *
  * `RaftLeader` reports each proposal and commit, from which the pacer learns whether it is busy. When the leader sends, it skips
  * what can wait if `isHolding` is true, and then calls `onSent`. At `deadline`, it sends everything.
  *
- * A single writer fills no batch in that time, and would make every follower sync nearly each of its writes. So a commit that
- * leaves nothing uncommitted postpones the deadline, up to a limit.
+ * A client that waits for each reply adds few entries in that time, so every follower would still sync after nearly every write.
+ * A commit that leaves nothing uncommitted therefore postpones the deadline, up to a limit.
  */
 import { asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';

@@ -225,7 +225,10 @@ export class WriteAheadLog implements RaftLogStore {
     });
   }
 
-  /** Release 0.4.0 would skip an entry with several writes, so the mark that keeps it out is durable before the first one. */
+  /**
+   * Release 0.4.0 would skip an entry with several writes. It refuses a directory with the format mark, so that mark is stored
+   * before the first such entry.
+   */
   #markAndWriteEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
     const needsMark = !this.#hasFormatMark && group.some(({ batch }) => batch.entries.some(({ data }) => isBatch(data)));
     if (!needsMark) {
