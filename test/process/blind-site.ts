@@ -10,6 +10,7 @@ import { basename, join, resolve } from 'node:path';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { DESK, Network } from './network.ts';
+import { runCommand } from './run-command.ts';
 import { createShellSite } from './shell-site.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
@@ -17,6 +18,9 @@ export const IDS = ['n1', 'n2', 'n3'] as const;
 
 /** Whether this process may create namespaces with firewalls, and mount file systems. */
 export const IS_PRIVILEGED = spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0;
+
+/** These commands are polled. On a local cluster they need neither a shell nor a process of their own. */
+const REPORT = /^raftkv-tui (?:status|doctor)(?: [\w-]+)*$/;
 
 const sh = (line: string, input = ''): string => execFileSync('sh', ['-ec', line], { input, encoding: 'utf8' });
 
@@ -26,11 +30,8 @@ export class Site {
   /** What selects the cluster on the command line. */
   readonly flags: string;
   readonly #isIsolated: boolean;
-  readonly #machines = createShellSite(this.root, {
-    RAFTKV_HOME: this.root,
-    XDG_CONFIG_HOME: this.root,
-    XDG_STATE_HOME: this.root,
-  });
+  readonly #env = { RAFTKV_HOME: this.root, XDG_CONFIG_HOME: this.root, XDG_STATE_HOME: this.root };
+  readonly #machines = createShellSite(this.root, this.#env);
   readonly #network = new Network(`${basename(ROOT)}-${basename(this.root)}`, IDS);
   readonly #mounts: string[] = [];
 
@@ -69,6 +70,7 @@ export class Site {
 
   /** Runs a line at the operator's desk. */
   run(line: string): Promise<{ readonly exit: number; readonly out: string; readonly err: string }> {
+    if (this.isLocal && REPORT.test(line)) return runCommand(line.split(' ').slice(1), this.#env);
     const [program = '', ...words] = [...this.#enter(DESK), 'sh', '-c', line];
     return new Promise((done) => {
       execFile(program, words, { cwd: this.root, env: this.#machines.env }, (error, out, err) =>

@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
 import { freshHome, until } from './in-home.ts';
 import { type CommandRun, runCommand } from './run-command.ts';
 
@@ -13,8 +14,13 @@ const home = freshHome();
 const ROOT = resolve(import.meta.dirname, '../..');
 const PROGRAM = join(ROOT, 'bin', 'raftkv-tui.js');
 
+let clustersHome = '';
+beforeEach(() => {
+  clustersHome = home.path;
+});
+
 const environment = () => ({
-  RAFTKV_HOME: home.path,
+  RAFTKV_HOME: clustersHome,
   XDG_CONFIG_HOME: join(home.path, '.config'),
   XDG_STATE_HOME: join(home.path, '.state'),
 });
@@ -54,6 +60,11 @@ async function start(nodes: number): Promise<void> {
   expect(await run(['start', String(nodes), '--detach'])).toMatchObject({ exit: 0 });
 }
 
+/** Points the test's commands at one embedded node. */
+async function useEmbeddedNode(): Promise<void> {
+  clustersHome = (await embeddedCluster({ nodes: 1 })).home;
+}
+
 const NODE_SHAPE = {
   unknown: null,
   id: expect.stringMatching(/^n\d$/),
@@ -75,8 +86,8 @@ const NODE_SHAPE = {
 };
 
 describe('a cluster on the command line', () => {
-  it('lives: start, status, ls, stop, resume, rm', async () => {
-    const started = await json('start', '3', '--detach', '--cluster', 'demo');
+  it('is started, listed, stopped, resumed and removed', async () => {
+    const started = await json('start', '2', '--detach', '--cluster', 'demo');
     expect(started).toMatchObject({ exit: 0, json: { cluster: 'demo', leader: expect.stringMatching(/^n\d$/) } });
     const status = await json('status', '--cluster', 'demo');
     expect(status.json).toEqual({
@@ -84,24 +95,24 @@ describe('a cluster on the command line', () => {
       dir: join(home.path, 'demo'),
       leader: expect.stringMatching(/^n\d$/),
       term: expect.any(Number),
-      nodes: [NODE_SHAPE, NODE_SHAPE, NODE_SHAPE],
+      nodes: [NODE_SHAPE, NODE_SHAPE],
       faults: [],
       troubles: [],
     });
     expect((await run(['status', '--cluster', 'demo'])).out).toMatch(
-      /^demo {2}3\/3 up {2}T\d+ {2}n\d leads {2}version \d\S+\nNODE /,
+      /^demo {2}2\/2 up {2}T\d+ {2}n\d leads {2}version \d\S+\nNODE /,
     );
-    expect((await json('ls')).json).toMatchObject({ clusters: [{ name: 'demo', nodes: [{ id: 'n1', state: 'up' }, {}, {}] }] });
+    expect((await json('ls')).json).toMatchObject({ clusters: [{ name: 'demo', nodes: [{ id: 'n1', state: 'up' }, {}] }] });
     expect(await run(['rm', '--cluster', 'demo', '--yes'])).toMatchObject({
       exit: 1,
       err: expect.stringMatching(/still has running nodes/),
     });
     expect(await run(['put', 'k', 'v', '--cluster', 'demo'])).toMatchObject({ exit: 0 });
-    expect((await json('stop', '--cluster', 'demo')).json).toEqual({ cluster: 'demo', stopped: ['n1', 'n2', 'n3'] });
+    expect((await json('stop', '--cluster', 'demo')).json).toEqual({ cluster: 'demo', stopped: ['n1', 'n2'] });
     expect((await run(['get', 'k', '--cluster', 'demo', '--deadline', '1s'])).exit).toBe(4);
     expect(await run(['start', '5', '--detach', '--cluster', 'demo'])).toMatchObject({
       exit: 1,
-      err: expect.stringMatching(/has 3 nodes/),
+      err: expect.stringMatching(/has 2 nodes/),
     });
     expect(await run(['start', '--detach', '--cluster', 'demo'])).toMatchObject({
       exit: 0,
@@ -109,14 +120,14 @@ describe('a cluster on the command line', () => {
     });
     expect((await run(['get', 'k', '--cluster', 'demo'])).out).toBe('v');
     await run(['stop', '--cluster', 'demo']);
-    expect((await json('ls')).json).toMatchObject({ clusters: [{ nodes: [{ state: 'down' }, {}, {}] }] });
+    expect((await json('ls')).json).toMatchObject({ clusters: [{ nodes: [{ state: 'down' }, {}] }] });
     expect(await run(['rm', '--cluster', 'demo'])).toMatchObject({ exit: 2, err: expect.stringMatching(/add --yes/) });
     expect((await json('rm', '--cluster', 'demo', '--yes')).json).toMatchObject({ cluster: 'demo' });
     expect((await json('ls')).json).toEqual({ clusters: [] });
   });
 
-  it('stores: put, get, del, range, cas, in text and in JSON', async () => {
-    await start(1);
+  it('answers put, get, del, range and cas in text and in JSON', async () => {
+    await useEmbeddedNode();
     expect((await json('put', 'user:1', 'ann')).json).toEqual({
       revision: expect.any(Number),
       index: expect.any(Number),
@@ -150,7 +161,7 @@ describe('a cluster on the command line', () => {
     expect(await runExternalProgram(['sh'], 'get k\nget none\n')).toMatchObject({ exit: 3, out: 'a b\n' });
   });
 
-  it('breaks and heals: every fault once', async () => {
+  it('takes each process and link fault, and is healed', async () => {
     await start(3);
     const leader = async (): Promise<unknown> => (await json('status')).json['leader'];
     const first = await leader();
@@ -190,7 +201,7 @@ describe('a cluster on the command line', () => {
     expect((await json('elect', next === 'n1' ? 'n2' : 'n1')).exit).toBe(0);
   });
 
-  it('says when there is no quorum, and what is unknown', async () => {
+  it('reports a write without a quorum as a definite failure', async () => {
     await start(1);
     await run(['fault', 'kill', 'n1', '--yes']);
     expect(await json('put', 'k', 'v', '--deadline', '1s')).toMatchObject({
@@ -201,8 +212,8 @@ describe('a cluster on the command line', () => {
     expect((await run(['put', 'k', 'v'])).exit).toBe(0);
   });
 
-  it('moves data: import, export, bench', async () => {
-    await start(1);
+  it('runs import, export and bench', async () => {
+    await useEmbeddedNode();
     const file = join(home.path, 'in.ndjson');
     const lines = Array.from({ length: 300 }, (_, i) => JSON.stringify({ key: `k${i}`, value: `é${i}\n` }));
     await writeFile(file, [...lines.slice(0, 200), 'broken', ...lines.slice(200)].join('\n'));
@@ -228,7 +239,7 @@ describe('a cluster on the command line', () => {
   });
 
   it('runs without a terminal: events as JSON lines until it is interrupted, then no node is left', async () => {
-    const child = launch(['start', '2']);
+    const child = launch(['start', '1']);
     const documents: { type: string; status?: { leader: string | null } }[] = [];
     if (child.stdout === null) throw new Error('no output');
     createInterface({ input: child.stdout }).on('line', (line) => documents.push(JSON.parse(line)));
@@ -239,7 +250,7 @@ describe('a cluster on the command line', () => {
     const said: string[] = [];
     watcher.stdout?.on('data', (chunk: Buffer) => said.push(chunk.toString()));
     await until(() => said[0] ?? null);
-    expect(said[0]).toMatch(/^default {2}2\/2 up/);
+    expect(said[0]).toMatch(/^default {2}1\/1 up/);
     await run(['fault', 'isolate', 'n1']);
     await until(() => documents.find((document) => document.type === 'event') ?? null);
     await until(() => (said.join('').includes('isolate n1') ? true : null));
@@ -248,11 +259,11 @@ describe('a cluster on the command line', () => {
     child.kill('SIGINT');
     expect((await once(child, 'exit'))[0]).toBe(0);
     expect((await json('ls')).json).toMatchObject({
-      clusters: [{ nodes: [{ state: 'down' }, { state: 'down' }] }],
+      clusters: [{ nodes: [{ state: 'down' }] }],
     });
   });
 
-  it('keeps preferences, completes, resets, explains itself', async () => {
+  it('runs config, completion and reset, and prints its usage', async () => {
     expect((await run([])).out).toContain('Usage: raftkv-tui');
     expect(await run(['config', 'set', 'cluster', 'other'])).toMatchObject({ exit: 0 });
     expect((await json('config')).json).toMatchObject({ cluster: 'other', theme: null });

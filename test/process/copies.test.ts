@@ -9,16 +9,17 @@ import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/fi
 import { listClusters, removeCluster, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
-import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { searchCases } from '../support/search-size.ts';
-import { freshHome, type Home } from './in-home.ts';
+import { clientOf } from './backups.ts';
+import { freshHome } from './in-home.ts';
+import { mixedCluster, moveToProcess } from './mixed-cluster.ts';
 
 const home = freshHome();
 const copy = freshHome();
 
 /** What `cp -a` makes of the home, beside it. */
-function copyHome(): void {
-  execFileSync('cp', ['-a', `${home.path}/.`, copy.path]);
+function copyHome(original: string): void {
+  execFileSync('cp', ['-a', `${original}/.`, copy.path]);
 }
 
 async function states(path: string): Promise<readonly string[]> {
@@ -26,65 +27,68 @@ async function states(path: string): Promise<readonly string[]> {
   return (await findMemberProcesses(dir, file)).map(({ state }) => state);
 }
 
-async function put(where: Home, value: string): Promise<void> {
-  const driver = await openLocalCluster('default', { home: where.path, watch: false });
+async function put(where: string, value: string): Promise<void> {
+  const driver = await openLocalCluster('default', { home: where, watch: false });
   await driver.kv.put('city', value, { deadlineMs: 2_000 }).finally(() => driver.close());
 }
 
-async function city(where: Home): Promise<string | undefined> {
-  return (await (await where.client()).get('city')).kv?.value;
+async function city(where: string): Promise<string | undefined> {
+  return (await (await clientOf(where, 'default')).get('city')).kv?.value;
 }
 
 describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s cluster', (state) => {
-  async function copyCluster(count: number): Promise<void> {
-    await startCluster({ home: home.path, count });
-    await put(home, 'Oslo');
-    if (state === 'stopped') await stopCluster({ home: home.path });
-    copyHome();
-    await startCluster({ home: home.path, count });
-  }
-
   it('neither writes to the original nor stops, breaks or joins it', async () => {
-    await copyCluster(3);
-    await expect(put(copy, 'Rome')).rejects.toThrow();
+    const original = await mixedCluster();
+    // The copy gets the pid file of n1, and must not signal that process.
+    await moveToProcess(original, 'n1');
+    await (await original.client()).put('city', 'Oslo');
+    if (state === 'stopped') await original.stop().then(() => stopCluster({ home: original.home }));
+    copyHome(original.home);
+    if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
+    await original.settle();
+    await expect(put(copy.path, 'Rome')).rejects.toThrow();
     expect(await stopCluster({ home: copy.path })).toEqual([]);
     const driver = await openLocalCluster('default', { home: copy.path, watch: false });
     const isolate = { type: 'isolate', nodes: [asNodeId('n1')], forMs: null } as const;
     expect((await driver.act(isolate)).fault).toBe(1);
     await expect(driver.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null })).rejects.toThrow(/n1 is down/);
-    await killNode(join(home.path, 'default'), 'n3');
+    await original.stopNode('n3');
     await expect(driver.act({ type: 'restart', nodes: [asNodeId('n3')] })).rejects.toThrow(/Another copy of 'default' runs/);
     await driver.close();
     await expect(startCluster({ home: copy.path, count: 3 })).rejects.toThrow(
       `raftkv-tui separate --cluster default --home '${copy.path}'`,
     );
-    expect(await states(home.path)).toEqual(['up', 'up', 'down']);
-    expect(await city(home)).toBe('Oslo');
+    expect(await states(original.home)).toEqual(['up', 'up', 'down']);
+    expect(await city(original.home)).toBe('Oslo');
     await removeCluster({ home: copy.path });
-    expect(await city(home)).toBe('Oslo');
+    expect(await city(original.home)).toBe('Oslo');
   });
 
   it('becomes a cluster of its own that runs beside the original', async () => {
-    await copyCluster(1);
+    await startCluster({ home: home.path, count: 1 });
+    await put(home.path, 'Oslo');
+    if (state === 'stopped') await stopCluster({ home: home.path });
+    copyHome(home.path);
+    await startCluster({ home: home.path, count: 1 });
     const { file } = await assignNewClusterIdentity({ home: copy.path });
     const original = await findCluster({ home: home.path });
     expect(file.clusterId).not.toBe(original.file.clusterId);
     expect(await startCluster({ home: copy.path, count: 1 })).toMatchObject({ launched: ['n1'], problems: [] });
-    expect(await city(copy)).toBe('Oslo');
-    await put(copy, 'Rome');
-    expect([await city(home), await city(copy)]).toEqual(['Oslo', 'Rome']);
+    expect(await city(copy.path)).toBe('Oslo');
+    await put(copy.path, 'Rome');
+    expect([await city(home.path), await city(copy.path)]).toEqual(['Oslo', 'Rome']);
     await expect(assignNewClusterIdentity({ home: copy.path })).rejects.toThrow(/still has running nodes/);
     await stopCluster({ home: home.path });
     expect(await states(copy.path)).toEqual(['up']);
     await stopCluster({ home: copy.path });
     await startCluster({ home: copy.path, count: 1 });
-    expect(await city(copy)).toBe('Rome');
+    expect(await city(copy.path)).toBe('Rome');
   });
 });
 
 it('a home that was moved, restored or linked starts as before, and is found while it runs', async () => {
   const { file } = await startCluster({ home: home.path, count: 1 });
-  await put(home, 'Oslo');
+  await put(home.path, 'Oslo');
   await rename(join(home.path, 'default'), join(copy.path, 'default'));
   expect(await states(copy.path)).toEqual(['up']);
   expect(await stopCluster({ home: copy.path })).toEqual(['n1']);
@@ -94,26 +98,31 @@ it('a home that was moved, restored or linked starts as before, and is found whi
   await symlink(home.path, link);
   home.atEnd(() => rm(link));
   expect((await startCluster({ home: link })).file).toEqual(file);
-  expect(await city(home)).toBe('Oslo');
+  expect(await city(home.path)).toBe('Oslo');
   expect(await stopCluster({ home: home.path })).toEqual(['n1']);
 });
 
 it('a cluster that was copied under another name, or has lost its files, gets new ones over its data', async () => {
-  const { dir } = await startCluster({ home: home.path, count: 1 });
-  await put(home, 'Oslo');
-  await stopCluster({ home: home.path });
-  execFileSync('cp', ['-a', dir, join(home.path, 'second')]);
-  await expect(startCluster({ home: home.path, count: 3, name: 'second' })).rejects.toThrow(
+  const cluster = await mixedCluster({ nodes: 1 });
+  const { dir } = cluster;
+  await put(cluster.home, 'Oslo');
+  await cluster.stop();
+  execFileSync('cp', ['-a', dir, join(cluster.home, 'second')]);
+  await expect(startCluster({ home: cluster.home, count: 3, name: 'second' })).rejects.toThrow(
     /says 'default', not 'second'.*raftkv-tui separate --cluster second/,
   );
-  await assignNewClusterIdentity({ home: home.path, name: 'second' });
+  await assignNewClusterIdentity({ home: cluster.home, name: 'second' });
   for (const path of [clusterFilePaths.cluster(dir), clusterFilePaths.token(dir, 'client'), clusterFilePaths.config(dir, 'n1')])
     await writeFile(path, '');
-  expect((await listClusters(home.path)).map(({ problem }) => problem)).toEqual([
+  expect((await listClusters(cluster.home)).map(({ problem }) => problem)).toEqual([
     expect.stringMatching(/is empty.*separate/),
     null,
   ]);
-  await assignNewClusterIdentity({ home: home.path });
-  await Promise.all([startCluster({ home: home.path, count: 1 }), startCluster({ home: home.path, name: 'second', count: 1 })]);
-  for (const name of ['default', 'second']) expect((await (await home.client(name)).get('city')).kv?.value).toBe('Oslo');
+  await assignNewClusterIdentity({ home: cluster.home });
+  await Promise.all([
+    startCluster({ home: cluster.home, count: 1 }),
+    startCluster({ home: cluster.home, name: 'second', count: 1 }),
+  ]);
+  for (const name of ['default', 'second'])
+    expect((await (await clientOf(cluster.home, name)).get('city')).kv?.value).toBe('Oslo');
 });

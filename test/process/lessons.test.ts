@@ -1,10 +1,8 @@
 /** Lessons on real nodes: as text from the command line, and in the console. */
 
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
@@ -13,9 +11,8 @@ import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycl
 import { choosing, learn } from '../support/learner.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-
-const BIN = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
-const run = promisify(execFile);
+import { embeddedCluster } from './embedded-cluster.ts';
+import { type CommandRun, runCommand } from './run-command.ts';
 
 let home = '';
 let screen: PtyScreen | null = null;
@@ -30,8 +27,9 @@ afterEach(async () => {
   rmSync(home, { recursive: true, force: true });
 });
 
-function env(): NodeJS.ProcessEnv {
-  return { ...process.env, RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home, LC_ALL: 'C.UTF-8' };
+function runLearn(line: string, clustersHome = home): Promise<CommandRun> {
+  const env = { RAFTKV_HOME: clustersHome, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home, LC_ALL: 'C.UTF-8' };
+  return runCommand(['learn', ...line.split(' ')], env);
 }
 
 describe('a lesson on real nodes', () => {
@@ -54,27 +52,21 @@ describe('a lesson on real nodes', () => {
   );
 
   it('prints one JSON document with --answers, and is then listed as done', async () => {
-    const { stdout } = await run(
-      process.execPath,
-      [BIN, 'learn', 'stale-read', '--json', '--answers', 'c,a,300', '--lang', 'zh'],
-      {
-        env: env(),
-      },
-    );
-    const told = JSON.parse(stdout);
+    const cluster = await embeddedCluster({ nodes: 5 });
+    const { exit, out, err } = await runLearn('stale-read --cluster default --json --answers c,a,300 --lang zh', cluster.home);
+    expect(exit, err).toBe(0);
+    const told = JSON.parse(out);
     expect(told).toMatchObject({ lesson: 'stale-read', language: 'zh', done: true });
     const outcomes = told.pages.filter(({ kind }: { kind: string }) => kind === 'outcome');
     expect(outcomes).toHaveLength(3);
     expect(outcomes[0]).toMatchObject({ verdict: 'right', predicted: '没有答案：n1 无法回答' });
     expect(outcomes[1]).toMatchObject({ verdict: 'right', predicted: 'old' });
-    const listed = await run(process.execPath, [BIN, 'learn', 'ls', '--json'], { env: env() });
-    const { lessons } = JSON.parse(listed.stdout);
+    const { lessons } = JSON.parse((await runLearn('ls --json')).out);
     expect(lessons.find(({ name }: { name: string }) => name === 'stale-read')).toMatchObject({ done: true, goesOnAt: null });
   });
 
   it('names the next step where there is no terminal', async () => {
-    const failed = run(process.execPath, [BIN, 'learn', 'cap'], { env: env() });
-    await expect(failed).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining('learn cap --plain') });
+    expect(await runLearn('cap')).toMatchObject({ exit: 2, err: expect.stringContaining('learn cap --plain') });
   });
 
   it.runIf(RUNS_FULL_SEARCHES)("appears below the console's view, and saves its progress on exit", async () => {
@@ -100,7 +92,8 @@ describe('a lesson on real nodes', () => {
   });
 
   it("runs on the console's cluster with :lesson, and deletes its keys afterwards", async () => {
-    screen = new PtyScreen(['start', '1'], home, 80, 24);
+    const cluster = await embeddedCluster({ nodes: 1 });
+    screen = new PtyScreen(['attach', '--write', '--home', cluster.home], home, 80, 24);
     await screen.until((text) => text.includes('leads'));
     await screen.press(':lesson cap\r', (text) => text.includes('the lesson needs 5 voting nodes'));
     await screen.press(':lesson skip-list\r', (text) => text.includes('may inject faults'));

@@ -3,9 +3,9 @@
  * CONTRIBUTING.md describes the notation.
  */
 import { it } from 'vitest';
-import { testCluster } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
 import { expectExamples } from './run-examples.ts';
 
 it.each(['docs/guides/keys-and-values.md', 'docs/guides/client.md'])('runs the examples of %s', async (page) =>
-  expectExamples(page, (await testCluster({ nodes: 1 })).home),
+  expectExamples(page, (await embeddedCluster({ nodes: 1 })).home),
 );

@@ -6,17 +6,18 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { searchSample } from '../support/search-size.ts';
-import { sharedCluster, until } from './in-home.ts';
+import { type EmbeddedCluster, sharedEmbeddedCluster } from './embedded-cluster.ts';
+import { until } from './in-home.ts';
+import { runCommand } from './run-command.ts';
 
-const healedCluster = sharedCluster({ nodes: 1 });
+const healedCluster = sharedEmbeddedCluster({ nodes: 1 });
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 
 /** Where the commands of one test run. */
 let folder = '';
-let cluster: TestCluster;
+let cluster: EmbeddedCluster;
 let client: ClusterClient;
 beforeEach(async () => {
   cluster = await healedCluster();
@@ -53,10 +54,13 @@ function catchesSignals({ pid }: ChildProcess): boolean {
 }
 
 const run = (line: string): Promise<Run> => shell(line).ended;
+/** For commands that do not depend on the descriptors or the arguments of their process. */
+const runHere = (...args: readonly string[]): Promise<Run> =>
+  runCommand(args, { RAFTKV_HOME: cluster.home, XDG_STATE_HOME: join(cluster.home, '.state') });
 const RECORDS = '{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n';
 
 describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => {
-  it('are written through, and stay what they are', async () => {
+  it('are written to by export, and not replaced', async () => {
     await client.put('a', '1');
     const inFolder = (name: string): string => join(folder, name);
     execFileSync('mkfifo', [inFolder('pipe')]);
@@ -68,7 +72,8 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     expect(readFileSync(inFolder('read'), 'utf8')).toBe('{"key":"a","value":"1"}\n');
     expect(lstatSync(inFolder('pipe')).isFIFO()).toBe(true);
 
-    expect(await run('$RAFTKV export latest.ndjson && $RAFTKV export next.ndjson')).toMatchObject({ exit: 0, err: '' });
+    for (const link of ['latest.ndjson', 'next.ndjson'])
+      expect(await runHere('export', inFolder(link))).toMatchObject({ exit: 0, err: '' });
     expect(['latest.ndjson', 'next.ndjson'].map((name) => lstatSync(inFolder(name)).isSymbolicLink())).toEqual([true, true]);
     expect(['real.ndjson', 'new.ndjson'].map((name) => readFileSync(inFolder(name), 'utf8'))).toEqual([
       '{"key":"a","value":"1"}\n',
@@ -91,7 +96,7 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
       expect(result, line).toMatchObject({ exit: 0, err: '' });
       expect(result.out).toContain('imported 2 records');
     }
-    expect((await run('$RAFTKV range')).out).toBe('a\t1\nb\t2\n');
+    expect((await runHere('range')).out).toBe('a\t1\nb\t2\n');
   });
 
   it.runIf(process.platform === 'linux').each(searchSample(['import pipe', 'import - <> pipe', 'export pipe', 'sh <> pipe'], 2))(
@@ -105,7 +110,7 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     },
   );
 
-  it.runIf(process.platform === 'linux')('tell when they are full', async () => {
+  it.runIf(process.platform === 'linux')('make a command fail with ENOSPC when they are full', async () => {
     await client.put('a', '1');
     for (const line of ['$RAFTKV range > /dev/full', '$RAFTKV export - > /dev/full', '$RAFTKV export /dev/full']) {
       const { exit, err } = await run(line);
@@ -115,9 +120,10 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
 });
 
 describe.runIf(process.platform === 'linux')('arguments that are not UTF-8', () => {
-  it('are refused before they become other letters', async () => {
+  it('are refused instead of being stored with replacement characters', async () => {
     const refused = await run("$RAFTKV put $'caf\\xe9' first");
     expect(refused).toMatchObject({ exit: 2, err: expect.stringContaining('the argument "caf\\xe9" is not UTF-8') });
-    expect(await run("$RAFTKV put $'\\xef\\xbf\\xbd' x && $RAFTKV range --count")).toMatchObject({ exit: 0, out: 'OK\n1\n' });
+    expect(await run("$RAFTKV put $'\\xef\\xbf\\xbd' x")).toMatchObject({ exit: 0, out: 'OK\n' });
+    expect(await runHere('range', '--count')).toMatchObject({ exit: 0, out: '1\n' });
   });
 });

@@ -1,36 +1,53 @@
-/** Some of the shipped scenarios on real processes: they must print what they print in virtual time. */
+/** Some of the shipped scenarios on real nodes: they must print what they print in virtual time. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import type { ScenarioClusterSpec } from '../../src/lab/scenario/environment.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
+import { LiveEnvironment } from '../../src/lab/scenario/live-environment.ts';
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
+import { mixedCluster, moveToProcess } from './mixed-cluster.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../scenarios');
 const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'failing-sync', 'power-loss', 'snapshot-install'];
+
+/** Only n3 is a process, for a scenario that signals no other node. */
+async function startMixed({ nodes, snapshotEntries }: ScenarioClusterSpec, signal: AbortSignal): Promise<LiveEnvironment> {
+  const cluster = await mixedCluster({ nodes, ...(snapshotEntries !== null && { snapshotEntries }) });
+  await moveToProcess(cluster, 'n3');
+  const driver = await openLocalCluster('default', { home: cluster.home });
+  return new LiveEnvironment({ driver, token: cluster.token, signal, close: () => driver.close() });
+}
 
 describe('a shipped scenario on real nodes', () => {
   it.each(searchCases(NAMES, ['snapshot-install']))('%s prints the same as in virtual time', async (name) => {
     const script = parseScenarioScript(`scenarios/${name}.txt`, readFileSync(join(FOLDER, `${name}.txt`), 'utf8'));
     const signal = new AbortController().signal;
-    const { failure } = await runScenarioScript(script, (shape) => startScenarioCluster(shape, signal));
+    const start = name === 'snapshot-install' ? startMixed : startScenarioCluster;
+    const { failure } = await runScenarioScript(script, (shape) => start(shape, signal));
     expect(failure?.message).toBeUndefined();
   });
 
-  it('leaves nothing behind when it is interrupted', async () => {
+  it('starts the cluster that it describes, and leaves no process when it is interrupted', async () => {
     const interrupt = new AbortController();
-    const script = parseScenarioScript('a.txt', 'cluster 1\nwait 60s');
+    const script = parseScenarioScript('a.txt', 'cluster 1 with snapshots every 40\nwait 60s');
     let pids: readonly (number | null)[] = [];
+    let config = '';
     const running = runScenarioScript(script, (shape) => startScenarioCluster(shape, interrupt.signal), {
       audience: {
         onEnv: ({ driver }) => {
           pids = driver.status().nodes.map(({ pid }) => pid);
+          config = readFileSync(clusterFilePaths.cluster(driver.status().dir ?? ''), 'utf8');
           setImmediate(() => interrupt.abort());
         },
       },
     });
     await expect(running).rejects.toThrow(expect.objectContaining({ name: 'AbortError' }));
+    expect(JSON.parse(config).options).toMatchObject({ snapshotEntries: 40 });
     expect(pids).toEqual([expect.any(Number)]);
     for (const pid of pids) expect(() => process.kill(pid ?? 0, 0)).toThrow();
   });

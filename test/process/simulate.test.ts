@@ -1,26 +1,17 @@
 /** `simulate` on several threads: the same as on one. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { promisify } from 'node:util';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { PtyScreen } from '../support/pty-screen.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const PROGRAM = join(resolve(import.meta.dirname, '../..'), 'bin', 'raftkv-tui.js');
 
-function launch(args: readonly string[]) {
-  const child = spawn(process.execPath, [PROGRAM, 'simulate', ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
-  let out = '';
-  child.stdout.on('data', (chunk: Buffer) => {
-    out += chunk.toString();
-  });
-  const ended = once(child, 'close').then(([exit]) => ({ exit: Number(exit), out }));
-  return { child, ended };
-}
-
 async function totals(...args: string[]): Promise<unknown> {
-  const { exit, out } = await launch([...args, '--json']).ended;
-  expect(exit).toBe(0);
-  const { elapsedMs, jobs, ...same }: Record<string, unknown> = JSON.parse(out);
+  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, 'simulate', ...args, '--json']);
+  const { elapsedMs, jobs, ...same }: Record<string, unknown> = JSON.parse(stdout);
   expect(elapsedMs).toEqual(expect.any(Number));
   expect(jobs).toEqual(expect.any(Number));
   return same;
@@ -36,12 +27,13 @@ describe('simulate --jobs', () => {
   });
 
   it('reports the finished seeds after Ctrl-C', async () => {
-    const { child, ended } = launch(['--seed', '1', '--seeds', '1000000', '--seconds', '2', '--jobs', '2']);
-    // Its first line of progress comes when seeds are done.
-    await once(child.stderr, 'data');
-    child.kill('SIGINT');
-    const { exit, out } = await ended;
-    expect(exit).toBe(130);
+    // A terminal shows progress as soon as a seed is done, and a pipe only after three seconds.
+    const screen = new PtyScreen('simulate --seed 1 --seeds 1000000 --seconds 2 --jobs 2'.split(' '), tmpdir(), 200, 100);
+    onTestFinished(() => screen.close());
+    await screen.until((text) => /[1-9]\d* seeds?\b/.test(text), 60_000);
+    screen.keys('\x03');
+    expect(await screen.exited).toBe(130);
+    const out = await screen.until((text) => text.includes('verdict'));
     expect(out).toMatch(/^seeds +[1-9]/m);
     expect(out).toMatch(/^verdict +no invariant was violated$/m);
   });

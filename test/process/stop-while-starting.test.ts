@@ -2,15 +2,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { searchCases } from '../support/search-size.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
 import { freshHome } from './in-home.ts';
 
-const home = freshHome();
 const PROGRAM = programFile();
 /** A disk that never opens what is in a node's store. */
 const NO_FILES = `
@@ -24,34 +23,39 @@ fs.open = (path, ...rest) => (String(path).includes('/data/') ? tell() : open(pa
 
 const SIGNALS = searchCases<NodeJS.Signals>(['SIGINT', 'SIGTERM', 'SIGHUP'], ['SIGHUP']);
 
-it.each(SIGNALS)('a start that gets %s stops the nodes that it has launched', async (signal) => {
-  const start = spawn(process.execPath, [PROGRAM, 'start', '3', '--detach', '--home', home.path], {
-    stdio: ['ignore', 'ignore', 'pipe'],
+describe('a start', () => {
+  const home = freshHome();
+
+  it.each(SIGNALS)('stops the nodes that it has launched when it gets %s', async (signal) => {
+    const start = spawn(process.execPath, [PROGRAM, 'start', '2', '--detach', '--home', home.path], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    home.atEnd(() => void start.kill('SIGKILL'));
+    let said = '';
+    start.stderr.on('data', (chunk: Buffer) => {
+      said += chunk.toString();
+      // The terminal is closed as well: output from here on is lost.
+      if (said.includes('nodes up') && start.kill(signal)) start.stderr.destroy();
+    });
+    expect(await once(start, 'exit')).toEqual([130, null]);
+    const { dir, file } = await findCluster({ home: home.path });
+    expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down']);
   });
-  home.atEnd(() => void start.kill('SIGKILL'));
-  let said = '';
-  start.stderr.on('data', (chunk: Buffer) => {
-    said += chunk.toString();
-    // The terminal is closed as well: output from here on is lost.
-    if (said.includes('nodes up') && start.kill(signal)) start.stderr.destroy();
-  });
-  expect(await once(start, 'exit')).toEqual([130, null]);
-  const { dir, file } = await findCluster({ home: home.path });
-  expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down', 'down']);
 });
 
 // The bug: the node first read its whole store and served, and only then stopped. `stop` had killed it by then.
 it('a node that is told to stop while it reads its store ends at once', async () => {
-  const { dir } = await startCluster({ home: home.path, count: 1 });
-  const client = await home.client();
+  const cluster = await embeddedCluster({ nodes: 1 });
+  const { dir } = cluster;
+  const client = await cluster.client();
   await client.put('a', '1');
-  await stopCluster({ home: home.path });
-  const hook = join(home.path, 'no-files.cjs');
+  await cluster.stop();
+  const hook = join(cluster.home, 'no-files.cjs');
   await writeFile(hook, NO_FILES);
   const node = spawn(process.execPath, ['--require', hook, PROGRAM, 'node', '--config', clusterFilePaths.config(dir, 'n1')], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  home.atEnd(() => void node.kill('SIGKILL'));
+  onTestFinished(() => void node.kill('SIGKILL'));
   let told = '';
   node.stderr.on('data', (chunk: Buffer) => {
     told += chunk.toString();
@@ -59,6 +63,6 @@ it('a node that is told to stop while it reads its store ends at once', async ()
   });
   expect(await once(node, 'close')).toEqual([0, null]);
   expect(told).toContain('"node":"n1","level":"info","message":"stopping"');
-  await startCluster({ home: home.path, count: 1 });
+  await cluster.startNode('n1');
   expect((await client.get('a')).kv?.value).toBe('1');
 });

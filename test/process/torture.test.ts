@@ -16,6 +16,7 @@ import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { parseOperationHistory } from '../support/parse-history.ts';
 import { startRotten } from '../support/rotten-node.ts';
 import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
+import { runCommand } from './run-command.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 
@@ -93,7 +94,7 @@ describe('torture', () => {
   });
 
   it('refuses unknown kinds of fault', async () => {
-    expect(await torture(['--faults', 'earthquake'])).toMatchObject({ exit: 2 });
+    expect(await runCommand(['torture', '--out', folder, '--faults', 'earthquake'], {})).toMatchObject({ exit: 2 });
   });
 
   it.runIf(RUNS_FULL_SEARCHES)('detects an acknowledged write that never happened', async () => {

@@ -13,6 +13,7 @@ import { cli } from '../cli/fake-io.ts';
 import { linePattern } from '../docs/examples.ts';
 import { ROOT, readPage } from '../docs/pages.ts';
 import { fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { runCommand } from './run-command.ts';
 
 const PAGE = readPage('docs/start/troubleshooting.md');
 const QUOTATIONS = [...PAGE.matchAll(/^### (.*)\n\n```text\n(.*)\n```/gm)].map(
@@ -47,6 +48,12 @@ function runNode(...args: readonly string[]): Promise<{ readonly printed: string
 }
 
 const run = async (line: string): Promise<string> => (await runNode(PROGRAM, ...line.split(' '))).printed;
+
+/** For commands that do not depend on the working directory. */
+async function runHere(line: string): Promise<string> {
+  const { out, err } = await runCommand(line.split(' '), { RAFTKV_HOME: join(folder, 'home'), XDG_CONFIG_HOME: folder });
+  return out + err;
+}
 
 /** Runs the launcher apart from the build and from any newer Node. */
 async function runLauncherAlone(...options: readonly string[]): Promise<string> {
@@ -84,8 +91,8 @@ const CAUSES: Readonly<Record<string, () => Promise<string>>> = {
     runLauncherAlone('--import', 'data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.0.0"})'),
   'The program is not built': () => runLauncherAlone(),
   'There is no cluster': () => run('get k --home no-such-folder'),
-  'The cluster has another size': () => run('start 3 --detach'),
-  'The cluster is stopped': () => run('get k'),
+  'The cluster has another size': () => runHere('start 3 --detach'),
+  'The cluster is stopped': () => runHere('get k'),
   'The configuration is wrong': () => startDamaged(78, replaceInConfig('dataDir', 'dataDri')),
   'The configuration is not JSON': () => startDamaged(78, replaceInConfig('{', '{,')),
   'A variable is missing': () => startDamaged(78, replaceInConfig('"data"', `"\${NO_SUCH_VARIABLE}"`)),

@@ -1,8 +1,6 @@
 /** The view of the checks on a real cluster: green while all is well, red when one node's store differs. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { asNodeId } from '../../src/base/brand.ts';
-import { killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { ids, leaderOf, testCluster } from '../process/in-home.ts';
+import { mixedCluster, moveToProcess } from '../process/mixed-cluster.ts';
 import { runCommand } from '../process/run-command.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { startRotten } from '../support/rotten-node.ts';
@@ -11,13 +9,10 @@ const line = (text: string, part: string): string => text.split('\n').find((each
 
 describe('the view of the checks', () => {
   it('shows the invariants that hold, and the one that a damaged store violates', async () => {
-    const cluster = await testCluster();
-    const { dir } = cluster;
+    const cluster = await mixedCluster();
     const client = await cluster.client();
     await client.put('first', '1');
-    await killNode(dir, 'n3');
-    await startRotten(dir, asNodeId('n3'));
-    await leaderOf(client, ids(3));
+    await moveToProcess(cluster, 'n3', startRotten);
     const screen = new PtyScreen(['attach'], cluster.home, 120, 40);
     onTestFinished(() => screen.close());
     await screen.until((text) => text.includes('3/3 up') && text.includes('All nodes follow'));

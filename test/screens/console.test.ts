@@ -2,9 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { listClusters } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { freshHome, sharedCluster, until } from '../process/in-home.ts';
+import { type EmbeddedCluster, sharedEmbeddedCluster } from '../process/embedded-cluster.ts';
+import { freshHome, until } from '../process/in-home.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
@@ -97,115 +97,116 @@ describe('the console on a cluster of its own', () => {
   });
 });
 
+async function followResizes(screen: PtyScreen): Promise<void> {
+  for (const [columns, rows] of [
+    [120, 40],
+    [200, 60],
+    [60, 18],
+    [30, 8],
+    [80, 24],
+  ] as const) {
+    screen.resize(columns, rows);
+    await screen.until((text) =>
+      columns < 40 ? text.includes('needed, have 30x8') : has('3/3 up', ': command', 'q quit')(text),
+    );
+    // A frame arrives in pieces: the whole of the new size must come, none of it wider than the terminal.
+    await until(() => {
+      const lines = screen.lines();
+      const isWithin = lines.every((line) => line.length <= columns);
+      const isFooted = (lines[columns < 40 ? 0 : rows - 1] ?? '').trim() !== '';
+      const isHeaded = columns < 40 || (lines[0] ?? '').includes('default');
+      return isWithin && isFooted && isHeaded ? true : null;
+    });
+  }
+}
+
+async function toggleLink(screen: PtyScreen): Promise<void> {
+  // An attached console is read-only until the user allows changes.
+  await screen.press('3', has('FROM'));
+  await screen.press(' ', has('Read-only.'));
+  await screen.press('W', has('Changes are allowed'));
+  await screen.press(' ', has('cut╳', 'n1 → n2 is cut'));
+  await screen.press(' ', (text) => text.includes('n1 → n2 works'));
+  await screen.until(has('n1 → n2 works'));
+}
+
+async function completeCommandAndKey(screen: PtyScreen, { home }: EmbeddedCluster): Promise<void> {
+  await screen.press(':', has(':default n'));
+  await screen.press('ge\t', (text) => /> get *\n.*KEY/.test(text));
+  await screen.press('veg\t', has('> get vegetable:'));
+  await screen.press('\t', has('> get vegetable:carrot'));
+  await screen.press('\r', has('"orange"'));
+  const readHistory = (): Promise<string> => readFile(join(home, 'raftkv-tui/history'), 'utf8');
+  await expect.poll(readHistory, { timeout: 30_000 }).toContain('get vegetable:carrot');
+}
+
+/** The nodes are embedded, so a console that took Enter for a yes would kill the test. */
+async function declineToKillAll(screen: PtyScreen): Promise<void> {
+  await screen.press('a', has('3 selected'));
+  await screen.press('f', has('FAULT ON n1 n2 n3'));
+  await screen.press('k', has('kill n1,n2,n3', 'writes stop', 'y/N'));
+  await answer(screen, '\r', screen.until(has('Cancelled: kill n1,n2,n3')));
+}
+
+async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
+  const first = leaderOn(await screen.until((text) => leaderOn(text) !== null));
+  const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
+  await screen.press('8', has('SHELL'));
+  await screen.press('put fruit fig\r', has('OK', 'rev '));
+  // Followers with hung disks answer heartbeats, so the leader still accepts the write however late it comes.
+  await screen.press(`disk ${others} --hang\r`, has('no quorum', 'y/N'));
+  await answer(
+    screen,
+    'y',
+    screen.until((text) => /fault \d/.test(text)),
+  );
+  // Ctrl-U: the answer may have been given once more, to the prompt.
+  await screen.press('\x15put fruit pear --deadline 1500ms\r', has('(unknown)', 'retry sends it again'));
+  await screen.press('heal\r', has('healed disk'));
+  await screen.press('retry\r', has('put "fruit" was applied once'));
+  await screen.press('clear\r', (text) => !text.includes('healed'));
+  await screen.press('history fruit\r', (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'));
+}
+
+// A console is costly to start, so each one is used for something before it is ended.
 describe('the console on a running cluster', () => {
-  const healedCluster = sharedCluster();
-  let cluster: TestCluster;
+  const healedCluster = sharedEmbeddedCluster();
+  let cluster: EmbeddedCluster;
   const open = (...options: OpenOptions) => openScreen(cluster.home, ...options);
   beforeEach(async () => {
     cluster = await healedCluster();
   });
 
-  it('gives the terminal back on SIGHUP', async () => {
+  it('follows the size of the terminal, and restores the terminal on SIGHUP', async () => {
     const screen = open(['attach']);
-    await screen.until(has('3/3 up'));
+    await screen.until(has('3/3 up', '● n'));
+    await followResizes(screen);
     process.kill(screen.pid, 'SIGHUP');
     expect(await screen.exited).toBe(129);
     await screen.until(() => !screen.alternate);
   });
 
-  it('asks before writes would stop, and Enter means no', async () => {
+  it('asks before writes would stop, applies a retried write once, and restores the terminal on SIGTERM', async () => {
     const screen = open(['attach', '--write']);
     await screen.until(has('3/3 up', 'All nodes follow'));
-    await screen.press('a', has('3 selected'));
-    await screen.press('f', has('FAULT ON n1 n2 n3'));
-    await screen.press('k', has('kill n1,n2,n3', 'writes stop', 'y/N'));
-    await answer(screen, '\r', screen.until(has('Cancelled: kill n1,n2,n3')));
+    await declineToKillAll(screen);
     expect(await running(cluster.home)).toBe(3);
+    await retryUnknownWrite(screen);
+    process.kill(screen.pid, 'SIGTERM');
+    expect(await screen.exited).toBe(143);
+    expect(screen.alternate).toBe(false);
   });
 
-  it('asks a write of unknown outcome again, and it is applied once', async () => {
-    const screen = open(['attach', '--write']);
-    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
-    const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
-    await screen.press('8', has('SHELL'));
-    await screen.press('put fruit fig\r', has('OK', 'rev '));
-    // Followers with hung disks answer heartbeats, so the leader still accepts the write however late it comes.
-    await screen.press(`disk ${others} --hang\r`, has('no quorum', 'y/N'));
-    await answer(
-      screen,
-      'y',
-      screen.until((text) => /fault \d/.test(text)),
-    );
-    // Ctrl-U: the answer may have been given once more, to the prompt.
-    await screen.press('\x15put fruit pear --deadline 1500ms\r', has('(unknown)', 'retry sends it again'));
-    await screen.press('heal\r', has('healed disk'));
-    await screen.press('retry\r', has('put "fruit" was applied once'));
-    await screen.press('clear\r', (text) => !text.includes('healed'));
-    await screen.press('history fruit\r', (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'));
-  });
-
-  it('follows the size of the terminal', async () => {
-    const screen = open(['attach']);
-    await screen.until(has('3/3 up', '● n'));
-    for (const [columns, rows] of [
-      [120, 40],
-      [200, 60],
-      [60, 18],
-      [30, 8],
-      [80, 24],
-    ] as const) {
-      screen.resize(columns, rows);
-      await screen.until((text) =>
-        columns < 40 ? text.includes('needed, have 30x8') : has('3/3 up', ': command', 'q quit')(text),
-      );
-      // A frame arrives in pieces: the whole of the new size must come, none of it wider than the terminal.
-      await until(() => {
-        const lines = screen.lines();
-        const isWithin = lines.every((line) => line.length <= columns);
-        const isFooted = (lines[columns < 40 ? 0 : rows - 1] ?? '').trim() !== '';
-        const isHeaded = columns < 40 || (lines[0] ?? '').includes('default');
-        return isWithin && isFooted && isHeaded ? true : null;
-      });
-    }
-  });
-
-  it('cuts and heals one link with a key', async () => {
+  it('cuts and heals a link, completes a command and a key, and restores the terminal on two Ctrl-C', async () => {
+    await (await cluster.client()).put('vegetable:carrot', 'orange');
     const screen = open(['attach'], 120, 40);
     await screen.until(has('3/3 up', '● n'));
-    // An attached console only looks until it is told otherwise.
-    await screen.press('3', has('FROM'));
-    await screen.press(' ', has('Read-only.'));
-    await screen.press('W', has('Changes are allowed'));
-    await screen.press(' ', has('cut╳', 'n1 → n2 is cut'));
-    await screen.press(' ', (text) => text.includes('n1 → n2 works'));
-    await screen.until(has('n1 → n2 works'));
-  });
-
-  it('completes a command and a live key', async () => {
-    const client = await cluster.client();
-    await client.put('vegetable:carrot', 'orange');
-    const screen = open(['attach']);
-    await screen.until(has('3/3 up', '● n'));
-    await screen.press(':', has(':default n'));
-    await screen.press('ge\t', (text) => /> get *\n.*KEY/.test(text));
-    await screen.press('veg\t', has('> get vegetable:'));
-    await screen.press('\t', has('> get vegetable:carrot'));
-    await screen.press('\r', has('"orange"'));
-    const readHistory = (): Promise<string> => readFile(join(cluster.home, 'raftkv-tui/history'), 'utf8');
-    await expect.poll(readHistory, { timeout: 30_000 }).toContain('get vegetable:carrot');
-  });
-
-  it('gives the terminal back on SIGTERM and on two Ctrl-C', async () => {
-    const killed = open(['attach']);
-    await killed.until(has('3/3 up'));
-    process.kill(killed.pid, 'SIGTERM');
-    expect(await killed.exited).toBe(143);
-    expect(killed.alternate).toBe(false);
-    const interrupted = open(['attach']);
-    await interrupted.until(has('3/3 up'));
-    await interrupted.press('\x03', has('Ctrl-C again quits'));
-    interrupted.keys('\x03');
-    expect(await interrupted.exited).toBe(0);
-    expect(interrupted.alternate).toBe(false);
+    await toggleLink(screen);
+    await completeCommandAndKey(screen, cluster);
+    await screen.press('\x1b', (text) => !text.includes('"orange"'));
+    await screen.press('\x03', has('Ctrl-C again quits'));
+    screen.keys('\x03');
+    expect(await screen.exited).toBe(0);
+    expect(screen.alternate).toBe(false);
   });
 });

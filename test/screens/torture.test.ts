@@ -48,7 +48,7 @@ describe('torture in the console', () => {
   });
 
   it('stops the nodes and reports partial results on q', async () => {
-    const shown = torture('--seconds', '600', '--faults', 'pause', '--keep');
+    const shown = torture('--seconds', '600', '--faults', 'pause', '--rate', '50', '--clients', '4', '--keep');
     await shown.until((text) => text.includes('epoch 1: fault'));
     await shown.press('q', (text) => text.includes('end the run'));
     expect(await answer(shown, 'y', shown.exited)).toBe(130);
