@@ -19,8 +19,8 @@ export const IDS = ['n1', 'n2', 'n3'] as const;
 /** Whether this process may create namespaces with firewalls, and mount file systems. */
 export const IS_PRIVILEGED = spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0;
 
-/** These commands are polled. On a local cluster they need neither a shell nor a process of their own. */
-const REPORT = /^raftkv-tui (?:status|doctor)(?: [\w-]+)*$/;
+/** On a local cluster, these commands need neither a shell nor a process of their own. */
+const PLAIN_COMMAND = /^raftkv-tui (?:status|doctor|put|start|stop)(?: [\w-]+)*$/;
 
 const sh = (line: string, input = ''): string => execFileSync('sh', ['-ec', line], { input, encoding: 'utf8' });
 
@@ -70,7 +70,7 @@ export class Site {
 
   /** Runs a line at the operator's desk. */
   run(line: string): Promise<{ readonly exit: number; readonly out: string; readonly err: string }> {
-    if (this.isLocal && REPORT.test(line)) return runCommand(line.split(' ').slice(1), this.#env);
+    if (this.isLocal && PLAIN_COMMAND.test(line)) return runCommand(line.split(' ').slice(1), this.#env);
     const [program = '', ...words] = [...this.#enter(DESK), 'sh', '-c', line];
     return new Promise((done) => {
       execFile(program, words, { cwd: this.root, env: this.#machines.env }, (error, out, err) =>

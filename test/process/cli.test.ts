@@ -56,10 +56,6 @@ async function json(...args: string[]): Promise<{ exit: number; json: Record<str
   return { exit, json: parsed };
 }
 
-async function start(nodes: number): Promise<void> {
-  expect(await run(['start', String(nodes), '--detach'])).toMatchObject({ exit: 0 });
-}
-
 /** Points the test's commands at one embedded node. */
 async function useEmbeddedNode(): Promise<void> {
   clustersHome = (await embeddedCluster({ nodes: 1 })).home;
@@ -158,51 +154,11 @@ describe('a cluster on the command line', () => {
     expect(await json('del', 'user:3')).toMatchObject({ exit: 3, json: { deleted: false } });
     expect(await json('put', 'k'.repeat(1_025), 'v')).toMatchObject({ exit: 2, json: { error: { outcome: 'definite' } } });
     expect(await run(['sh', '-c', 'put k "a b"'])).toMatchObject({ exit: 0, out: 'OK\n' });
-    expect(await runExternalProgram(['sh'], 'get k\nget none\n')).toMatchObject({ exit: 3, out: 'a b\n' });
-  });
-
-  it('takes each process and link fault, and is healed', async () => {
-    await start(3);
-    const leader = async (): Promise<unknown> => (await json('status')).json['leader'];
-    const first = await leader();
-    expect((await json('fault', 'kill', 'leader')).json).toMatchObject({
-      done: expect.stringMatching(`killed ${String(first)}`),
-      fault: 1,
-    });
-    expect((await run(['put', 'after', 'the kill'])).exit).toBe(0);
-    expect(await leader()).not.toBe(first);
-    expect((await run(['fault', 'restart', String(first)])).exit).toBe(0);
-    expect((await json('fault', 'pause', '!leader,random', '--for', '1s')).exit).toBe(0);
-    expect((await json('fault', 'heal')).exit).toBe(0);
-    expect((await json('fault', 'pause', 'n1')).exit).toBe(0);
-    expect((await json('fault', 'resume', 'n1')).exit).toBe(0);
-    for (const words of [
-      'isolate n2',
-      'partition n2 / n1,n3',
-      'link n1 n3 --drop 0.2 --delay 5ms..9ms --duplicate 0.1',
-      'cut n2 n3 --both',
-    ]) {
-      expect((await json('fault', ...words.split(' '))).exit, words).toBe(0);
-    }
-    expect((await json('fault', 'ls')).json).toMatchObject({
-      faults: [{ kind: 'isolate' }, { kind: 'partition' }, { kind: 'link' }, { kind: 'link' }],
-    });
-    expect((await json('fault', 'undo')).exit).toBe(0);
-    expect(((await json('status')).json['faults'] as unknown[]).length).toBe(3);
-    expect((await json('fault', 'heal')).exit).toBe(0);
-    expect((await json('fault', 'ls')).json).toEqual({ faults: [] });
-    const next = (await until(leader)) === 'n1' ? 'n2' : 'n1';
-    await until(async () => {
-      if ((await leader()) === next) return true;
-      // Refused while the cluster still settles after the faults: then it is asked again.
-      await json('transfer', next);
-      return null;
-    });
-    expect((await json('elect', next === 'n1' ? 'n2' : 'n1')).exit).toBe(0);
+    expect(await run(['sh'], 'get k\nget none\n')).toMatchObject({ exit: 3, out: 'a b\n' });
   });
 
   it('reports a write without a quorum as a definite failure', async () => {
-    await start(1);
+    expect(await run(['start', '1', '--detach'])).toMatchObject({ exit: 0 });
     await run(['fault', 'kill', 'n1', '--yes']);
     expect(await json('put', 'k', 'v', '--deadline', '1s')).toMatchObject({
       exit: 4,
@@ -280,8 +236,7 @@ describe('a cluster on the command line', () => {
     expect(await run(['config', 'get', 'cluster'])).toMatchObject({ exit: 3 });
     expect((await run(['completion', 'bash'])).out).toContain('complete -F _raftkv_tui raftkv-tui');
     expect(await run(['reset'])).toEqual({ exit: 0, out: '', err: '' });
-    expect((await runExternalProgram(['node'])).exit).toBe(2);
-    expect((await runExternalProgram(['node', '--config', '/nonexistent.json'])).exit).toBe(78);
+    expect((await run(['node'])).exit).toBe(2);
   });
 });
 

@@ -10,6 +10,7 @@ import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { connectByUrls, openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { ids, leaderOf, sharedCluster, until } from './in-home.ts';
+import { runCommand } from './run-command.ts';
 
 const healedCluster = sharedCluster();
 let cluster: TestCluster;
@@ -28,7 +29,7 @@ async function stateOf(dir: string, node: NodeId): Promise<string> {
 }
 
 describe('faults on processes', () => {
-  it('kill: the node is gone until it is healed, and its fault with it', async () => {
+  it('a killed node stays down until its fault is undone', async () => {
     const { dir } = cluster;
     const driver = await open({ watch: false });
     const n2 = asNodeId('n2');
@@ -47,7 +48,7 @@ describe('faults on processes', () => {
     await leaderOf(await cluster.client(), ids(3));
   });
 
-  it('pause, kill and restart follow each other, and the ledger follows them', async () => {
+  it('the ledger follows a sequence of pause, kill and restart', async () => {
     const { dir } = cluster;
     const driver = await open({ watch: false });
     const nodes = [asNodeId('n1'), asNodeId('n3')];
@@ -132,8 +133,8 @@ describe('faults on links', () => {
   });
 });
 
-describe('faults that end by themselves', () => {
-  it('at their expiry, although the command that set them has ended', async () => {
+describe('temporary faults', () => {
+  it('end at their expiry, although the command that set them has ended', async () => {
     const { dir } = cluster;
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     await driver.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: 400 });
@@ -147,17 +148,66 @@ describe('faults that end by themselves', () => {
     });
   });
 
-  it('with the console that set them, and those of the command line stay', async () => {
+  it('end with the console that set them, while those of the command line stay', async () => {
     const { dir } = cluster;
     const line = await open({ watch: false });
-    await line.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null });
+    await line.act({ type: 'isolate', nodes: [asNodeId('n1')], forMs: null });
     const console = await openLocalCluster('default', { home: cluster.home, watch: true });
     await console.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: null });
     expect(console.ownsNodes()).toBe(false);
     await console.close();
     await line.refresh(500);
-    expect(line.status().faults.map(({ command }) => command)).toEqual(['kill n1']);
+    expect(line.status().faults.map(({ command }) => command)).toEqual(['isolate n1']);
     expect(await stateOf(dir, asNodeId('n3'))).toBe('up');
+  });
+});
+
+describe('the command line', () => {
+  const run = (args: readonly string[]) => runCommand(args, { RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home });
+
+  async function json(...args: string[]): Promise<{ exit: number; json: Record<string, unknown> }> {
+    const { exit, out, err } = await run([...args, '--json']);
+    expect(err, args.join(' ')).toBe('');
+    return { exit, json: JSON.parse(out) };
+  }
+
+  it('injects and heals each process and link fault', async () => {
+    const leader = async (): Promise<unknown> => (await json('status')).json['leader'];
+    const first = await leader();
+    expect((await json('fault', 'kill', 'leader')).json).toMatchObject({
+      done: expect.stringMatching(`killed ${String(first)}`),
+      fault: expect.any(Number),
+    });
+    expect((await run(['put', 'after', 'the kill'])).exit).toBe(0);
+    expect(await leader()).not.toBe(first);
+    expect((await run(['fault', 'restart', String(first)])).exit).toBe(0);
+    expect((await json('fault', 'pause', '!leader,random', '--for', '1s')).exit).toBe(0);
+    expect((await json('fault', 'heal')).exit).toBe(0);
+    expect((await json('fault', 'pause', 'n1')).exit).toBe(0);
+    expect((await json('fault', 'resume', 'n1')).exit).toBe(0);
+    for (const words of [
+      'isolate n2',
+      'partition n2 / n1,n3',
+      'link n1 n3 --drop 0.2 --delay 5ms..9ms --duplicate 0.1',
+      'cut n2 n3 --both',
+    ]) {
+      expect((await json('fault', ...words.split(' '))).exit, words).toBe(0);
+    }
+    expect((await json('fault', 'ls')).json).toMatchObject({
+      faults: [{ kind: 'isolate' }, { kind: 'partition' }, { kind: 'link' }, { kind: 'link' }],
+    });
+    expect((await json('fault', 'undo')).exit).toBe(0);
+    expect(((await json('status')).json['faults'] as unknown[]).length).toBe(3);
+    expect((await json('fault', 'heal')).exit).toBe(0);
+    expect((await json('fault', 'ls')).json).toEqual({ faults: [] });
+    const next = (await until(leader)) === 'n1' ? 'n2' : 'n1';
+    await until(async () => {
+      if ((await leader()) === next) return true;
+      // Refused while the cluster still settles after the faults: then it is asked again.
+      await json('transfer', next);
+      return null;
+    });
+    expect((await json('elect', next === 'n1' ? 'n2' : 'n1')).exit).toBe(0);
   });
 });
 

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { pause } from '../../src/base/wait.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
@@ -89,20 +88,5 @@ describe('a lesson on real nodes', () => {
       predictions: { who: 'chance' },
       verdicts: { who: 'right' },
     });
-  });
-
-  it("runs on the console's cluster with :lesson, and deletes its keys afterwards", async () => {
-    const cluster = await embeddedCluster({ nodes: 1 });
-    screen = new PtyScreen(['attach', '--write', '--home', cluster.home], home, 80, 24);
-    await screen.until((text) => text.includes('leads'));
-    await screen.press(':lesson cap\r', (text) => text.includes('the lesson needs 5 voting nodes'));
-    await screen.press(':lesson skip-list\r', (text) => text.includes('may inject faults'));
-    // A question ignores keys in its first 200 ms.
-    await pause(400);
-    await screen.press('y', (text) => text.includes('LESSON The skip list') && text.includes('express lanes'));
-    await screen.press('\r', (text) => text.includes('We write twelve keys'));
-    await screen.press('\r', (text) => text.includes('Done. Press Enter'));
-    await screen.press('Q', (text) => !text.includes('LESSON'));
-    await screen.press(':keys\r', (text) => !text.includes('lesson:yak'));
   });
 });

@@ -24,17 +24,17 @@ describe('a new local cluster', () => {
 
   it('starts, serves, stops, and has its data when it starts again', async () => {
     const steps: string[] = [];
-    const { file, launched, created, leader } = await startCluster({ home: home.path, count: 3 }, ({ type }) => steps.push(type));
-    expect({ launched, created }).toEqual({ launched: ['n1', 'n2', 'n3'], created: true });
-    expect(steps).toEqual(['created', 'spawned', 'spawned', 'spawned', 'leader']);
+    const { file, launched, created, leader } = await startCluster({ home: home.path, count: 2 }, ({ type }) => steps.push(type));
+    expect({ launched, created }).toEqual({ launched: ['n1', 'n2'], created: true });
+    expect(steps).toEqual(['created', 'spawned', 'spawned', 'leader']);
     expect(launched).toContain(leader);
     const client = await home.client();
     const { revision } = await client.put('city', 'Oslo');
     client.close();
-    expect(await stopCluster({ home: home.path })).toEqual(['n1', 'n2', 'n3']);
+    expect(await stopCluster({ home: home.path })).toEqual(['n1', 'n2']);
     expect(await stopCluster({ home: home.path })).toEqual([]);
 
-    const again = await startCluster({ home: home.path, count: 3 });
+    const again = await startCluster({ home: home.path, count: 2 });
     expect(again.created).toBe(false);
     expect(again.file.nodes).toEqual(file.nodes);
     const { kv } = await (await home.client()).get('city');

@@ -68,7 +68,9 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
     symlinkSync('real.ndjson', inFolder('latest.ndjson'));
     symlinkSync('new.ndjson', inFolder('next.ndjson'));
 
-    expect(await run('cat pipe > read & $RAFTKV export pipe --quiet && wait')).toMatchObject({ exit: 0, err: '' });
+    const reader = run('cat pipe > read');
+    expect(await runHere('export', inFolder('pipe'), '--quiet')).toMatchObject({ exit: 0, err: '' });
+    await reader;
     expect(readFileSync(inFolder('read'), 'utf8')).toBe('{"key":"a","value":"1"}\n');
     expect(lstatSync(inFolder('pipe')).isFIFO()).toBe(true);
 
@@ -87,15 +89,12 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
   it('are read once, from the beginning to the end', async () => {
     writeFileSync(join(folder, 'd.ndjson'), RECORDS);
     execFileSync('mkfifo', [join(folder, 'pipe')]);
-    for (const line of [
-      '$RAFTKV import <(cat d.ndjson)',
-      'cat d.ndjson > pipe & $RAFTKV import pipe',
-      '$RAFTKV import /dev/stdin < d.ndjson',
-    ]) {
-      const result = await run(line);
-      expect(result, line).toMatchObject({ exit: 0, err: '' });
-      expect(result.out).toContain('imported 2 records');
-    }
+    const writer = run('cat d.ndjson > pipe');
+    const imported = { exit: 0, err: '', out: expect.stringContaining('imported 2 records') };
+    expect(await runHere('import', join(folder, 'pipe'))).toMatchObject(imported);
+    await writer;
+    for (const line of ['$RAFTKV import <(cat d.ndjson)', '$RAFTKV import /dev/stdin < d.ndjson'])
+      expect(await run(line), line).toMatchObject(imported);
     expect((await runHere('range')).out).toBe('a\t1\nb\t2\n');
   });
 
@@ -112,10 +111,11 @@ describe.skipIf(process.platform === 'win32')('pipes, devices and links', () => 
 
   it.runIf(process.platform === 'linux')('make a command fail with ENOSPC when they are full', async () => {
     await client.put('a', '1');
-    for (const line of ['$RAFTKV range > /dev/full', '$RAFTKV export - > /dev/full', '$RAFTKV export /dev/full']) {
+    for (const line of ['$RAFTKV range > /dev/full', '$RAFTKV export - > /dev/full']) {
       const { exit, err } = await run(line);
       expect({ exit, err }, line).toEqual({ exit: 1, err: expect.stringContaining('ENOSPC') });
     }
+    expect(await runHere('export', '/dev/full')).toMatchObject({ exit: 1, err: expect.stringContaining('ENOSPC') });
   });
 });
 

@@ -8,7 +8,7 @@ import { startRotten } from '../support/rotten-node.ts';
 const line = (text: string, part: string): string => text.split('\n').find((each) => each.includes(part)) ?? '';
 
 describe('the view of the checks', () => {
-  it('shows the invariants that hold, and the one that a damaged store violates', async () => {
+  it('shows which invariant a damaged store violates, and restores the terminal on SIGHUP', async () => {
     const cluster = await mixedCluster();
     const client = await cluster.client();
     await client.put('first', '1');
@@ -31,5 +31,8 @@ describe('the view of the checks', () => {
     // The violation stays on the screen after the node is repaired.
     expect(await runCommand(['refill', 'n3', '--yes'], { RAFTKV_HOME: cluster.home })).toMatchObject({ exit: 0 });
     await screen.until((text) => text.includes('3/3 up') && text.includes('✗ state machine safety'));
+    process.kill(screen.pid, 'SIGHUP');
+    expect(await screen.exited).toBe(129);
+    await screen.until(() => !screen.alternate);
   });
 });

@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { pause } from '../../src/base/wait.ts';
 import { listClusters } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { type EmbeddedCluster, sharedEmbeddedCluster } from '../process/embedded-cluster.ts';
 import { freshHome, until } from '../process/in-home.ts';
@@ -26,6 +27,19 @@ const leaderOn = (text: string): string | null => /● (n\d) leads/.exec(text)?.
 const running = async (home: string): Promise<number> =>
   ((await listClusters(home))[0]?.nodes ?? []).filter(({ state }) => state === 'up').length;
 
+async function runLesson(screen: PtyScreen): Promise<void> {
+  await screen.press(':lesson cap\r', has('the lesson needs 5 voting nodes'));
+  await screen.press(':lesson skip-list\r', has('may inject faults'));
+  // A question ignores keys in its first 200 ms.
+  await pause(400);
+  await screen.press('y', has('LESSON The skip list', 'express lanes'));
+  await screen.press('\r', has('We write twelve keys'));
+  await screen.press('\r', has('Done. Press Enter'));
+  await screen.press('Q', (text) => !text.includes('LESSON'));
+  await screen.press(':keys\r', (text) => !text.includes('lesson:yak'));
+}
+
+// A console is costly to start, so each one is used for something before it is ended.
 describe('the console on a cluster of its own', () => {
   const home = freshHome();
   const open = (...options: OpenOptions) => openScreen(home.path, ...options);
@@ -83,14 +97,15 @@ describe('the console on a cluster of its own', () => {
     expect(await replay.exited).toBe(0);
   });
 
-  it('leaves the nodes running on d, and attach finds them', async () => {
+  it('leaves the nodes running on d, and attach finds them and runs a lesson that deletes its keys', async () => {
     const first = open(['start', '1']);
     await first.until(has('1/1 up', '● n1 leads'));
     first.keys('d');
     expect(await first.exited).toBe(0);
     expect(await running(home.path)).toBe(1);
-    const second = open(['attach']);
+    const second = open(['attach', '--write']);
     await second.until(has('1/1 up', '● n1 leads'));
+    await runLesson(second);
     second.keys('q');
     expect(await second.exited).toBe(0);
     expect(await running(home.path)).toBe(1);
@@ -168,22 +183,12 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
   await screen.press('history fruit\r', (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'));
 }
 
-// A console is costly to start, so each one is used for something before it is ended.
 describe('the console on a running cluster', () => {
   const healedCluster = sharedEmbeddedCluster();
   let cluster: EmbeddedCluster;
   const open = (...options: OpenOptions) => openScreen(cluster.home, ...options);
   beforeEach(async () => {
     cluster = await healedCluster();
-  });
-
-  it('follows the size of the terminal, and restores the terminal on SIGHUP', async () => {
-    const screen = open(['attach']);
-    await screen.until(has('3/3 up', '● n'));
-    await followResizes(screen);
-    process.kill(screen.pid, 'SIGHUP');
-    expect(await screen.exited).toBe(129);
-    await screen.until(() => !screen.alternate);
   });
 
   it('asks before writes would stop, applies a retried write once, and restores the terminal on SIGTERM', async () => {
@@ -197,10 +202,12 @@ describe('the console on a running cluster', () => {
     expect(screen.alternate).toBe(false);
   });
 
-  it('cuts and heals a link, completes a command and a key, and restores the terminal on two Ctrl-C', async () => {
+  it('follows resizes, cuts and heals a link, completes a key, and restores the terminal on two Ctrl-C', async () => {
     await (await cluster.client()).put('vegetable:carrot', 'orange');
-    const screen = open(['attach'], 120, 40);
+    const screen = open(['attach']);
     await screen.until(has('3/3 up', '● n'));
+    await followResizes(screen);
+    screen.resize(120, 40);
     await toggleLink(screen);
     await completeCommandAndKey(screen, cluster);
     await screen.press('\x1b', (text) => !text.includes('"orange"'));
