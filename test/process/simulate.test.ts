@@ -1,12 +1,13 @@
 /** `simulate` on several threads: the same as on one. */
 import { execFile } from 'node:child_process';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { freshHome } from './in-home.ts';
 
+const home = freshHome();
 const PROGRAM = join(resolve(import.meta.dirname, '../..'), 'bin', 'raftkv-tui.js');
 
 async function totals(...args: string[]): Promise<unknown> {
@@ -28,7 +29,7 @@ describe('simulate --jobs', () => {
 
   it('reports the finished seeds after Ctrl-C', async () => {
     // A terminal shows progress as soon as a seed is done, and a pipe only after three seconds.
-    const screen = new PtyScreen('simulate --seed 1 --seeds 1000000 --seconds 2 --jobs 2'.split(' '), tmpdir(), 200, 100);
+    const screen = new PtyScreen('simulate --seed 1 --seeds 1000000 --seconds 2 --jobs 2'.split(' '), home.path, 200, 100);
     onTestFinished(() => screen.close());
     await screen.until((text) => /[1-9]\d* seeds?\b/.test(text), 60_000);
     screen.keys('\x03');
