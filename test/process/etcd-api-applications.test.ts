@@ -1,20 +1,26 @@
 /** What applications do with etcd runs on real etcd and on this store, directly and at a distance, and must end the same way. */
-import { describe, expect, it, onTestFinished } from 'vitest';
-import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { KeyValue } from '../../src/store/etcd-proto/generated/messages.ts';
+import { EtcdNodes } from '../store/net/etcd-api/nodes.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
+import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
 import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
-import { EtcdWriters } from '../support/etcd-writers.ts';
+import { EtcdWriters, putInBurst } from '../support/etcd-writers.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { openSlowRelay } from '../support/slow-relay.ts';
-import { ids, sharedCluster } from './in-home.ts';
+import { until } from './in-home.ts';
 
-// No election may interrupt the calls, even on a loaded machine.
-const OPTIONS = { nodes: 3, etcdApi: 'no-login', electionMs: 2_000 } as const;
+const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
+/** No election may interrupt the calls, even on a loaded machine. */
+const ELECTION_MS = 5_000;
 const PATIENCE = { timeout: 20_000 };
+const NODES = [0, 1, 2];
 
 interface Store {
-  readonly cluster: TestCluster;
+  /** One for each of `NODES`. */
   readonly endpoints: readonly string[];
   /** Opens a new connection to the node with this index. */
   readonly connect: (at: number) => EtcdGrpc;
@@ -22,15 +28,44 @@ interface Store {
   readonly run: number;
 }
 
-async function reach(cluster: TestCluster, roundTripMs: number): Promise<Store> {
-  const direct = ((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS'] ?? '').split(',');
-  const endpoints = roundTripMs === 0 ? direct : await Promise.all(direct.map((each) => openSlowRelay(each, roundTripMs)));
+/** Stops the node with this index as SIGTERM does, and starts it again. */
+type Restart = (at: number) => Promise<void>;
+
+const startNodes = (): Promise<EtcdNodes> => new EtcdNodes().start(NODES.length, { noLogin: true }, { electionMs: ELECTION_MS });
+
+async function reach({ endpoints: direct }: Pick<Store, 'endpoints'>, roundTripMs: number): Promise<Store> {
+  const reachable = roundTripMs === 0 ? direct : await Promise.all(direct.map((each) => openSlowRelay(each, roundTripMs)));
+  const endpoints = NODES.map((at) => reachable[at % reachable.length] ?? '');
   const connect = (at: number): EtcdGrpc => {
     const client = new EtcdGrpc(endpoints[at] ?? '');
     onTestFinished(() => client.close());
     return client;
   };
-  return { cluster, endpoints, connect, run: roundTripMs };
+  return { endpoints, connect, run: roundTripMs };
+}
+
+function findLeader({ connect }: Store): Promise<number> {
+  const clients = NODES.map(connect);
+  return until(async () => {
+    const statuses = await Promise.all(clients.map((client) => client.call('Status', {}).catch(() => null)));
+    return NODES.find((at) => statuses[at] !== null && statuses[at]?.leader === statuses[at]?.header?.member_id);
+  });
+}
+
+/** Moves a follower into a process until its restart: only a process can exit before its last responses are sent. */
+async function restartWithOneProcess(nodes: EtcdNodes): Promise<Restart> {
+  const follower = ((await findLeader(await reach(nodes, 0))) + 1) % NODES.length;
+  await nodes.terminateNode(follower);
+  const child = spawn(process.execPath, [PROGRAM, 'node', '--config', nodes.configFile(follower)], { stdio: 'ignore' });
+  const exited = once(child, 'exit');
+  onTestFinished(() => void child.kill('SIGKILL'));
+  return async (at) => {
+    if (at === follower) {
+      child.kill('SIGTERM');
+      expect(await exited).toEqual([0, null]);
+    } else await nodes.terminateNode(at);
+    await nodes.startNode(at);
+  };
 }
 
 const errorOf = (call: Promise<unknown>): Promise<string> =>
@@ -126,34 +161,31 @@ async function elections({ connect, run }: Store): Promise<object> {
   };
 }
 
-async function bursts({ connect }: Store): Promise<object> {
-  const burst = async (at: number, count: number, bytes: number) => {
-    const client = connect(at);
-    const put = () => errorOf(client.call('Put', { key: Buffer.from('burst'), value: Buffer.alloc(bytes, 'x') }, 20_000));
-    return new Set(await Promise.all(Array.from({ length: count }, put)));
+async function bursts({ endpoints }: Store): Promise<object> {
+  return {
+    small: await putInBurst(endpoints[0] ?? '', 1_500, 10),
+    large: await Promise.all(endpoints.map((endpoint) => putInBurst(endpoint, 10, 500_000))),
   };
-  return { small: await burst(0, 1_500, 10), large: await Promise.all([0, 1, 2].map((at) => burst(at, 10, 500_000))) };
 }
 
 /** Writes through each node while each is stopped and started in turn. Returns the outcomes that are neither done nor refused. */
-async function rollingRestart({ cluster, endpoints, run }: Store): Promise<object> {
+async function rollingRestart(store: Store, restart: Restart): Promise<object> {
+  const { connect, endpoints, run } = store;
   const writers = endpoints.map((endpoint, at) => new EtcdWriters(endpoint, `restart${run}/${at}/`));
   onTestFinished(async () => void (await Promise.all(writers.map((each) => each.stop()))));
   const progress = async (): Promise<void> => {
     const before = writers.map(({ acknowledged }) => acknowledged.size);
     await expect.poll(() => writers.every(({ acknowledged }, at) => acknowledged.size > (before[at] ?? 0)), PATIENCE).toBe(true);
   };
-  const leader = await cluster.leader();
-  for (const node of [leader, ...ids(3).filter((id) => id !== leader)]) {
-    await progress();
-    await cluster.fault(`restart ${node}`);
-  }
   await progress();
+  const leader = await findLeader(store);
+  for (const at of [leader, ...NODES.filter((at) => at !== leader)]) {
+    await restart(at);
+    await progress();
+  }
   await Promise.all(writers.map((each) => each.stop()));
-  const reader = new EtcdGrpc(endpoints[0] ?? '');
-  onTestFinished(() => reader.close());
   const range = { key: Buffer.from(`restart${run}/`), range_end: Buffer.from(`restart${run}0`), keys_only: true };
-  const stored = new Set((await reader.call('Range', range)).kvs.map(({ key }) => String(key)));
+  const stored = new Set((await connect(0).call('Range', range)).kvs.map(({ key }) => String(key)));
   return {
     lost: writers.flatMap(({ acknowledged }) => [...acknowledged].filter((key) => !stored.has(key))),
     refusedButStored: writers.flatMap(({ refused }) => [...refused].filter((key) => stored.has(key))),
@@ -162,11 +194,21 @@ async function rollingRestart({ cluster, endpoints, run }: Store): Promise<objec
 }
 
 describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, () => {
-  const clusters = [sharedCluster({ ...OPTIONS, engine: 'etcd' }), sharedCluster(OPTIONS)];
+  let etcd: Promise<EtcdMembers> | undefined;
+  let nodes: Promise<EtcdNodes> | undefined;
+  // The reference for a script without restarts is one member, since the answers of etcd do not depend on their number.
+  const sharedEtcd = () => (etcd ??= startEtcdMembers());
+  const sharedNodes = () => (nodes ??= startNodes());
+  afterAll(async () => {
+    await (await etcd)?.close();
+    await (await nodes)?.[Symbol.asyncDispose]();
+  });
 
   /** Resolves with the outcome on etcd, which that on this store must equal. */
   async function compare(script: (store: Store) => Promise<object>, roundTripMs: number): Promise<object | undefined> {
-    const [real, ours] = await Promise.all(clusters.map(async (cluster) => script(await reach(await cluster(), roundTripMs))));
+    const [real, ours] = await Promise.all(
+      [sharedEtcd(), sharedNodes()].map(async (each) => script(await reach(await each, roundTripMs))),
+    );
     expect(ours).toEqual(real);
     return real;
   }
@@ -188,9 +230,14 @@ describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, ()
     it.runIf(roundTripMs > 0 || RUNS_FULL_SEARCHES)(
       'lose no write in a rolling restart, and this store leaves none in doubt',
       async () => {
-        const [real, ours] = await Promise.all(
-          clusters.map(async (cluster) => rollingRestart(await reach(await cluster(), roundTripMs))),
-        );
+        const members = await startEtcdMembers({ names: ['m1', 'm2', 'm3'] });
+        onTestFinished(members.close);
+        const restartMember: Restart = (at) => members.stop(at, 'SIGTERM').then(() => members.start(at));
+        const real = await rollingRestart(await reach(members, roundTripMs), restartMember);
+        // The shared nodes would read the data of the bursts at each start.
+        const cluster = await startNodes();
+        onTestFinished(() => cluster[Symbol.asyncDispose]());
+        const ours = await rollingRestart(await reach(cluster, roundTripMs), await restartWithOneProcess(cluster));
         // etcd 3.4 leaves some writes in doubt: it drops proposals while it hands over, and closes connections with calls open.
         expect(real).toMatchObject({ lost: [], refusedButStored: [] });
         expect(ours).toEqual({ lost: [], refusedButStored: [], otherOutcomes: [] });

@@ -8,10 +8,13 @@ import { METHODS } from '../../src/store/etcd-proto/generated/methods.ts';
 import { messageToJson } from '../../src/store/etcd-proto/json.ts';
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf } from '../../src/store/etcd-proto/services.ts';
+import { etcdEndpointsOf } from '../support/etcd-access.ts';
 import { EtcdGrpc, type EtcdStream } from '../support/etcd-grpc.ts';
+import { startEtcdMembers } from '../support/etcd-members.ts';
 import { EtcdRequests } from '../support/etcd-requests.ts';
-import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
 import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
 import { ids, testCluster } from './in-home.ts';
 
 const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
@@ -174,11 +177,11 @@ async function eventsUpTo(stream: EtcdStream<'Watch'>, revision: number): Promis
 it.skipIf(!isEtcdInstalled)(
   `answers ${CALLS} seeded calls as etcd does${skippedWithoutEtcd}`,
   async () => {
-    const real = await startEtcdUnderTest({ count: 1 });
+    const real = await startEtcdMembers();
     onTestFinished(() => real.close());
-    const cluster = await testCluster({ nodes: searchSize(3, 1), etcdApi: 'no-login', electionMs: 5_000 });
-    const reference = new EtcdGrpc(new URL(real.urls[0] ?? '').host);
-    const nodes = ((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS'] ?? '').split(',').map((endpoint) => new EtcdGrpc(endpoint));
+    const cluster = await embeddedCluster({ nodes: searchSize(3, 1), etcdApi: { noLogin: true }, electionMs: 5_000 });
+    const reference = new EtcdGrpc(real.endpoints[0] ?? '');
+    const nodes = (await etcdEndpointsOf(cluster)).map((endpoint) => new EtcdGrpc(endpoint));
     onTestFinished(() => [reference, ...nodes].forEach((client) => void client.close()));
     const comparison = new Comparison(reference, nodes);
     for (let steps = 0; comparison.calls < CALLS; steps += 1) {
@@ -203,8 +206,7 @@ const ALL_KEYS = { key: Buffer.of(0), range_end: Buffer.of(0) };
 
 /** One engine's three nodes, with a connection to each. */
 async function connect(cluster: TestCluster) {
-  const endpoints = ((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS'] ?? '').split(',');
-  const nodes = endpoints.map((endpoint) => new EtcdGrpc(endpoint));
+  const nodes = (await etcdEndpointsOf(cluster)).map((endpoint) => new EtcdGrpc(endpoint));
   onTestFinished(() => nodes.forEach((client) => void client.close()));
   const at = (node: string): EtcdGrpc => nodes[Number(node.slice(1)) - 1] as EtcdGrpc;
   const read = async (node: string, serializable: boolean): Promise<Message> =>

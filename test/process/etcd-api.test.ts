@@ -1,4 +1,4 @@
-/** Unchanged clients of etcd on the built program. */
+/** Unchanged clients of etcd on the nodes of this store. */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -11,35 +11,38 @@ import { asNodeId } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { EtcdApiStatus } from '../../src/store/replica/status.ts';
+import { etcdEndpointsOf, etcdEnvOf } from '../support/etcd-access.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { sharedCluster } from './in-home.ts';
+import { type EmbeddedCluster, sharedEmbeddedCluster } from './embedded-cluster.ts';
+import { testCluster } from './in-home.ts';
+import { runCommand } from './run-command.ts';
 
 const run = promisify(execFile);
 const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
 const hasEtcdctl = spawnSync('etcdctl', ['version']).status === 0;
-const shared = sharedCluster({ etcdApi: true });
+const shared = sharedEmbeddedCluster({ etcdApi: {} });
 
-/** Runs a script after `eval "$(raftkv-tui env)"`. */
-async function shell({ home }: TestCluster, script: string): Promise<string> {
-  const env = {
-    ...process.env,
-    RAFTKV_HOME: home,
-    XDG_CONFIG_HOME: join(home, '.config'),
-    no_proxy: '*',
-    ETCDCTL_USER: 'stale:login',
-  };
-  const begin = `set -eo pipefail; raftkv-tui() { '${process.execPath}' '${PROGRAM}' "$@"; }; eval "$(raftkv-tui env)"`;
-  return (await run('bash', ['-c', `${begin}\n${script}`], { env, cwd: home })).stdout.trim().replace(/\s+/g, ' ');
+/** Runs a script after the lines that `raftkv-tui env` prints. */
+async function shell({ home }: EmbeddedCluster, script: string): Promise<string> {
+  const env = { RAFTKV_HOME: home, XDG_CONFIG_HOME: join(home, '.config'), no_proxy: '*', ETCDCTL_USER: 'stale:login' };
+  const printed = await runCommand(['env'], env);
+  expect(printed).toMatchObject({ exit: 0 });
+  const begin = `set -eo pipefail; raftkv-tui() { '${process.execPath}' '${PROGRAM}' "$@"; }\n${printed.out}`;
+  return (await run('bash', ['-c', `${begin}\n${script}`], { env: { ...process.env, ...env }, cwd: home })).stdout
+    .trim()
+    .replace(/\s+/g, ' ');
 }
 
-async function portsOf(cluster: TestCluster): Promise<readonly (EtcdApiStatus | undefined)[]> {
+async function portsOf(cluster: EmbeddedCluster | TestCluster): Promise<readonly (EtcdApiStatus | undefined)[]> {
   const client = await cluster.client();
-  return Promise.all(cluster.endpoints.map(async (_, at) => (await client.status(asNodeId(`n${at + 1}`))).etcdApi));
+  return Promise.all(
+    (await etcdEndpointsOf(cluster)).map(async (_, at) => (await client.status(asNodeId(`n${at + 1}`))).etcdApi),
+  );
 }
 
 describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not on the PATH)'}`, () => {
-  it('shares keys and leases with the own commands, and continues after the leader is killed', async () => {
+  it('shares keys and leases with the commands of raftkv-tui, and continues after the leader is killed', async () => {
     const cluster = await shared();
     const written = `
       etcdctl put a 1 --lease "$(etcdctl lease grant 600 | cut -d' ' -f2)"
@@ -47,7 +50,7 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
       raftkv-tui get b; echo
       raftkv-tui lease revoke 0000000000000170 2>&1 | grep -o 'in decimal it is 368' || true`;
     expect(await shell(cluster, written)).toBe('OK SUCCESS OK a 1 2 in decimal it is 368');
-    await cluster.fault('kill leader');
+    await cluster.stopNode(await cluster.leader());
     await cluster.leader();
     expect(await shell(cluster, 'etcdctl --command-timeout 30s get a c --order DESCEND --print-value-only')).toBe('2 1');
   });
@@ -63,11 +66,11 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
     expect(await shell(cluster, logins)).toMatch(/^OK OK Error.*a login is needed$/);
   });
 
-  it('waits for a lock of the own client, which then waits for it', async () => {
+  it('waits for a lock of RaftKvClient, which then waits for etcdctl', async () => {
     const cluster = await shared();
     const client = await cluster.client();
     const ours = await client.lock('job');
-    const theirs = spawn('etcdctl', ['lock', 'job'], { env: { ...process.env, no_proxy: '*', ...(await cluster.etcdEnv()) } });
+    const theirs = spawn('etcdctl', ['lock', 'job'], { env: { ...process.env, no_proxy: '*', ...(await etcdEnvOf(cluster)) } });
     onTestFinished(() => void theirs.kill('SIGKILL'));
     let hasLock = false;
     const locked = once(theirs.stdout, 'data').then(() => {
@@ -84,10 +87,10 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
     await (await client.lock('job')).release();
   });
 
-  it('queues in one line with the Lock service and the own client', async () => {
+  it('shares the queue of a lock with the Lock service and RaftKvClient', async () => {
     const cluster = await shared();
     const client = await cluster.client();
-    const env = await cluster.etcdEnv();
+    const env = await etcdEnvOf(cluster);
     const [ca, key, certificate] = ['CACERT', 'KEY', 'CERT'].map((name) => readFileSync(env[`ETCDCTL_${name}`] ?? ''));
     const endpoint = (env['ETCDCTL_ENDPOINTS'] ?? '').split(',')[0]?.replace(/^(https:..)?127.0.0.1/, 'localhost') ?? '';
     const service = new EtcdGrpc(endpoint, {}, credentials.createSsl(ca, key, certificate));
@@ -106,8 +109,8 @@ describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not o
 });
 
 describe("npm's etcd3", () => {
-  async function connect(cluster: TestCluster): Promise<Etcd3> {
-    const env = await cluster.etcdEnv();
+  async function connect(cluster: EmbeddedCluster): Promise<Etcd3> {
+    const env = await etcdEnvOf(cluster);
     const file = (name: string): Buffer => readFileSync(env[`ETCDCTL_${name}`] ?? '');
     const client = new Etcd3({
       hosts: (env['ETCDCTL_ENDPOINTS'] ?? '').split(',').map((it) => `https://${it.replace('127.0.0.1', 'localhost')}`),
@@ -144,7 +147,7 @@ describe("npm's etcd3", () => {
 });
 
 it.runIf(RUNS_FULL_SEARCHES)('gives a new member a port, and keeps all ports over a restart', async () => {
-  const cluster = await shared();
+  const cluster = await testCluster({ etcdApi: true });
   await cluster.run('member add');
   const before = await cluster.etcdEnv();
   await cluster.stop();

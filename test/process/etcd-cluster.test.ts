@@ -1,21 +1,22 @@
 /** What operators of etcd meet: a database at its quota, a member that hangs, a member that dies under a watch. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import { pause, poll } from '../../src/base/wait.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { listFindings } from '../../src/ops/explain/findings.ts';
-import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
+import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
 
 const PATIENCE_MS = 20_000;
-const NO_LOGIN = { ca: null, cert: null, key: null, user: null, password: null };
-const MIB = 1_024 * 1_024;
+const NAMES = ['n1', 'n2', 'n3'];
+const QUOTA_BYTES = 3 * 1_024 * 1_024;
 
 const troublesOf = (driver: ClusterDriver): readonly string[] =>
   listFindings({ status: driver.status(), events: [], wall: Date.now(), now: performance.now() }).map(({ kind }) => kind);
 
 describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by its urls${skippedWithoutEtcd}`, () => {
-  let subject: Awaited<ReturnType<typeof startEtcdUnderTest>>;
+  let etcd: EtcdMembers;
   let remote: ClusterDriver;
   const nodeOf = (id: NodeId) => remote.status().nodes.find((node) => node.id === id);
   const follower = (): NodeId => {
@@ -23,22 +24,23 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by its urls${
     return nodes.find(({ id }) => id !== leader && id !== 'n1')?.id ?? asNodeId('n3');
   };
   const eventually = async (isSo: () => boolean): Promise<void> => {
-    expect(await subject.until(async () => isSo(), PATIENCE_MS)).toBe(true);
+    expect(await poll(isSo, { timeoutMs: PATIENCE_MS })).toBe(true);
   };
 
   beforeAll(async () => {
-    subject = await startEtcdUnderTest({ quotaBytes: 24 * MIB });
-    remote = await openEtcdCluster(subject.urls, { watch: true, credentials: NO_LOGIN });
+    etcd = await startEtcdMembers({ names: NAMES, etcdFlags: ['--pre-vote', `--quota-backend-bytes=${QUOTA_BYTES}`] });
+    remote = await openEtcdCluster(etcd.urls, { watch: true, credentials: etcd.credentials });
     await eventually(() => remote.status().leader !== null && remote.status().nodes.every(({ status }) => status !== null));
   });
   afterAll(async () => {
     await remote.close();
-    await subject.close();
+    await etcd.close();
   });
 
-  it('shows a member that hangs, and what it lacks', async () => {
+  it('shows a member that hangs, and how far it lags', async () => {
     const node = follower();
-    await subject.driver.act({ type: 'pause', nodes: [node], forMs: null });
+    const member = etcd.processes[NAMES.indexOf(node)];
+    member?.kill('SIGSTOP');
     await eventually(() => nodeOf(node)?.state === 'paused' && nodeOf(node)?.silence !== undefined);
     for (let i = 0; i < 20; i += 1) await remote.kv.put('while-it-hangs', String(i));
     await eventually(() => {
@@ -47,11 +49,11 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by its urls${
       return matchIndex > 0 && (leader?.commitIndex ?? 0) - matchIndex >= 20;
     });
     expect(troublesOf(remote)).toContain('node-down');
-    await subject.driver.act({ type: 'undo' });
+    member?.kill('SIGCONT');
     await eventually(() => nodeOf(node)?.state === 'up');
   });
 
-  it('goes on with a watch when the member that served it dies, and tells each change once', async () => {
+  it('continues a watch when the member that served it dies, and reports each change once', async () => {
     const ended = new AbortController();
     const heard: string[] = [];
     let servedBy: string | null = null;
@@ -64,28 +66,30 @@ describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by its urls${
     })();
     await eventually(() => servedBy !== null);
     const dying = asNodeId(servedBy ?? '');
-    // Writes during an election may have unknown outcomes, which would leave open what the watch must tell.
+    // Writes during an election may have unknown outcomes, which would leave open what the watch must report.
     if (remote.status().leader === dying) {
       await remote.act({ type: 'transfer', to: follower() });
       await eventually(() => remote.status().leader !== null && remote.status().leader !== dying);
     }
     await remote.kv.put('watched/a', '1');
-    await subject.driver.act({ type: 'kill', nodes: [dying], forMs: null });
+    await etcd.stop(NAMES.indexOf(dying), 'SIGKILL');
+    // A write on the connection that has just broken would have an unknown outcome.
+    await eventually(() => nodeOf(dying)?.state === 'down');
     for (const value of ['2', '3', '4']) {
       await remote.kv.put('watched/a', value, { deadlineMs: PATIENCE_MS });
-      await sleep(50);
+      await pause(50);
     }
     await eventually(() => heard.length >= 4);
     expect(heard).toEqual(['1', '2', '3', '4']);
     ended.abort();
     await watching;
-    await subject.driver.act({ type: 'heal', fault: null });
+    await etcd.start(NAMES.indexOf(dying));
     await eventually(() => remote.status().nodes.every(({ state }) => state === 'up'));
   });
 
-  it('refuses writes at the quota, says what helps, and takes them again after that', async () => {
+  it('refuses writes at the quota, reports the alarm, and accepts writes after compaction, defragmentation and disarming', async () => {
     const fill = async (): Promise<void> => {
-      for (let i = 0; i < 60; i += 1) await remote.kv.put('filler', 'x'.repeat(MIB));
+      for (let i = 0; i < 200; i += 1) await remote.kv.put('filler', 'x'.repeat(QUOTA_BYTES / 24));
     };
     await expect(fill()).rejects.toMatchObject({ kind: 'STORAGE_FULL', outcome: 'definite' });
     await eventually(() => remote.status().nodes.some(({ alarms = [] }) => alarms.includes('no-space')));

@@ -172,17 +172,19 @@ describe.skipIf(!isEtcdInstalled)(`link faults on etcd${skippedWithoutEtcd}`, ()
     expect(await ownValue(cluster, follower, victim)).toBe('written');
   });
 
-  it.each([
-    ['disk n1 --hang', 'disk does not work on etcd: '],
-    ['clock n1 --rate 2', 'clock does not work on etcd: '],
-    ['power-loss n1', 'power-loss does not work on etcd: '],
-    ['rot n1', 'rot does not work on etcd: '],
-    ['stall n1 2s', 'stall does not work on etcd: '],
-    ['link n1 n2 --drop 30%', '--drop below 100% does not work on etcd: '],
-    ['link n1 n2 --duplicate 1', '--duplicate does not work on etcd: '],
-    ['link n1 n2 --drop 1 --only append', '--only does not work on etcd: '],
-  ])('do not include %s', async (line, reason) => {
-    await expect((await shared()).fault(line)).rejects.toThrow(reason);
+  it('do not include the faults that need a node of this store', async () => {
+    const cluster = await shared();
+    const refusals = [
+      ['disk n1 --hang', 'disk does not work on etcd: '],
+      ['clock n1 --rate 2', 'clock does not work on etcd: '],
+      ['power-loss n1', 'power-loss does not work on etcd: '],
+      ['rot n1', 'rot does not work on etcd: '],
+      ['stall n1 2s', 'stall does not work on etcd: '],
+      ['link n1 n2 --drop 30%', '--drop below 100% does not work on etcd: '],
+      ['link n1 n2 --duplicate 1', '--duplicate does not work on etcd: '],
+      ['link n1 n2 --drop 1 --only append', '--only does not work on etcd: '],
+    ] as const;
+    for (const [line, reason] of refusals) await expect(cluster.fault(line), line).rejects.toThrow(reason);
   });
 
   it('leave a client with the methods of the other engine', async () => {
@@ -215,9 +217,11 @@ describe.skipIf(!isEtcdInstalled)(`the proxy of etcd${skippedWithoutEtcd}`, () =
     await cluster.stop();
     expect(await proxiesOf(cluster)).toEqual([]);
     await cluster.start();
-    expect(await proxiesOf(cluster)).toHaveLength(2);
+    const proxies = await proxiesOf(cluster);
+    expect(proxies).toHaveLength(2);
     await killNode(cluster.dir, 'n1');
-    await untilTrue(async () => (await proxiesOf(cluster)).length === 0);
+    await untilTrue(async () => (await Promise.all(proxies.map(commandLineOf))).every((line) => !line.includes(' etcd-proxy ')));
+    expect(await proxiesOf(cluster)).toEqual([]);
   });
 
   it.runIf(RUNS_FULL_SEARCHES)('ends before its cluster is deleted, even if it was paused', async () => {

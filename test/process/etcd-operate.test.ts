@@ -1,8 +1,10 @@
 /** The commands on etcd as operators run it, checked against etcdctl. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
+import { createTestHome } from '../../src/cli/testing/test-home.ts';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
 import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
@@ -10,10 +12,15 @@ import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { type EtcdMembers, type EtcdMembersOptions, portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
 import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
-import { freshHome, until } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const home = freshHome();
+let emptyHome = '';
+beforeAll(async () => {
+  emptyHome = await mkdtemp(join(tmpdir(), 'raftkv-operate-'));
+});
+afterAll(() => rm(emptyHome, { recursive: true, force: true }));
 
 async function etcdWith(options: EtcdMembersOptions = {}): Promise<EtcdMembers> {
   const etcd = await startEtcdMembers(options);
@@ -21,8 +28,9 @@ async function etcdWith(options: EtcdMembersOptions = {}): Promise<EtcdMembers> 
   return etcd;
 }
 
-const run = (...args: string[]) =>
-  runCommand([...args, '--home', home.path], { XDG_CONFIG_HOME: home.path, XDG_STATE_HOME: home.path });
+const runIn = (home: string, ...args: string[]) =>
+  runCommand([...args, '--home', home], { XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
+const run = (...args: string[]) => runIn(emptyHome, ...args);
 
 /** Runs commands as etcdctl would be called: with `host:port` and its flags. */
 function commandsOn({ urls, flags }: Pick<EtcdMembers, 'urls' | 'flags'>, ...more: string[]) {
@@ -115,11 +123,13 @@ describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
   });
 
   it('has its timed faults ended and its members stopped by the guard', async () => {
-    await run('start', '1', '--engine', 'etcd', '--detach');
+    const home = await createTestHome();
+    onTestFinished(home.remove);
+    await runIn(home.path, 'start', '1', '--engine', 'etcd', '--detach');
     const dir = join(home.path, 'default');
     const becomes = (state: string) =>
       until(async () => ((await findNodeProcess(dir, asNodeId('n1'))).state === state ? true : null));
-    expect((await run('fault', 'pause', 'n1', '--for', '200ms')).exit).toBe(0);
+    expect((await runIn(home.path, 'fault', 'pause', 'n1', '--for', '200ms')).exit).toBe(0);
     await until(async () => ((await readLedger(dir)).faults.length === 0 ? true : null));
     await becomes('up');
     await cleanUpClusterAfterConsole(dir, 'a console', true);
@@ -165,15 +175,15 @@ describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
   it('takes over the keys of this store, as docs/operate/backup.md says', async () => {
     const etcd = await etcdWith();
     const backup = join(etcd.dir, 'store.backup');
-    await run('start', '1', '--detach');
-    await run('put', 'user:42', 'ann');
-    await run('put', 'session', 'x', '--ttl', '10m');
-    await run('backup', backup);
+    const { home } = await embeddedCluster({ nodes: 1 });
+    await runIn(home, 'put', 'user:42', 'ann');
+    await runIn(home, 'put', 'session', 'x', '--ttl', '10m');
+    await runIn(home, 'backup', backup);
     const { json } = commandsOn(etcd);
     expect(await json('import', backup)).toMatchObject({ imported: 2, complete: true });
     expect(await json('import', backup, '--dry-run')).toMatchObject({ new: 0, changed: 0, unchanged: 2 });
     expect(await json('lease', 'ls')).toMatchObject({ leases: [{ ttlMs: 600_000, keys: ['session'] }] });
-    expect((await run('snapshot', 'save', backup)).err).toContain('raftkv-tui backup');
+    expect((await runIn(home, 'snapshot', 'save', backup)).err).toContain('raftkv-tui backup');
   });
 
   it.runIf(RUNS_FULL_SEARCHES)('has members with different data found by doctor, and takes their names and ids', async () => {

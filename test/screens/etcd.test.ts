@@ -1,28 +1,34 @@
 /** Changes of a real member of etcd from a real terminal: each is shown first, and runs only after a yes. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freshHome } from '../process/in-home.ts';
-import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
+import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
+import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
+import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
 
 const has = (part: string) => (text: string) => text.replace(/[\s│]+/g, ' ').includes(part);
 
 describe.skipIf(!isEtcdInstalled)(`a change of etcd${skippedWithoutEtcd}`, () => {
-  const home = freshHome();
-  let etcd: Awaited<ReturnType<typeof startEtcdUnderTest>>;
-  const stored = async (key: string) => (await etcd.driver.kv.get(key)).kv?.value;
+  let etcd: EtcdMembers;
+  let driver: ClusterDriver;
+  const stored = async (key: string) => (await driver.kv.get(key)).kv?.value;
   function open(...args: string[]): PtyScreen {
-    const screen = new PtyScreen([...args, ...etcd.urls], home.path, 160, 30);
-    home.atEnd(() => screen.close());
+    const screen = new PtyScreen([...args, ...etcd.urls], etcd.dir, 160, 30);
+    onTestFinished(() => screen.close());
     return screen;
   }
 
   beforeAll(async () => {
-    etcd = await startEtcdUnderTest({ count: 1 });
+    etcd = await startEtcdMembers({ names: ['n1'] });
+    driver = await openEtcdCluster(etcd.urls, { watch: false, credentials: etcd.credentials });
   });
-  afterAll(() => etcd.close());
+  afterAll(async () => {
+    await driver.close();
+    await etcd.close();
+  });
 
   it('waits for a yes in the console', async () => {
-    await etcd.driver.kv.put('fruit', 'fig');
+    await driver.kv.put('fruit', 'fig');
     const screen = open('attach', '--write');
     await screen.until(has('n1 leads'));
     await screen.press('8', has('SHELL'));

@@ -1,4 +1,4 @@
-/** Members of etcd with the flags of a test, as operators start them. */
+/** Members of etcd with the flags of a test, as operators start them. Unlike a local cluster, they need no proxy and no guard. */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -6,6 +6,7 @@ import { createServer as createHttpServer, request } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { poll } from '../../src/base/wait.ts';
 import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
@@ -13,6 +14,11 @@ import { reservePorts } from '../../src/ops/cluster/files/ports.ts';
 import { type EtcdCredentials, NO_CREDENTIALS } from '../../src/ops/etcd/transport/transport.ts';
 
 const run = promisify(execFile);
+/** Go spends much of a small member's processor time on threads that look for work, and on collections. */
+const FRUGAL_GO = { GOMAXPROCS: '1', GOGC: '400' };
+const START_MS = 40_000;
+/** A member that is alone waits for one election timeout at its start, and cannot lose the election. */
+const QUICK_ELECTION = ['--heartbeat-interval=50', '--election-timeout=250'];
 
 export interface EtcdMembersOptions {
   readonly names?: readonly string[];
@@ -22,22 +28,30 @@ export interface EtcdMembersOptions {
   readonly isHidden?: boolean;
   /** For each member, the snapshot from which it starts. */
   readonly snapshots?: readonly string[];
+  /** Further flags for each member. */
+  readonly etcdFlags?: readonly string[];
 }
 
 export interface EtcdMembers {
   readonly dir: string;
   readonly urls: readonly string[];
+  /** The same addresses as `host:port`. */
+  readonly endpoints: readonly string[];
   readonly processes: readonly ChildProcess[];
   readonly credentials: EtcdCredentials;
   /** The flags for TLS, which etcdctl and this program both take. */
   readonly flags: readonly string[];
   /** Runs etcdctl on the first member, unless `args` name others, and returns its output. */
   etcdctl(...args: string[]): Promise<string>;
+  /** Resolves when the member with this index has exited. */
+  stop(at: number, signal: NodeJS.Signals): Promise<void>;
+  /** Starts a stopped member again, and resolves when it serves. */
+  start(at: number): Promise<void>;
   close(): Promise<void>;
 }
 
 export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promise<EtcdMembers> {
-  const { names = ['m1'], isSecure = false, isHidden = false, snapshots = [] } = options;
+  const { names = ['m1'], isSecure = false, isHidden = false, snapshots = [], etcdFlags = [] } = options;
   const dir = await mkdtemp(join(tmpdir(), 'raftkv-etcd-'));
   const { basePort, release } = await reservePorts();
   const scheme = isSecure ? 'https' : 'http';
@@ -47,7 +61,7 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
   const credentials = isSecure ? await writeCertificates(dir) : NO_CREDENTIALS;
   const tls = [`--cert-file=${file('server.crt')}`, `--key-file=${file('server.key')}`, `--trusted-ca-file=${file('ca.crt')}`];
   const flags = isSecure ? ['--cacert', file('ca.crt'), '--cert', file('ann.crt'), '--key', file('ann.key')] : [];
-  const processes: ChildProcess[] = [];
+  const commandLines: (readonly string[])[] = [];
   for (const [at, name] of names.entries()) {
     const identity = [
       ...[`--name=${name}`, `--data-dir=${file(name)}`, `--initial-advertise-peer-urls=${peers[at]}`],
@@ -65,21 +79,48 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
     const security = isSecure
       ? [...tls, '--client-cert-auth', '--enable-grpc-gateway=false', '--bcrypt-cost=4']
       : ['--bcrypt-cost=4'];
-    processes.push(spawn('etcd', [...identity, ...addresses, ...security], { stdio: 'ignore' }));
+    commandLines.push([...identity, ...addresses, ...security, ...(names.length === 1 ? QUICK_ELECTION : []), ...etcdFlags]);
   }
+  const processes: ChildProcess[] = [];
+  const start = (at: number): Promise<void> => {
+    const env = { ...process.env, ...FRUGAL_GO };
+    const member = spawn('etcd', commandLines[at] ?? [], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    processes[at] = member;
+    return untilServing(member.stderr);
+  };
+  const stop = async (at: number, signal: NodeJS.Signals): Promise<void> => {
+    const member = processes[at];
+    if (member?.kill(signal) === true) await once(member, 'exit');
+  };
   const etcdctl = async (...args: string[]): Promise<string> => {
     const endpoints = args.includes('--endpoints') ? [] : ['--endpoints', urls[0] ?? ''];
     return (await run('etcdctl', [...endpoints, ...flags, ...args])).stdout;
   };
   const close = async (): Promise<void> => {
-    await Promise.all(processes.filter((each) => each.kill('SIGKILL')).map((each) => once(each, 'exit')));
+    await Promise.all(processes.map((_, at) => stop(at, 'SIGKILL')));
     await Promise.all([release(), rm(dir, { recursive: true, force: true })]);
   };
-  const isHealthy = () => etcdctl('endpoint', 'health', '--endpoints', urls.join(), '--dial-timeout=300ms').catch(() => null);
-  if ((await poll(isHealthy, { timeoutMs: 40_000 })) !== null)
-    return { dir, urls, processes, credentials, flags, etcdctl, close };
-  await close();
-  throw new Error('etcd did not start');
+  try {
+    await Promise.all(names.map((_, at) => start(at)));
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  const endpoints = urls.map((url) => new URL(url).host);
+  return { dir, urls, endpoints, processes, credentials, flags, etcdctl, stop, start, close };
+}
+
+/** A member logs that it is ready once the cluster has committed its client URLs, so there is a leader. */
+async function untilServing(output: Readable): Promise<void> {
+  let log = '';
+  const append = (data: Buffer): void => {
+    log += data;
+  };
+  output.on('data', append);
+  const isServing = (): boolean => log.includes('ready to serve client requests');
+  await poll(() => isServing() || output.closed, { timeoutMs: START_MS, intervalMs: 20 });
+  output.off('data', append).resume();
+  if (!isServing()) throw new Error(`etcd did not start:\n${log}`);
 }
 
 async function writeCertificates(dir: string): Promise<EtcdCredentials> {

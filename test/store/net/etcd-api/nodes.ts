@@ -37,7 +37,8 @@ export class EtcdNodes {
       this.write(`${id}.json`, JSON.stringify(config));
     }
     await Promise.all(members.map((_, at) => this.startNode(at, true)));
-    for (const at of members.keys()) await expect.poll(() => this.own(at, 'node.status', {})).not.toMatchObject({ leader: null });
+    for (const at of members.keys())
+      await expect.poll(() => this.own(at, 'node.status', {}), { timeout: 20_000 }).not.toMatchObject({ leader: null });
     return this;
   }
 
@@ -57,7 +58,11 @@ export class EtcdNodes {
   }
 
   #load(at: number): ReturnType<typeof loadNodeConfig> {
-    return loadNodeConfig(join(this.folder, `n${at}.json`));
+    return loadNodeConfig(this.configFile(at));
+  }
+
+  configFile(at: number): string {
+    return join(this.folder, `n${at}.json`);
   }
 
   /** Stops the node as SIGTERM does. */
