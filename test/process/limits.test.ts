@@ -12,7 +12,9 @@ needsBuild();
 
 const home = freshHome();
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
-const FILE_KIB = 4_096;
+const FILE_KIB = 2_048;
+/** An empty node counts about 600,000 KiB. With much less room than this, its heap would outweigh the values. */
+const DATA_KIB = 870_000;
 
 it.skipIf(process.platform !== 'linux')(
   'refuses writes before the nodes reach the largest file that they may write',
@@ -21,7 +23,7 @@ it.skipIf(process.platform !== 'linux')(
     const start = `ulimit -f ${FILE_KIB}; exec '${process.execPath}' '${PROGRAM}' start 3 --detach`;
     await promisify(execFile)('bash', ['-c', start], { env });
     const client = await home.client();
-    const value = 'x'.repeat(100_000);
+    const value = 'x'.repeat(50_000);
     let refusal: unknown = null;
     let written = 0;
     // Overwriting fills the log, not the store.
@@ -48,7 +50,7 @@ it.skipIf(process.platform !== 'linux')(
 // The process does not shrink when values are deleted, and the guard took its size for the memory in use.
 it.skipIf(process.platform !== 'linux')('accepts writes again after keys are deleted at a limit of memory', async () => {
   const env = { ...process.env, RAFTKV_HOME: home.path };
-  const start = `ulimit -d 950000; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
+  const start = `ulimit -d ${DATA_KIB}; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
   await promisify(execFile)('bash', ['-c', start], { env });
   const client = await home.client();
   const value = 'x'.repeat(40_000);
@@ -58,6 +60,7 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
       const refusal = (await Promise.allSettled(puts)).find((put) => put.status === 'rejected');
       if (refusal === undefined) continue;
       expect(refusal.reason).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('ulimit -d') });
+
       return count;
     }
   };
