@@ -4,16 +4,16 @@ import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
 import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
-import { createClusterFolder, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { needsBuild } from '../support/needs-build.ts';
+import { until } from './in-home.ts';
 
 needsBuild();
 
 const ROOT = join(import.meta.dirname, '../..');
-const CACHE_HOME = process.env['XDG_CACHE_HOME'];
 const run = promisify(execFile);
 
 interface Loaded {
@@ -21,8 +21,8 @@ interface Loaded {
   readonly builtins: readonly string[];
 }
 
-/** All that is loaded for `statement`, which is run in the folder of the program. */
-async function loadedFor(statement: string, argv: readonly string[] = ['ls', '--home', '/nonexistent']): Promise<Loaded> {
+/** Starts the program. `loaded` resolves at its exit with all that it has loaded. */
+function startProgram(argv: readonly string[], env: NodeJS.ProcessEnv = process.env) {
   const script = `
     process.on('exit', () => {
       const [files, builtins] = [[], [...process.moduleLoadList]];
@@ -33,13 +33,14 @@ async function loadedFor(statement: string, argv: readonly string[] = ['ls', '--
       session.post('Debugger.enable');
       console.error(JSON.stringify({ files, builtins }));
     });
-    ${statement}
+    process.argv.splice(1, 0, 'raftkv-tui');
+    await import('./bin/raftkv-tui.js');
   `;
-  const { stderr } = await run(process.execPath, ['--input-type=module', '-e', script, ...argv], { cwd: ROOT });
-  return JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as Loaded;
+  const running = run(process.execPath, ['--input-type=module', '-e', script, ...argv], { cwd: ROOT, env });
+  onTestFinished(() => void running.child.kill('SIGKILL'));
+  const loaded = running.then(({ stderr }) => JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as Loaded);
+  return { child: running.child, loaded };
 }
-
-const PROGRAM = "process.argv.splice(1, 0, 'raftkv-tui'); await import('./bin/raftkv-tui.js')";
 
 it('runs a command without a file of a package, and without Ink or gRPC', async () => {
   const chunks = join(ROOT, 'dist/chunks');
@@ -48,13 +49,13 @@ it('runs a command without a file of a package, and without Ink or gRPC', async 
     if (/"ink-text"|grpc\.keepalive_time_ms/.test(await readFile(join(chunks, name), 'utf8'))) lazy.push(name);
   }
   expect(lazy).not.toEqual([]);
-  const { files, builtins } = await loadedFor(PROGRAM);
+  const { files, builtins } = await startProgram(['ls', '--home', '/nonexistent']).loaded;
   expect(files.filter((url) => url.includes('/node_modules/') || lazy.includes(basename(url)))).toEqual([]);
   expect(builtins.filter((name) => name.includes('undici'))).toEqual([]);
 });
 
 it('runs a one-shot command without the chunks, and without the modules of Node that it does not use', async () => {
-  const { files, builtins } = await loadedFor(PROGRAM, ['get', '--help']);
+  const { files, builtins } = await startProgram(['get', '--help']).loaded;
   const modules = files.filter((url) => !url.includes('/dist/one-shot/'));
   expect(modules.map((url) => basename(url)).toSorted()).toEqual(['loaders.js', 'main.js', 'raftkv-tui.js']);
   expect(builtins.filter((name) => /^NativeModule (?:child_process|https|tls|zlib)$/.test(name))).toEqual([]);
@@ -82,36 +83,26 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
   await help(file);
 });
 
-it('keeps the compiled code of a node that has stopped', async () => {
-  const home = await mkdtemp(join(tmpdir(), 'raftkv-bundles-'));
-  onTestFinished(() => rm(home, { recursive: true, force: true }));
-  vi.stubEnv('XDG_CACHE_HOME', home);
-  onTestFinished(() => void vi.stubEnv('XDG_CACHE_HOME', CACHE_HOME));
-  await startCluster({ home, count: 1 });
-  await stopCluster({ home });
-  expect(await readdir(join(home, 'raftkv-tui/compiled'))).toContainEqual(expect.stringMatching(/^node-.*-main-js$/));
-});
-
 it('passes a command with a process of its own to the whole program, also after a global flag', async () => {
   const { stdout } = await run(process.execPath, ['bin/raftkv-tui.js', '--home', '/nonexistent', 'ls', '--json'], { cwd: ROOT });
   expect(JSON.parse(stdout)).toBeTypeOf('object');
 });
 
-it("loads the code of etcd's API only in a node that serves it", async () => {
+it("loads the code of etcd's API only in a node that serves it, and keeps the compiled code of a node that has stopped", async () => {
   const home = await mkdtemp(join(tmpdir(), 'raftkv-bundles-'));
   onTestFinished(() => rm(home, { recursive: true, force: true }));
-  const hasGrpc = async (name: string, options: object): Promise<boolean> => {
+  const hasGrpc = async (name: string, options: object, env = process.env): Promise<boolean> => {
     const { dir, file } = await createClusterFolder({ home, name, count: 1, ...options });
     await writeNodeConfigs(dir, await completeEtcdApi(dir, file, true), ['n1']);
-    const exitWhenServing = `const ask = () => fetch('http://127.0.0.1:${file.nodes[0]?.port}/readyz').then(({ ok }) => ok ? process.exit() : ask(), () => setTimeout(ask, 50)); ask();`;
-    const { files } = await loadedFor(exitWhenServing + PROGRAM, [
-      'node',
-      '--config',
-      join(dir, 'n1/node.json'),
-      '--new-cluster',
-    ]);
+    const { child, loaded } = startProgram(['node', '--config', join(dir, 'n1/node.json'), '--new-cluster'], env);
+    const readyz = `http://127.0.0.1:${file.nodes[0]?.port}/readyz`;
+    await Promise.race([loaded, until(async () => child.exitCode !== null || (await fetch(readyz).catch(() => null))?.ok, 100)]);
+    child.kill('SIGTERM');
+    const { files } = await loaded;
     const texts = await Promise.all(files.map((url) => readFile(new URL(url), 'utf8')));
     return texts.some((text) => /etcdserverpb|performServerHandshake/.test(text));
   };
-  expect([await hasGrpc('off', {}), await hasGrpc('on', { etcdApi: { noLogin: true } })]).toEqual([false, true]);
+  expect(await hasGrpc('on', { etcdApi: { noLogin: true } })).toBe(true);
+  expect(await hasGrpc('off', {}, { ...process.env, XDG_CACHE_HOME: home })).toBe(false);
+  expect(await readdir(join(home, 'raftkv-tui/compiled'))).toContainEqual(expect.stringMatching(/^node-.*-main-js$/));
 });

@@ -3,20 +3,21 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { runCommand } from './run-command.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /** Debian's packages are installed for this interpreter. */
 const PYTHON = '/usr/bin/python3';
-const hasClient = spawnSync(PYTHON, ['-c', 'import etcd3']).status === 0;
+const hasClient =
+  spawnSync(PYTHON, ['-c', "from importlib.util import find_spec; exit(find_spec('etcd3') is None)"]).status === 0;
 
-function explore(...args: string[]): { readonly status: number | null; readonly json: unknown } {
-  const env = { ...process.env, ...(process.env['TEST_BUNDLES'] === undefined && { RAFTKV_FROM_SOURCE: '1' }) };
-  const { status, stdout } = spawnSync(process.execPath, ['bin/raftkv-tui.js', 'explore', '--json', ...args], { cwd: ROOT, env });
-  return { status, json: JSON.parse(String(stdout)) };
+async function explore(...args: string[]): Promise<{ readonly status: number; readonly json: unknown }> {
+  const { exit, out } = await runCommand(['explore', '--json', ...args], {});
+  return { status: exit, json: JSON.parse(out) };
 }
 
-it.runIf(hasClient)('finds the lost reply that makes a Python program count twice', { timeout: 180_000 }, () => {
-  expect(explore('--', PYTHON, 'examples/explore-counter.py')).toMatchObject({
+it.runIf(hasClient)('finds the lost reply that makes a Python program count twice', { timeout: 180_000 }, async () => {
+  expect(await explore('--', PYTHON, join(ROOT, 'examples/explore-counter.py'))).toMatchObject({
     status: 5,
     json: {
       verdict: 'failed',
@@ -37,6 +38,6 @@ it.runIf(RUNS_FULL_SEARCHES).each([
   expect(stdout).toMatch(new RegExp(`^ok 1 - .*${title}$`, 'm'));
 });
 
-it('does not pass a command that makes no write', { timeout: 120_000 }, () => {
-  expect(explore('--', 'true')).toMatchObject({ status: 1, json: { verdict: 'unusable', runs: 1, writes: [] } });
+it('does not pass a command that makes no write', { timeout: 120_000 }, async () => {
+  expect(await explore('--', 'true')).toMatchObject({ status: 1, json: { verdict: 'unusable', runs: 1, writes: [] } });
 });

@@ -21,10 +21,13 @@ const prefix = (): string => join(home.path, '.prefix');
 const run = promisify(execFile);
 
 /** Runs a line as in a new terminal: `npm test` has put its own settings into the environment. */
-async function shell(line: string): Promise<{ readonly stdout: string; readonly stderr: string }> {
+async function shell(
+  line: string,
+  settings: NodeJS.ProcessEnv = {},
+): Promise<{ readonly stdout: string; readonly stderr: string }> {
   await mkdir(join(prefix(), 'lib'), { recursive: true });
   const own = Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(registry|cache|userconfig)$)/.test(name));
-  const env = { ...Object.fromEntries(own), npm_config_prefix: prefix(), npm_config_prefer_offline: 'true' };
+  const env = { ...Object.fromEntries(own), npm_config_prefix: prefix(), npm_config_prefer_offline: 'true', ...settings };
   return run('sh', ['-c', line], { cwd: home.path, env });
 }
 
@@ -36,10 +39,12 @@ function installLine(word: string): string {
   return line.replace(/^.*&& | +#.*$/g, '');
 }
 
-it('installs from the tarball, with the manual and without a warning', async () => {
+it('installs from the tarball without a network, with the manual and without a warning', async () => {
   await packInto(home.path);
-  const { stderr } = await shell(installLine('.tgz'));
-  expect(stderr).not.toContain('install-scripts');
+  // An empty cache and no network: the package needs no other.
+  const offline = { npm_config_offline: 'true', npm_config_cache: join(home.path, '.npm') };
+  const { stdout, stderr } = await shell(installLine('.tgz'), offline);
+  expect(stdout + stderr).not.toContain('install-scripts');
   const [, manual = ''] = /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];
   expect(manual).toContain(prefix());
   expect(await readdir(manual)).toEqual(await readdir(join(ROOT, 'docs')));

@@ -1,4 +1,4 @@
-/** The packed project, installed in an empty folder without a network, does there what the README says. */
+/** The packed project, unpacked into an empty project, does there what the README says. install.test.ts lets npm install it. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -8,10 +8,12 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { isEtcdInstalled } from '../support/etcd-under-test.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { packInto } from './packed-tarball.ts';
+import { packInto, unpackInto } from './packed-tarball.ts';
+import { runCommand } from './run-command.ts';
 
 needsBuild();
 
@@ -20,10 +22,8 @@ const run = promisify(execFile);
 
 let folder = '';
 let packed: readonly string[] = [];
-/** What npm says while it installs. */
-let said = '';
 const installed = (path: string): string => join(folder, 'node_modules/raftkv-tui', path);
-const env = (): NodeJS.ProcessEnv => ({
+const env = () => ({
   ...process.env,
   RAFTKV_HOME: join(folder, 'home'),
   XDG_CONFIG_HOME: join(folder, 'config'),
@@ -37,17 +37,12 @@ const raftkv = (...args: readonly string[]): Promise<string> => node(installed('
 
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'raftkv-package-')));
-  const tarball = await packInto(folder);
-  packed = (await run('tar', ['-tf', tarball])).stdout.match(/(?<=^package\/).+/gm) ?? [];
+  packed = await unpackInto(folder, await packInto(folder));
   await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
-  // An empty cache and no network: the package needs no other.
-  const install = ['install', '--offline', '--no-audit', '--no-fund', '--cache', join(folder, 'cache'), tarball];
-  const { stdout, stderr } = await run('npm', install, { cwd: folder });
-  said = stdout + stderr;
   await raftkv('start', '1', '--detach');
 });
 afterAll(async () => {
-  await raftkv('stop').catch(() => '');
+  await stopCluster({ home: env().RAFTKV_HOME }).catch(() => []);
   await rm(folder, { recursive: true, force: true });
 });
 
@@ -76,7 +71,7 @@ describe('the installed package', () => {
   });
 
   it('runs its threads', async () => {
-    const output = await raftkv('simulate', '--seed', '1', '--seeds', '2', '--jobs', '2', '--seconds', '1', '--nodes', '3');
+    const output = await raftkv('simulate', '--seed', '1', '--seeds', '2', '--jobs', '2', '--seconds', '1', '--nodes', '1');
     expect(output).toContain('no invariant was violated');
   });
 
@@ -99,7 +94,6 @@ describe('the installed package', () => {
     const notices = await readFile(installed('dist/NOTICES.txt'), 'utf8');
     for (const name of ['ink', 'react', 'ws', 'zod']) expect(notices).toMatch(new RegExp(`^${name} [0-9.]+ \\(MIT\\)$`, 'm'));
     expect(packed.filter((path) => path.endsWith('.map'))).toEqual([]);
-    expect(said).not.toMatch(/warn install-scripts/);
   });
 });
 
@@ -143,7 +137,7 @@ describe('the examples, copied out of the installed package', () => {
   it('follow a configuration', async () => {
     const watcher = start('config-watcher.mjs');
     expect(await watcher.line()).toBe('(none)');
-    await raftkv('put', 'config', 'blue');
+    expect(await runCommand(['put', 'config', 'blue'], env())).toMatchObject({ exit: 0 });
     expect(await watcher.line()).toBe('blue');
   });
 

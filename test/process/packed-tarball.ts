@@ -1,11 +1,13 @@
 /** The tarball of `npm run package`, for the tests that install it. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { copyFile, rename } from 'node:fs/promises';
+import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readProgramVersion } from '../../src/base/text/program-version.ts';
 import { ROOT } from '../docs/pages.ts';
+
+const run = promisify(execFile);
 
 /** A whole run begins with a build, which empties dist/. In any other run, a tarball there may be older than the manual. */
 const IS_SHARED = process.env['TEST_BUNDLES'] === '1';
@@ -18,11 +20,19 @@ export async function packInto(folder: string): Promise<string> {
     await copyFile(shared, tarball);
     return tarball;
   }
-  const { stdout } = await promisify(execFile)(process.execPath, [join(ROOT, 'build/package.mjs'), folder]);
+  const { stdout } = await run(process.execPath, [join(ROOT, 'build/package.mjs'), folder]);
   if (IS_SHARED) {
     // Another worker must not see a part of the file.
     await copyFile(tarball, `${shared}.${process.pid}`);
     await rename(`${shared}.${process.pid}`, shared);
   }
   return join(folder, stdout.trim());
+}
+
+/** Puts the package where npm would, for a fraction of npm's time. Resolves with the paths of its files. */
+export async function unpackInto(project: string, tarball: string): Promise<readonly string[]> {
+  const installed = join(project, 'node_modules/raftkv-tui');
+  await mkdir(installed, { recursive: true });
+  await run('tar', ['-xf', tarball, '--strip-components=1', '-C', installed]);
+  return (await run('tar', ['-tf', tarball])).stdout.match(/(?<=^package\/).+/gm) ?? [];
 }

@@ -3,7 +3,7 @@
  * searches install its tools from the registry; `npm test` uses the Node and the vitest of the checkout.
  */
 import { execFile } from 'node:child_process';
-import { cp, mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -13,7 +13,7 @@ import { readPage } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 import { sharedCluster } from './in-home.ts';
-import { packInto } from './packed-tarball.ts';
+import { packInto, unpackInto } from './packed-tarball.ts';
 
 needsBuild();
 
@@ -48,9 +48,7 @@ beforeAll(async () => {
     await run('npm', ['ci', ...flags]);
     await run('npm', ['install', '--no-save', ...flags, tarball]);
   } else {
-    const installed = join(project, 'node_modules/raftkv-tui');
-    await mkdir(installed, { recursive: true });
-    await run('tar', ['-xf', tarball, '--strip-components=1', '-C', installed]);
+    await unpackInto(project, tarball);
     await symlink(join(ROOT, 'node_modules/vitest'), join(project, 'node_modules/vitest'));
   }
 }, INSTALL_MS);
