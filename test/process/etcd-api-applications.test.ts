@@ -1,6 +1,8 @@
 /** What applications do with etcd runs on real etcd and on this store, directly and at a distance, and must end the same way. */
 import { spawn } from 'node:child_process';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
+import type { ServerHttp2Stream } from 'node:http2';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { KeyValue } from '../../src/store/etcd-proto/generated/messages.ts';
@@ -52,6 +54,18 @@ function findLeader({ connect }: Store): Promise<number> {
   });
 }
 
+/** Resolves when a node in this process has read its next call. Distant writers leave a node idle most of the time. */
+async function untilCallArrives(endpoint: string): Promise<void> {
+  const arrived = Promise.withResolvers<void>();
+  const onStream = (message: unknown): void => {
+    const { stream } = message as { readonly stream: ServerHttp2Stream };
+    if (endpoint.endsWith(`:${stream.session?.socket.localPort}`)) setImmediate(arrived.resolve);
+  };
+  subscribe('http2.server.stream.start', onStream);
+  await arrived.promise;
+  unsubscribe('http2.server.stream.start', onStream);
+}
+
 /** Moves a follower into a process until its restart: only a process can exit before its last responses are sent. */
 async function restartWithOneProcess(nodes: EtcdNodes): Promise<Restart> {
   const follower = ((await findLeader(await reach(nodes, 0))) + 1) % NODES.length;
@@ -63,7 +77,10 @@ async function restartWithOneProcess(nodes: EtcdNodes): Promise<Restart> {
     if (at === follower) {
       child.kill('SIGTERM');
       expect(await exited).toEqual([0, null]);
-    } else await nodes.terminateNode(at);
+    } else {
+      await untilCallArrives(nodes.endpoints[at] ?? '');
+      await nodes.terminateNode(at);
+    }
     await nodes.startNode(at);
   };
 }
