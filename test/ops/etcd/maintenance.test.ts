@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ActionOptions } from '../../../src/ops/cluster/driver.ts';
 import { createWriteProtection, withWriteGate } from '../../../src/ops/cluster/write-gate.ts';
@@ -53,7 +53,13 @@ describe('defragment', () => {
 
   it('says that it waits, and after an interrupt what is done and what is unknown', async () => {
     const interrupt = new AbortController();
-    const { defragment } = await openPair((member, { path }) => member === 1 && path === DEFRAGMENT);
+    const { defragment } = await openPair((member, { path }) => {
+      const hangs = member === 1 && path === DEFRAGMENT;
+      if (hangs) vi.advanceTimersByTime(5_000);
+      return hangs;
+    });
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
     const onProgress = (line: string): void => {
       if (line.startsWith('still waiting for n1')) interrupt.abort();
     };
