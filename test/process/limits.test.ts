@@ -13,8 +13,6 @@ needsBuild();
 const home = freshHome();
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 const FILE_KIB = 2_048;
-/** An empty node counts about 600,000 KiB. With much less room than this, its heap would outweigh the values. */
-const DATA_KIB = 870_000;
 
 it.skipIf(process.platform !== 'linux')(
   'refuses writes before the nodes reach the largest file that they may write',
@@ -50,7 +48,7 @@ it.skipIf(process.platform !== 'linux')(
 // The process does not shrink when values are deleted, and the guard took its size for the memory in use.
 it.skipIf(process.platform !== 'linux')('accepts writes again after keys are deleted at a limit of memory', async () => {
   const env = { ...process.env, RAFTKV_HOME: home.path };
-  const start = `ulimit -d ${DATA_KIB}; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
+  const start = `ulimit -d 950000; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
   await promisify(execFile)('bash', ['-c', start], { env });
   const client = await home.client();
   const value = 'x'.repeat(40_000);
@@ -60,7 +58,6 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
       const refusal = (await Promise.allSettled(puts)).find((put) => put.status === 'rejected');
       if (refusal === undefined) continue;
       expect(refusal.reason).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('ulimit -d') });
-
       return count;
     }
   };
