@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { escapeForTerminal } from '../../src/base/safe.ts';
+import { anyCodePoint } from '../support/code-points.ts';
 
 describe('safe', () => {
   it('shows what would steer a terminal', () => {
@@ -21,7 +22,7 @@ describe('safe', () => {
   });
 
   it('is idempotent, and no control or invisible character survives, whatever comes', () => {
-    const anything = fc.string({ unit: 'binary', maxLength: 60 });
+    const anything = fc.string({ unit: anyCodePoint, maxLength: 60 });
     fc.assert(
       fc.property(anything, (text) => {
         const shown = escapeForTerminal(text);

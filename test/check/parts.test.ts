@@ -5,6 +5,7 @@ import { compareByCodePoints } from '../../src/check/key-span.ts';
 import { LinearizedOperationSet } from '../../src/check/linearized-operation-set.ts';
 import { UnclaimedRevisions } from '../../src/check/revision-gaps.ts';
 import { VisitedStates } from '../../src/check/visited-states.ts';
+import { anyCodePoint } from '../support/code-points.ts';
 
 /** A walk of a search: places and takes back, mostly at the front. */
 function walk(seed: number, visit: (placed: LinearizedOperationSet, model: ReadonlySet<number>) => void): void {
@@ -99,7 +100,7 @@ describe('free revisions', () => {
 describe('the order of keys', () => {
   it('is that of their bytes', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (a, b) => {
+      fc.property(fc.string({ unit: anyCodePoint }), fc.string({ unit: anyCodePoint }), (a, b) => {
         expect(Math.sign(compareByCodePoints(a, b))).toBe(Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b))));
       }),
     );

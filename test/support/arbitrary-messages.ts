@@ -12,6 +12,7 @@ import {
 } from '../../src/base/brand.ts';
 import { RAFT_DISK_DATA_STATES, type RaftMessage, VOTE_REFUSAL_REASONS } from '../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../src/store/raft/stored-state.ts';
+import { anyCodePoint } from './code-points.ts';
 
 export const FROM: NodeId = asNodeId('n1');
 export const TO: NodeId = asNodeId('n2');
@@ -19,7 +20,7 @@ export const TO: NodeId = asNodeId('n2');
 const safeInteger = fc.oneof(fc.nat(), fc.maxSafeNat());
 const terms = safeInteger.map(asTerm);
 const indexes = safeInteger.map(asLogIndex);
-const wellFormed = fc.string({ unit: 'binary', maxLength: 40 });
+const wellFormed = fc.string({ unit: anyCodePoint, maxLength: 40 });
 const refusals = fc.constantFrom(null, ...VOTE_REFUSAL_REASONS);
 
 type Body = Pick<LogEntry, 'kind' | 'data' | 'time'> & { readonly step: number };

@@ -13,8 +13,9 @@ import {
   wrapWithHangingIndent,
 } from '../../../src/base/text/cell-width.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 
-const anyText = fc.oneof(fc.string(), fc.string({ unit: 'grapheme' }), fc.string({ unit: 'binary' }));
+const anyText = fc.oneof(fc.string(), fc.string({ unit: 'grapheme' }), fc.string({ unit: anyCodePoint }));
 
 describe('width in cells', () => {
   it('counts wide characters twice', () => {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../src/base/text/quote.ts';
 import { UsageError } from '../../../src/base/usage-error.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 
 const texts = (line: string): string[] => splitCommandLine(line).map((word) => word.text);
 const columnOf = (line: string): number | null => {
@@ -56,7 +57,7 @@ describe('splitWords', () => {
 
   it('reads back every well-formed text that quote() wrote', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), (text) => {
+      fc.property(fc.string({ unit: anyCodePoint }), (text) => {
         expect(texts(quoteConsoleShellWord(text))).toEqual([text]);
         expect(texts(`put ${quoteWordIfNeeded(text)} v`)[1]).toBe(text);
       }),

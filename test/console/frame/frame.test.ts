@@ -12,6 +12,7 @@ import { type KeyList, keyList } from '../../../src/console/panes/keys/pages.ts'
 import { logEntries } from '../../../src/console/state/logs.ts';
 import type { State } from '../../../src/console/state/state.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import {
   FAKE_NOW,
@@ -165,7 +166,7 @@ describe('the frame', { timeout: 30_000 }, () => {
         sizes,
         view,
         overlay,
-        fc.array(fc.oneof(fc.constantFrom(...HOSTILE), fc.string({ unit: 'binary' })), { minLength: 1, maxLength: 8 }),
+        fc.array(fc.oneof(fc.constantFrom(...HOSTILE), fc.string({ unit: anyCodePoint })), { minLength: 1, maxLength: 8 }),
         (size, key, over, texts) => {
           const state = filled(consoleState(size, hostileStatus(texts)), texts);
           for (const line of check(press(state, [key, ...over]).state))

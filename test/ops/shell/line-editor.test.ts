@@ -6,6 +6,7 @@ import {
   type LineEditorInputEvent,
   type LineEditorState,
 } from '../../../src/ops/shell/line-editor.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 
 const HISTORY = ['put a 1', 'get a', 'put b 2'];
 
@@ -130,8 +131,8 @@ const names = [
   'enter',
 ];
 const anyKey: fc.Arbitrary<LineEditorInputEvent> = fc.oneof(
-  fc.record({ type: fc.constant('text' as const), text: fc.string({ unit: 'binary', maxLength: 6 }) }),
-  fc.record({ type: fc.constant('paste' as const), text: fc.string({ unit: 'binary', maxLength: 6 }) }),
+  fc.record({ type: fc.constant('text' as const), text: fc.string({ unit: anyCodePoint, maxLength: 6 }) }),
+  fc.record({ type: fc.constant('paste' as const), text: fc.string({ unit: anyCodePoint, maxLength: 6 }) }),
   fc.record({ type: fc.constant('text' as const), text: fc.constantFrom('\u0301', '👨‍👩‍👧', '🇦', '\ud800', '"', '\\') }),
   fc.record({ type: fc.constant('key' as const), name: fc.constantFrom(...names) }),
 );

@@ -2,9 +2,10 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
 import { fitPasteToCommand, splitCommands, toSingleLine } from '../../../src/ops/shell/pasted-text.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 
 const pieces = fc.constantFrom('\n', '\r\n', '\t', '\x1b', '"', "'", '\\', '漢', '{', ' ');
-const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: 'binary', maxLength: 2 })) });
+const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: anyCodePoint, maxLength: 2 })) });
 
 it('makes one exact value of lines that are pasted as an argument, also when it is recalled from the history', () => {
   fc.assert(

@@ -4,6 +4,7 @@ import { asRevision } from '../../../src/base/brand.ts';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { decodeKvCommand, encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 import { anyCommand } from './command-arbitraries.ts';
 import { anyText } from './text-arbitraries.ts';
 
@@ -68,7 +69,7 @@ describe('the text of a command', () => {
         return text.slice(0, position) + insert + text.slice(position + (at % 2));
       });
     fc.assert(
-      fc.property(fc.oneof(nearly, anyText, fc.string({ unit: 'binary' })), (text) => {
+      fc.property(fc.oneof(nearly, anyText, fc.string({ unit: anyCodePoint })), (text) => {
         const decoded = decodeKvCommand(text);
         if (decoded !== null) expect(encodeKvCommand(decoded)).toBe(text);
       }),

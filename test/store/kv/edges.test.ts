@@ -9,13 +9,14 @@ import { maxJsonStringBytes } from '../../../src/store/kv/range.ts';
 import { estimateReplyUtf16Units } from '../../../src/store/kv/session-table.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 
 const BINARY = '\udcff';
 const anyBytes = fc
   .array(
     fc.oneof(
       fc.uint8Array(),
-      fc.string({ unit: 'binary' }).map((text) => Buffer.from(text)),
+      fc.string({ unit: anyCodePoint }).map((text) => Buffer.from(text)),
     ),
   )
   .map((parts) => Buffer.concat(parts));

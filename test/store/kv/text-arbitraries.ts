@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { anyCodePoint } from '../../support/code-points.ts';
 
 /** Units and characters at the edges where UTF-16 and UTF-8 disagree, next to plain ones. */
 const EDGES = [
@@ -23,7 +24,7 @@ const EDGES = [
 /** Well-formed text, short enough to collide. */
 export const anyText = fc.oneof(
   fc.array(fc.constantFrom(...EDGES), { maxLength: 4 }).map((parts) => parts.join('')),
-  fc.string({ unit: 'binary', maxLength: 12 }),
+  fc.string({ unit: anyCodePoint, maxLength: 12 }),
 );
 
 export const anyKey = anyText.filter((text) => text !== '');

@@ -7,6 +7,7 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../../src/store/wire/check.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../../src/store/wire/methods.ts';
 import { getOpenRpcDocument } from '../../../src/store/wire/openrpc.ts';
+import { anyCodePoint } from '../../support/code-points.ts';
 
 describe('parameters', () => {
   it('get their defaults', () => {
@@ -62,7 +63,7 @@ describe('results', () => {
 describe('the size of a text', () => {
   it('is that of its UTF-8', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), fc.nat({ max: 40 }), (text, limit) => {
+      fc.property(fc.string({ unit: anyCodePoint }), fc.nat({ max: 40 }), (text, limit) => {
         expect(exceedsUtf8Bytes(text, limit)).toBe(Buffer.byteLength(text) > limit);
       }),
       { numRuns: 1_000 },

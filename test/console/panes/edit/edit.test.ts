@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { State } from '../../../../src/console/state/state.ts';
+import { anyCodePoint } from '../../../support/code-points.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 
 async function onKey(value = 'original', changes: Partial<State> = {}): Promise<ConsoleSession> {
@@ -135,7 +136,7 @@ describe('a value of several lines', () => {
 
   it('is stored with exactly what was pasted into it', async () => {
     const pieces = fc.constantFrom('\n', '\r\n', '\r', '\t', '\x1b[2J', '\0', '"', '\\', '漢', '👨‍👩‍👧', 'e\u0301', ' ');
-    const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: 'binary', maxLength: 2 })) });
+    const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: anyCodePoint, maxLength: 2 })) });
     await fc.assert(
       fc.asyncProperty(text, text, async (rest, pasted) => {
         const session = await onKey(`first\n${rest}`);

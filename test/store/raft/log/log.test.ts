@@ -6,6 +6,7 @@ import { RaftLog } from '../../../../src/store/raft/log/log.ts';
 import { PackedEntries } from '../../../../src/store/raft/log/packed-entries.ts';
 import { PackedRow } from '../../../../src/store/raft/log/packed-row.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
+import { anyCodePoint } from '../../../support/code-points.ts';
 
 const entriesOf = (terms: readonly number[], data = ''): LogEntry[] =>
   terms.map((at, place) => ({ index: asLogIndex(place + 1), term: asTerm(at), time: asWallClockTime(0), kind: 'command', data }));
@@ -77,7 +78,7 @@ describe('log', () => {
 
 /** Texts of all kinds: half characters, and some that fill a page or more. */
 const texts = fc.oneof(
-  { weight: 10, arbitrary: fc.string({ unit: 'binary' }) },
+  { weight: 10, arbitrary: fc.string({ unit: anyCodePoint }) },
   { weight: 1, arbitrary: fc.string().map((text) => `${text}\ud800`) },
   { weight: 1, arbitrary: fc.integer({ min: 0, max: 150_000 }).map((length) => 'é'.repeat(length)) },
 );

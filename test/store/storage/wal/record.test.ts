@@ -14,6 +14,7 @@ import {
   readLogRecordHeader,
   readVerifiedEntryTime,
 } from '../../../../src/store/storage/wal/record.ts';
+import { anyCodePoint } from '../../../support/code-points.ts';
 
 const PLACE = {
   batch: 7,
@@ -31,7 +32,7 @@ const anyEntry = fc.record({
   time: position.map(asWallClockTime),
   kind: fc.constantFrom('noop', 'command', 'config'),
   data: fc.string({
-    unit: fc.oneof(fc.constant('\0'), fc.string({ unit: 'binary', minLength: 1, maxLength: 1 })),
+    unit: fc.oneof(fc.constant('\0'), fc.string({ unit: anyCodePoint, minLength: 1, maxLength: 1 })),
     maxLength: 300,
   }),
 }) satisfies fc.Arbitrary<LogEntry>;
