@@ -30,7 +30,7 @@ class Run {
   }
 
   static async open(): Promise<Run> {
-    return new Run(await SimulatedConsole.open({ columns: 80, rows: 24 }));
+    return new Run(await SimulatedConsole.open({ columns: 80, rows: 24 }, 5, 1, { keepsMessages: true }));
   }
 
   get leader(): NodeId {

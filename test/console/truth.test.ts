@@ -91,7 +91,7 @@ it('draws only stored entries, and marks as lost only those that are never commi
       if (action !== null) await env.run(env.driver.act(action));
       for (let i = pick(4); i > 0; i -= 1) env.driver.kv.put('k', String(step * 10 + i), { deadlineMs: 300 }).catch(() => {});
       const end = env.now + 10 + pick(500);
-      const hasNewLeader = (): boolean => ![null, status.leader].includes(env.driver.status().leader);
+      const hasNewLeader = (): boolean => ![null, status.leader].includes(env.driver.leader());
       for (isNewLeader = false; !isNewLeader && (await env.step(end)); ) isNewLeader = hasNewLeader();
     }
     await env.run(env.driver.act({ type: 'heal', fault: null }));

@@ -29,13 +29,14 @@ export class SimulatedConsole {
   #sent = 0;
   #writes = 0;
 
-  private constructor(size: Size, nodes: number, seed: number) {
+  private constructor(size: Size, nodes: number, seed: number, keepsMessages: boolean) {
     const env = new VirtualEnvironment({ nodes, snapshotEntries: null }, seed);
     const words = new EventFormatter();
-    env.onRecord = (record) => {
+    env.traceTo((record) => {
       this.messages.add(record);
       if (record.type === 'role' && record.role === 'down') words.forget(record.node);
-    };
+    });
+    env.flights.isCountingOnly = !keepsMessages;
     env.driver.onEvent((event) => {
       const text = event.node && event.raft && words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
       if (text) for (const listener of this.#listeners) listener({ ...event, ...text });
@@ -55,8 +56,9 @@ export class SimulatedConsole {
     this.session = new ConsoleSession({ size, wall: 0 }, this.driver);
   }
 
-  static async open(size: Size, nodes = 5, seed = 1): Promise<SimulatedConsole> {
-    const opened = new SimulatedConsole(size, nodes, seed);
+  /** Without `keepsMessages`, `messages` has only those of elections. */
+  static async open(size: Size, nodes = 5, seed = 1, { keepsMessages = false } = {}): Promise<SimulatedConsole> {
+    const opened = new SimulatedConsole(size, nodes, seed, keepsMessages);
     await opened.env.start();
     await opened.pass(1_000);
     return opened;

@@ -48,11 +48,11 @@ export class DebugRun {
 
   private constructor(shape: ConstructorParameters<typeof VirtualEnvironment>[0]) {
     this.env = new VirtualEnvironment(shape);
-    this.env.onRecord = (record) => {
+    this.env.traceTo((record) => {
       if (record.type === 'role' && record.role === 'down') this.#words.forget(record.node);
       const row = this.log.add(record);
       this.isNotable ||= row.type !== 'message' || !row.isRoutine;
-    };
+    });
     this.env.driver.onEvent(({ node, time, raft }) => {
       if (node === null || raft === undefined) return;
       const words = this.#words.describe(node, time, raft, this.env.countVoters(node));

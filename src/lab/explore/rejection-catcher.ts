@@ -27,7 +27,7 @@ export function watchRealIo(): () => void {
     // Test runners collect the output of `console` with timers, for which no program waits.
     if (!/\bat \w*console\./i.test(site.stack ?? '')) program.realIo = { what, site };
   };
-  const hook = createHook({ init }).enable();
+  const hook = createHook({ init, trackPromises: false }).enable();
   return () => hook.disable();
 }
 

@@ -41,8 +41,8 @@ export class Cast {
   /** The cluster as the script sees it. A node that joins gets the next part. */
   environment(env: ScenarioEnvironment): ScenarioEnvironment {
     const { driver } = env;
-    const toParts = <T>(data: T): T => {
-      for (const { id } of driver.status().nodes) if (!this.#parts.has(id)) this.#assign(id, `n${++this.#count}`);
+    const toParts = <T>(data: T, nodes = driver.status().nodes): T => {
+      for (const { id } of nodes) if (!this.#parts.has(id)) this.#assign(id, `n${++this.#count}`);
       return this.#renames ? rename(data, this.#parts) : data;
     };
     return {
@@ -50,7 +50,7 @@ export class Cast {
         ...driver,
         status: () => {
           const { dir, name, ...rest } = driver.status();
-          const status = toParts(rest);
+          const status = toParts(rest, rest.nodes);
           return { ...status, dir, name, nodes: status.nodes.filter(({ id }) => !id.startsWith(HIDDEN)) };
         },
         onEvent: (listener) => driver.onEvent((event) => listener(toParts(event))),

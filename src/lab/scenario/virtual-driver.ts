@@ -87,21 +87,26 @@ export class VirtualDriver implements ClusterDriver {
 
   readonly status = (): ClusterStatus => {
     const nodes = [...this.#cluster.nodes.values()].map((node) => this.#viewOf(node));
-    const leaders = nodes.filter(({ state, status }) => state === 'up' && status?.role === 'leader');
     const newest = Math.max(...nodes.map(({ status }) => status?.term ?? 0));
-    const leader = leaders.reduce<ObservedNode | null>(
-      (best, node) => ((node.status?.term ?? 0) > (best?.status?.term ?? -1) ? node : best),
-      null,
-    );
     return {
       name: VIRTUAL_CLUSTER,
       dir: null,
       nodes,
-      leader: leader?.id ?? null,
+      leader: this.leader(),
       term: asTerm(newest),
       faults: this.#host.ledger.faults.map(toActiveFault),
     };
   };
+
+  /** The running leader with the highest term. It costs far less than `status`. */
+  leader(): NodeId | null {
+    let newest: { readonly id: NodeId; readonly term: number } | null = null;
+    for (const { id, state, replica } of this.#cluster.nodes.values()) {
+      if ((state === 'up' || state === 'opening') && replica?.isLeader && replica.term > (newest?.term ?? -1))
+        newest = { id, term: replica.term };
+    }
+    return newest?.id ?? null;
+  }
 
   observe({ id, replica }: SimNode, { role, term, lastIndex }: RaftStatus): void {
     if (replica !== null) this.#replicas.set(id, replica);
@@ -283,12 +288,12 @@ export class VirtualDriver implements ClusterDriver {
   }
 
   get #atLeader(): RouteOptions {
-    const { leader } = this.status();
+    const leader = this.leader();
     return leader === null ? {} : { node: leader };
   }
 
   #transfer(to: NodeId): ClusterActionResult {
-    const { leader } = this.status();
+    const leader = this.leader();
     if (leader === null) throw new Error('There is no leader now.');
     if (leader === to) throw new Error(`${to} is already the leader.`);
     if (this.#cluster.nodes.get(to)?.state !== 'up') throw new Error(`${to} is not running: it cannot become leader.`);

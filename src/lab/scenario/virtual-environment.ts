@@ -55,7 +55,7 @@ export const LONGEST_STEP_MS = 1_000;
 export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls {
   readonly virtual = this;
   readonly hasSessions: boolean;
-  onRecord: (record: TraceRecord) => void = () => {};
+  #onRecord: (record: TraceRecord) => void = () => {};
   readonly #history = new SimTrace(() => this.now, null);
   #answers = 0;
   readonly driver: VirtualDriver;
@@ -77,10 +77,11 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       snapshotPolicy: snapshotEntries === null ? {} : frequentSnapshotPolicy(snapshotEntries),
       valuesRepeat: true,
       note: (who, what) => this.#history.note(who, what),
-      onRecord: (record) => this.onRecord(record),
+      onRecord: (record) => this.#onRecord(record),
       onEvent: (id, event) => this.driver.emit(id, event, this.now),
       onTurn: (node, status) => this.driver.observe(node, status),
     });
+    this.flights.isCountingOnly = true;
     const monitor = new CallMonitor(this.#cluster);
     this.#cluster.callProbeOf = (node) => ({
       propose: async (command, propose) => {
@@ -116,7 +117,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
 
   async start(): Promise<void> {
     this.#cluster.start({ ...SIM_IMMEDIATE_FIRST_START, campaigns: !this.hasSessions });
-    await this.until(() => Promise.resolve(this.driver.status().leader !== null), START_TIMEOUT_MS);
+    await this.until(() => Promise.resolve(this.driver.leader() !== null), START_TIMEOUT_MS);
     if (!this.hasSessions) return;
     await this.run(this.#client.openSession({ deadlineMs: START_TIMEOUT_MS }));
   }
@@ -125,6 +126,12 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     const { flights } = this.#cluster.network;
     assert(flights !== null, 'a virtual cluster traces its messages');
     return flights;
+  }
+
+  /** Passes all further trace records to `listener`. Without a listener, most records are only counted, which is faster. */
+  traceTo(listener: (record: TraceRecord) => void): void {
+    this.#onRecord = listener;
+    this.flights.isCountingOnly = false;
   }
 
   get invariants(): SimInvariantMonitor {
@@ -306,7 +313,7 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   };
 
   #leads(node: string): boolean {
-    return this.#cluster.nodes.get(asNodeId(node))?.replica?.coreStatus().role === 'leader';
+    return this.#cluster.nodes.get(asNodeId(node))?.replica?.isLeader === true;
   }
 
   async #withLatency<T>(send: () => Promise<T>): Promise<T> {

@@ -17,9 +17,16 @@ export async function shrinkFaultSchedule(
   maxRuns = 150,
 ): Promise<ShrunkSimFaultSchedule> {
   let best = failed;
+  // The search may try a schedule again, and a simulation has the same result each time.
+  const harmless = new Set<string>();
   const stillFails = async (candidate: readonly ScheduledSimFault[]): Promise<boolean> => {
+    const key = JSON.stringify(candidate);
+    if (harmless.has(key)) return false;
     const result = await simulateCluster({ ...setting, schedule: candidate });
-    if (result.failure?.invariant !== failed.failure?.invariant) return false;
+    if (result.failure?.invariant !== failed.failure?.invariant) {
+      harmless.add(key);
+      return false;
+    }
     best = result;
     return true;
   };

@@ -359,6 +359,10 @@ export class Replica {
     return this.#state.machine;
   }
 
+  get isLeader(): boolean {
+    return this.#core.isLeader;
+  }
+
   get term(): Term {
     return this.#core.term;
   }
@@ -405,7 +409,9 @@ export class Replica {
 
   /** The terms of the entries from `from` to `to`, which must be in the log. Their data is not read. */
   terms(from: LogIndex, to: LogIndex): readonly Term[] {
-    return Array.from({ length: to - from + 1 }, (_, at) => this.#core.termAt(logIndexAfter(from, at)) ?? asTerm(0));
+    const terms: Term[] = [];
+    for (let index = from; index <= to; index = logIndexAfter(index)) terms.push(this.#core.termAt(index) ?? asTerm(0));
+    return terms;
   }
 
   /** Fails all waiting calls and ends the loop. Batches that are being written are still completed. */

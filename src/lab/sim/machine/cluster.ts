@@ -295,8 +295,8 @@ export class SimCluster {
   leader(): SimNode | null {
     let found: { readonly node: SimNode; readonly term: number } | null = null;
     for (const node of this.nodes.values()) {
-      const status = node.replica?.coreStatus();
-      if (status?.role === 'leader' && status.term > (found?.term ?? -1)) found = { node, term: status.term };
+      const { replica } = node;
+      if (replica?.isLeader && replica.term > (found?.term ?? -1)) found = { node, term: replica.term };
     }
     return found?.node ?? null;
   }
