@@ -50,11 +50,24 @@ const isSingleWidthCodeUnit = (unit: number): boolean => unit < SINGLES.length &
 export function measureTextWidth(text: string): number {
   if (isSingleWidthText(text)) return text.length;
   let width = 0;
-  for (const { segment } of segmenter().segment(text)) {
-    let apart = 0;
-    for (const character of segment) apart += stringWidth(character);
-    width += Math.max(apart, stringWidth(segment));
-  }
+  for (const { segment } of segmenter().segment(text)) width += measureGrapheme(segment);
+  return width;
+}
+
+function measureGrapheme(grapheme: string): number {
+  if (isSingleWidthText(grapheme)) return grapheme.length;
+  if (grapheme.length === 1) return measureCodeUnit(grapheme);
+  let apart = 0;
+  for (const character of grapheme) apart += stringWidth(character);
+  return Math.max(apart, stringWidth(grapheme));
+}
+
+/** There are only 65,536 code units, so this cache needs no eviction. */
+const unitWidths = new Map<string, number>();
+
+function measureCodeUnit(unit: string): number {
+  const width = unitWidths.get(unit) ?? stringWidth(unit);
+  unitWidths.set(unit, width);
   return width;
 }
 
@@ -87,7 +100,7 @@ export function textPrefixOfWidth(text: string, width: number): string {
   let used = 0;
   let end = 0;
   for (const { segment, index } of segmenter().segment(text.slice(0, (width + 1) * UNITS_PER_CELL))) {
-    used += measureTextWidth(segment);
+    used += measureGrapheme(segment);
     if (used > width) break;
     end = index + segment.length;
   }

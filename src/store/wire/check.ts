@@ -1,31 +1,24 @@
 /** Validates parameters and results of RPC calls: the boundary between received frames and typed code. */
 import { z } from 'zod';
+import { compiledWhenHot } from '../../base/compiled-schema.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodResult } from './methods.ts';
 
 const DETAIL_LENGTH = 240;
 
-/** Compiling a schema takes about a millisecond, which a one-shot command would not earn back. */
-const USES_BEFORE_COMPILING = 16;
+type Validators = Map<RpcMethodName, () => z.ZodType>;
 
-interface Validator {
-  schema: z.ZodType;
-  uses: number;
-}
-
-const validators = { params: new Map<RpcMethodName, Validator>(), result: new Map<RpcMethodName, Validator>() } as const;
+const validators: Readonly<Record<'params' | 'result', Validators>> = { params: new Map(), result: new Map() };
 
 function schemaOf(method: RpcMethodName, part: 'params' | 'result'): z.ZodType {
   let validator = validators[part].get(method);
   if (validator === undefined) {
     // A notification has no result, so `z.never()` refuses any.
-    validator = { schema: RPC_METHODS[method][part] ?? z.never(), uses: 0 };
+    validator = compiledWhenHot((): z.ZodType => RPC_METHODS[method][part] ?? z.never());
     validators[part].set(method, validator);
   }
-  validator.uses += 1;
-  if (validator.uses === USES_BEFORE_COMPILING) validator.schema = z.compile(validator.schema);
-  return validator.schema;
+  return validator();
 }
 
 /** Fills in defaults. Throws RpcError INVALID_PARAMS or TOO_LARGE, which names the invalid parameter. */

@@ -3,6 +3,7 @@
  * connection. Older releases ignore all three (docs/decisions/0017-one-disk.md).
  */
 import { z } from 'zod';
+import { compiledWhenHot } from '../../../base/compiled-schema.ts';
 import { nonNegativeIntSchema } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { DISK_ROOMS } from '../../replica/full-disk-handler.ts';
@@ -91,17 +92,20 @@ const reportSchema = lazyValue(() =>
 /** The durable term, and the last index that is both committed and durable. */
 export type DiskReport = z.infer<ReturnType<typeof reportSchema>>;
 
+const claimValidator = compiledWhenHot(claimSchema);
+const reportValidator = compiledWhenHot(reportSchema);
+
 const REPORT_START = '{"jsonrpc":"2.0","method":"peer.disk","params":';
 
 export const encodeDiskHeader = (value: DiskClaim | DiskRefusal): string =>
   Buffer.from(JSON.stringify(value)).toString('base64url');
-export const decodeDiskClaim = (header: unknown): DiskClaim | null => parse(claimSchema(), textOf(header));
+export const decodeDiskClaim = (header: unknown): DiskClaim | null => parse(claimValidator(), textOf(header));
 export const decodeDiskRefusal = (header: unknown): DiskRefusal | null => parse(refusalSchema(), textOf(header));
 
 export const encodeDiskReport = (report: DiskReport): string => `${REPORT_START}${JSON.stringify(report)}}`;
 /** Returns null for any other frame. */
 export const decodeDiskReport = (frame: string): DiskReport | null =>
-  frame.startsWith(REPORT_START) ? parse(reportSchema(), frame.slice(REPORT_START.length, -1)) : null;
+  frame.startsWith(REPORT_START) ? parse(reportValidator(), frame.slice(REPORT_START.length, -1)) : null;
 
 const textOf = (header: unknown): string => (typeof header === 'string' ? Buffer.from(header, 'base64url').toString() : '');
 

@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib';
 import { z } from 'zod';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { errorMessageOf, systemErrorCodeOf, toError } from '../../../base/cluster-error.ts';
+import { lazyValue } from '../../../base/once.ts';
 import { type KnownDisk, knownDiskSchema } from '../../net/peers/disk-judge.ts';
 import { type DiskHistory, diskHistorySchema, MAX_RUNS } from '../../net/peers/disk-messages.ts';
 import { type Halt, isVerdict } from '../../replica/halt.ts';
@@ -35,12 +36,17 @@ export interface DataPlace {
   readonly clusterId: string;
 }
 
+const ownDiskSchema = lazyValue(() =>
+  z.object({ history: diskHistorySchema(), life: lifeSchema.optional(), halt: haltSchema().optional() }),
+);
+const peerDisksSchema = lazyValue(() => z.object({ peers: z.record(z.string(), knownDiskSchema()) }));
+
 export const createId = ({ host }: DataPlace): string => host.randomHex(8);
 
 /** Adds this start to the history of the disk. Peers learn of it only once it is durable. */
 export async function beginRun(disk: Disk, place: DataPlace, recovered: RecoveredNodeState, log: NodeLogger): Promise<OwnDisk> {
   const isEmpty = isNodeStateEmpty(recovered);
-  const schema = z.object({ history: diskHistorySchema(), life: lifeSchema.optional(), halt: haltSchema().optional() });
+  const schema = ownDiskSchema();
   const stored = isEmpty ? null : read(place, DISK_FILE, schema, log);
   // Release 0.4.0 also stores the verdicts of peers. They are judged again.
   if (stored?.halt !== undefined && !isVerdict(stored.halt.cause)) return stored;
@@ -69,7 +75,7 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
 export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encode({ clusterId, ...own });
 
 export function readPeerDisks(place: DataPlace, log: NodeLogger): ReadonlyMap<NodeId, KnownDisk> {
-  const stored = read(place, PEER_DISKS_FILE, z.object({ peers: z.record(z.string(), knownDiskSchema()) }), log);
+  const stored = read(place, PEER_DISKS_FILE, peerDisksSchema(), log);
   return new Map(Object.entries(stored?.peers ?? {}).map(([id, known]) => [asNodeId(id), known]));
 }
 

@@ -29,7 +29,7 @@ export class TermLog {
 
   /** Drops the terms of log entries after index `last`. */
   cutTo(last: number): void {
-    this.#terms.length = Math.max(0, Math.min(this.#terms.length, last - this.#base));
+    if (last < this.last) this.#terms.length = Math.max(0, last - this.#base);
   }
 
   /** Drops the terms of log entries up to index `base`. */
