@@ -76,6 +76,20 @@ export class Disk {
 
 const keyOf = ({ index, term: at }: LogEntryId): string => `${index}/${at}`;
 
+/** What plain data becomes as JSON text and back, at a fraction of the cost. */
+function copyAsJson<T>(value: T): T {
+  if (typeof value === 'number' && !Number.isFinite(value)) return null as T;
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyAsJson) as T;
+  const copy = { ...value };
+  for (const name in copy) {
+    const field = copy[name];
+    if (field === undefined) delete copy[name];
+    else if (typeof field !== 'string' && !Number.isFinite(field)) copy[name] = copyAsJson(field);
+  }
+  return copy;
+}
+
 export class CoreNode {
   readonly id: NodeId;
   readonly disk = new Disk();
@@ -306,8 +320,8 @@ export class CoreCluster {
   }
 
   hand(message: RaftMessage): void {
-    // As text and back: no core ever shares an object with another.
-    const copy: RaftMessage = this.#sharesMessages ? message : JSON.parse(JSON.stringify(message));
+    // No core ever shares an object with another.
+    const copy = this.#sharesMessages ? message : copyAsJson(message);
     if (this.node(message.to).core !== null) this.step(message.to, { type: 'message', message: copy });
   }
 

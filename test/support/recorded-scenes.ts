@@ -87,9 +87,14 @@ export function driverOfScene({ frames, keys, logs, status }: LoadedScene): Fake
   return driver;
 }
 
+/** The console never changes its input, so all consoles share one copy of a scene. */
+const playedScenes = new Map<string, LoadedScene>();
+
 /** A console that has watched the run up to the scene. */
 export async function playScene(name: string, size: Size): Promise<ConsoleSession> {
-  const { checks, frames, keys, lesson, logs } = loadScene(name);
+  const scene = playedScenes.get(name) ?? loadScene(name);
+  playedScenes.set(name, scene);
+  const { checks, frames, keys, lesson, logs } = scene;
   const start = frames[0]?.time ?? FAKE_NOW;
   const session = new ConsoleSession({ size, now: start - FAKE_NOW, wall: start });
   session.cluster.rowsOf = (node) => logs[node] ?? [];

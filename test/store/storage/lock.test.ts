@@ -13,6 +13,8 @@ import { LOCK_KIND } from '../../../src/base/platform.ts';
 import { acquireDirectoryLock, assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../src/store/storage/lock.ts';
 
 const LOCK_FILE = resolve(import.meta.dirname, '../../../src/store/storage/lock.ts');
+/** Without the cache, stripping the types takes most of a child's time. */
+const COMPILE_CACHE = resolve(import.meta.dirname, '../../../node_modules/.cache/compiled');
 
 let dir = '';
 const children: ChildProcess[] = [];
@@ -26,14 +28,19 @@ afterEach(async () => {
 
 /** Takes the lock and keeps it, or says why not; `before` is a command that runs this one. */
 function launch(path: string, before: readonly string[] = []): { child: ChildProcess; said: Promise<string> } {
-  const program = `import { acquireDirectoryLock } from ${JSON.stringify(LOCK_FILE)};
+  const program = `import { flushCompileCache } from 'node:module';
+    import { acquireDirectoryLock } from ${JSON.stringify(LOCK_FILE)};
+    flushCompileCache();
     try {
       const { coversContainers } = await acquireDirectoryLock(${JSON.stringify(path)}, 'node');
       console.log('held', coversContainers);
       setInterval(() => {}, 1000);
     } catch (error) { console.log(error.name, error.pid, error.message); }`;
   const [command = '', ...words] = [...before, process.execPath, '--input-type=module', '--eval', program];
-  const child = spawn(command, words, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(command, words, {
+    env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   children.push(child);
   return { child, said: once(child.stdout ?? child, 'data').then(String) };
 }
@@ -56,7 +63,7 @@ async function end(child: ChildProcess): Promise<void> {
 }
 
 describe('the lock of a directory', () => {
-  it('is held by one, by whatever path he came, and free again after release', async () => {
+  it('has one holder, whatever path names the directory, and is free after its release', async () => {
     await mkdir(join(dir, 'data'));
     await symlink(join(dir, 'data'), join(dir, 'alias'));
     const lock = await acquireDirectoryLock(join(dir, 'data'), 'node');
@@ -69,7 +76,7 @@ describe('the lock of a directory', () => {
     await (await acquireDirectoryLock(join(dir, 'data'), 'node')).release();
   });
 
-  it('is another for another purpose or directory', async () => {
+  it('is separate for each purpose and each directory', async () => {
     await mkdir(join(dir, 'data'));
     const locks = await Promise.all([
       acquireDirectoryLock(dir, 'node'),
@@ -110,7 +117,7 @@ describe('the lock of a directory', () => {
     await assertDirectoryUnlocked(dir, 'node');
   });
 
-  it('goes to exactly one of many who ask at the same time', async () => {
+  it('goes to exactly one of many concurrent callers', async () => {
     const all = await Promise.allSettled(Array.from({ length: 20 }, () => acquireDirectoryLock(dir, 'node')));
     const won = all.filter((each) => each.status === 'fulfilled');
     expect(won).toHaveLength(1);

@@ -3,20 +3,22 @@ import { describe, expect, it } from 'vitest';
 import { growArrayBuffer } from '../../../../src/store/kv/memory/growing.ts';
 
 const MOST = 2 ** 24;
+const MAX_STEP = 2 ** 21;
 
 describe('memory that grows', () => {
   it('keeps what is in it and is zero beyond, from small to large', () => {
+    const [sevens, zeros] = [Buffer.alloc(MOST, 7), Buffer.alloc(MAX_STEP)];
     fc.assert(
-      fc.property(fc.array(fc.integer({ min: 1, max: 2 ** 21 }), { minLength: 1, maxLength: 6 }), (steps) => {
+      fc.property(fc.array(fc.integer({ min: 1, max: MAX_STEP }), { minLength: 1, maxLength: 6 }), (steps) => {
         let memory: ArrayBufferLike = new ArrayBuffer(8);
         let filled = 8;
         new Uint8Array(memory).fill(7);
         for (const more of steps) {
           memory = growArrayBuffer(memory, filled + more, MOST);
           const bytes = Buffer.from(memory, 0, filled + more);
-          expect(bytes.subarray(0, filled).equals(Buffer.alloc(filled, 7))).toBe(true);
-          expect(bytes.subarray(filled).equals(Buffer.alloc(more))).toBe(true);
-          bytes.fill(7);
+          expect(bytes.subarray(0, filled).equals(sevens.subarray(0, filled))).toBe(true);
+          expect(bytes.subarray(filled).equals(zeros.subarray(0, more))).toBe(true);
+          bytes.fill(7, filled);
           filled += more;
         }
       }),
