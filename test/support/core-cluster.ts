@@ -2,6 +2,7 @@
  * Several cores, their disks and the messages between them, all driven by hand: nothing moves unless a test moves it.
  * After every step Raft's invariants are checked, and a few that only an all-seeing observer can check.
  */
+
 import { assert } from '../../src/base/assert.ts';
 import {
   asLogIndex,
@@ -28,6 +29,7 @@ import type {
   ReadIndexTicket,
 } from '../../src/store/raft/messages.ts';
 import type { HardState, LogEntry, LogEntryId, MembershipConfiguration } from '../../src/store/raft/stored-state.ts';
+import { copyAsJson } from './copy-as-json.ts';
 
 export class Disk {
   hardState: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
@@ -75,20 +77,6 @@ export class Disk {
 }
 
 const keyOf = ({ index, term: at }: LogEntryId): string => `${index}/${at}`;
-
-/** What plain data becomes as JSON text and back, at a fraction of the cost. */
-function copyAsJson<T>(value: T): T {
-  if (typeof value === 'number' && !Number.isFinite(value)) return null as T;
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(copyAsJson) as T;
-  const copy = { ...value };
-  for (const name in copy) {
-    const field = copy[name];
-    if (field === undefined) delete copy[name];
-    else if (typeof field !== 'string' && !Number.isFinite(field)) copy[name] = copyAsJson(field);
-  }
-  return copy;
-}
 
 export class CoreNode {
   readonly id: NodeId;

@@ -1,4 +1,5 @@
 /** Several replicas in virtual time over simulated disks and links: one plain loop, the same run for the same seed. */
+
 import {
   asLogIndex,
   asMillis,
@@ -26,6 +27,7 @@ import type {
 import { Replica } from '../../src/store/replica/replica.ts';
 import type { SnapshotPolicy } from '../../src/store/replica/snapshotter.ts';
 import type { StateDivergence } from '../../src/store/replica/state-comparison.ts';
+import { copyAsJson } from './copy-as-json.ts';
 
 interface Scheduled {
   readonly at: number;
@@ -232,12 +234,12 @@ export class ReplicaWorld {
   #deliver(message: RaftMessage): void {
     this.sent.set(message.type, (this.sent.get(message.type) ?? 0) + 1);
     if (this.cut.has(`${message.from}>${message.to}`)) return;
-    // Through text and back: no two members may share an object.
-    const text = JSON.stringify(message);
+    // No two members may share an object.
+    const copy = copyAsJson(message);
     const life = this.member(message.to).life;
     this.#after(this.linkMs, () => {
       const target = this.member(message.to);
-      if (target.life === life) target.replica?.receive(JSON.parse(text));
+      if (target.life === life) target.replica?.receive(copy);
     });
   }
 

@@ -25,7 +25,13 @@ describe('the OpenRPC document', () => {
   });
 
   // Strict: a word of a later draft, such as prefixItems, is not known and fails.
-  const ajv = new Ajv({ strictSchema: true, strictTypes: false, strictTuples: false, validateFormats: false });
+  const ajv = new Ajv({
+    strictSchema: true,
+    strictTypes: false,
+    strictTuples: false,
+    validateFormats: false,
+    code: { optimize: false },
+  });
 
   it.each(schemas)('describes %s in draft 7', (_, schema) => {
     expect(ajv.validateSchema(schema)).toBe(true);
