@@ -63,7 +63,7 @@ async function end(child: ChildProcess): Promise<void> {
 }
 
 describe('the lock of a directory', () => {
-  it('has one holder, whatever path names the directory, and is free after its release', async () => {
+  it('is held by one caller, whatever path names the directory, and is free after its release', async () => {
     await mkdir(join(dir, 'data'));
     await symlink(join(dir, 'data'), join(dir, 'alias'));
     const lock = await acquireDirectoryLock(join(dir, 'data'), 'node');
