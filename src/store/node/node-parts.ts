@@ -96,6 +96,7 @@ export class NodeParts {
   /** Whether the disk is empty, and an operator has confirmed that the cluster is new. */
   readonly #isFirstStart: boolean;
   readonly #peers: PeerTransport;
+  readonly #faultyTransport: FaultyTransport;
   readonly #transport: HeartbeatRepeater;
   readonly #replica: Replica;
   readonly #growth: GrowthGuard;
@@ -154,6 +155,7 @@ export class NodeParts {
     this.#peers = this.#createPeers(random);
     const transport = new FaultyTransport(this.#peers, opened.faults.links, clock);
     transport.onDrop = (message) => this.#onDrop(message, 'link-fault');
+    this.#faultyTransport = transport;
     this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.#replica });
     this.#membership = new PeerMembership(host, loaded, this.#peers, log);
     this.#growth = createGrowthGuard(config, memory, log, clock);
@@ -324,6 +326,7 @@ export class NodeParts {
 
   async stop(whileLocked?: (folder: ClaimedFolder) => Promise<void>): Promise<void> {
     this.#transport.stop();
+    this.#faultyTransport.close();
     this.#guard.stop();
     this.#credentials.stop();
     this.#addresses.stop();
