@@ -1,4 +1,5 @@
 /** The admin methods at the edges of their schemas; edges.test.ts has those of clients. */
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it } from 'vitest';
@@ -6,12 +7,12 @@ import { RpcError } from '../../src/base/errors.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
-import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts';
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
-import { testCluster } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { restartAll } from './embedded-nodes.ts';
 
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
 const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((method) => RPC_METHODS[method].role === 'admin');
@@ -55,13 +56,13 @@ async function stateOf(cluster: RawCluster): Promise<object[]> {
 }
 
 it.each(SEEDS)(
-  'every field of an admin method at its edges leaves a cluster that restarts (seed %i)',
+  'restarts with the same state after the edge values of every field of the admin methods (seed %i)',
   async (seed) => {
     await using deadMember = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
     await once(deadMember, 'listening');
     const url = `ws://127.0.0.1:${(deadMember.address() as AddressInfo).port}`;
-    const { home } = await testCluster({ snapshotEntries: 20, electionMs: 3_000 });
-    const { dir, file } = await findCluster({ home });
+    const nodes = await embeddedCluster({ snapshotEntries: 20, electionMs: 3_000 });
+    const { dir, file } = await findCluster({ home: nodes.home });
     using cluster = await RawCluster.open(dir, file.nodes);
     const edges = new EdgeValues(createSeededRandom(seed), {
       url: () => url,
@@ -91,8 +92,8 @@ it.each(SEEDS)(
 
     await cluster.snapshot();
     const [state] = await stateOf(cluster);
-    await stopCluster({ home });
-    using restarted = await RawCluster.open(dir, (await startCluster({ home })).file.nodes);
+    await restartAll(nodes);
+    using restarted = await RawCluster.open(dir, file.nodes);
     expect(await stateOf(restarted)).toEqual([state, state, state]);
   },
   300_000,

@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { clientOf, contentOf, jsonOf } from './backups.ts';
-import { testCluster } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { runEmbeddedNodes } from './embedded-nodes.ts';
 
 type Change = readonly [revision: number, key: string, value: string | null];
 
@@ -22,9 +23,9 @@ function writeAll(client: ClusterClient, callers: number, keys: number, isDone: 
   return Promise.all(Array.from({ length: callers }, (_, own) => caller(own))).then(() => changes);
 }
 
-describe('a backup of a cluster that is written to', () => {
-  it('is one moment, and restored it has the same hash', async () => {
-    const cluster = await testCluster();
+describe('a backup of a cluster under load', () => {
+  it('holds the state of one revision, and has the same hash after a restore', async () => {
+    const cluster = await embeddedCluster();
     const cli = (...args: string[]) => jsonOf(cluster.home, ...args);
     const client = await cluster.client();
     // The first writes open the session and meet cold nodes, so they do not count for the rate.
@@ -54,7 +55,7 @@ describe('a backup of a cluster that is written to', () => {
 
     const restored = await cli('restore', file, '3', '--cluster', 'second');
     expect(restored).toMatchObject({ cluster: 'second', hash: made['hash'], backupRevision: revision });
-    await cli('start', '--detach', '--cluster', 'second');
+    await runEmbeddedNodes(cluster.home, 'second');
     const second = await clientOf(cluster.home, 'second');
     expect(await contentOf(second)).toEqual([...expected].toSorted());
     expect(await cli('backup', join(cluster.home, 'd.backup'), '--cluster', 'second')).toMatchObject({ hash: made['hash'] });

@@ -1,30 +1,35 @@
-/** Faults of clients on real processes: what is stored, what the commands still do, and what a restart keeps. */
+/** Faults of clients on real nodes: what is stored, what the commands still do, and what a restart keeps. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { startCluster } from '../../src/cli/testing/testing-library.ts';
+import { findEtcdAccess } from '../../src/ops/cluster/etcd-access.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { restartAll } from './embedded-nodes.ts';
+import { testCluster } from './in-home.ts';
 
 it('cuts an application off across a restart, while commands with the same token work', { timeout: 120_000 }, async () => {
-  await using cluster = await startCluster({ nodes: 3, etcdApi: 'no-login' });
+  const cluster = await embeddedCluster({ etcdApi: { noLogin: true } });
   const [web, other] = [await cluster.client({ clientName: 'web' }), await cluster.client({ clientName: 'other' })];
   const patient = { deadlineMs: 60_000 };
-  await cluster.fault('cut client:web all');
-  await cluster.fault('restart all');
+  await cluster.run('fault cut client:web all');
+  await restartAll(cluster);
   await other.put('k', 'other', patient);
   await expect(web.get('k', { deadlineMs: 300 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
 
-  await cluster.fault('cut clients all --both');
+  await cluster.run('fault cut clients all --both');
   // Nodes of older releases read this file, and reject fields that they do not know.
   expect(JSON.parse(readFileSync(join(cluster.dir, 'plan.json'), 'utf8'))).toEqual({ links: [], disks: [], clocks: [] });
   await cluster.run('put k operator --deadline 60s');
-  expect((await cluster.fault('ls')).json).toMatchObject({ faults: [{ kind: 'client-link' }, { kind: 'client-link' }] });
+  expect((await cluster.run('fault ls')).json).toMatchObject({ faults: [{ kind: 'client-link' }, { kind: 'client-link' }] });
   expect((await cluster.run('why')).text).toContain('cut client:web n1,n2,n3');
   const waiting = web.get('k', patient);
   await cluster.heal();
   expect((await waiting).kv?.value).toBe('operator');
   expect(existsSync(join(cluster.dir, 'client-plan.json'))).toBe(false);
 
-  for (const endpoint of String((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS']).split(',')) {
+  const { endpoints } = await findEtcdAccess({ home: cluster.home, name: 'default' });
+  for (const endpoint of endpoints) {
     const url = `http://${endpoint.replace('http://', '')}/v3/kv/put`;
     expect((await fetch(url, { method: 'POST', body: JSON.stringify({ key: btoa('etcd/k') }) })).ok).toBe(true);
   }
@@ -37,24 +42,34 @@ it('cuts an application off across a restart, while commands with the same token
 });
 
 it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => {
-  await using cluster = await startCluster({ nodes: 3 });
+  const cluster = await embeddedCluster();
   const web = await cluster.client({ clientName: 'web', defaultDeadlineMs: 60_000 });
-  const listed = async () => (await cluster.fault('ls')).json;
-  expect((await cluster.fault('lose-reply client:web --method txn --prefix k --nth 2')).text).toContain('no client named web');
+  const listed = async () => (await cluster.run('fault ls')).json;
+  expect((await cluster.run('fault lose-reply client:web --method txn --prefix k --nth 2')).text).toContain(
+    'no client named web',
+  );
   // Release 0.4.0 takes a ledger with fields that it does not know as empty.
   expect(readFileSync(join(cluster.dir, 'faults.json'), 'utf8')).not.toMatch(/"(nth|prefix|method)"/);
-  await cluster.fault('link n1 n2 --delay 1ms');
-  await cluster.fault('undo');
+  await cluster.run('fault link n1 n2 --delay 1ms');
+  await cluster.run('fault undo');
   await web.deleteRange({ prefix: 'k/' });
   await expect.poll(listed, { timeout: 30_000 }).toMatchObject({ faults: [{ lostReplies: 0 }] });
   const put = web.transaction({ success: [{ get: 'read' }, { put: 'k', value: 'v' }] });
   await expect.poll(listed, { timeout: 60_000 }).toMatchObject({ faults: [{ lostReplies: 1 }] });
-  expect((await cluster.fault('ls')).text).toContain('1 of 1 lost: txn k by web');
-  expect((await cluster.fault('cut client:wbe n1')).text).toMatch(/no client named wbe .*did you mean web/);
-  expect((await cluster.fault('cut client:web n1')).text).not.toContain('Warning');
+  expect((await cluster.run('fault ls')).text).toContain('1 of 1 lost: txn k by web');
+  expect((await cluster.run('fault cut client:wbe n1')).text).toMatch(/no client named wbe .*did you mean web/);
+  expect((await cluster.run('fault cut client:web n1')).text).not.toContain('Warning');
   expect((await cluster.run('why')).text).not.toContain('may commit without a reply');
   await cluster.heal();
   await put;
+});
+
+it('warns when a test cluster closes if a fault was aimed at a client that never connected', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  const web = await cluster.client({ clientName: 'web' });
+  await cluster.fault('lose-reply client:web --method txn');
+  await web.put('k', 'v');
+  await cluster.fault('cut client:wbe n1');
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   await cluster.close();

@@ -1,11 +1,13 @@
-/** What `raftkv-tui/client` adds to the client of the console, on a cluster of real processes. */
+/** What `raftkv-tui/client` adds to the client of the console, on real nodes. */
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { searchSize } from '../support/search-size.ts';
-import { testCluster } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { killProcessesAtEnd } from './embedded-nodes.ts';
 import { runCommand } from './run-command.ts';
 
 async function localClient(home: string): Promise<RaftKvClient> {
@@ -15,7 +17,7 @@ async function localClient(home: string): Promise<RaftKvClient> {
 }
 
 it('finds the cluster on this machine with its urls and its token, and iterates over a prefix at one revision', async () => {
-  const cluster = await testCluster({ nodes: 1 });
+  const cluster = await embeddedCluster({ nodes: 1 });
   const { dir } = cluster;
   const client = await localClient(cluster.home);
   const count = LIMITS.rangeRows + 10;
@@ -49,18 +51,20 @@ it('finds the cluster on this machine with its urls and its token, and iterates 
 });
 
 it('applies unawaited puts to one key in their order, also across a failover', async () => {
-  const cluster = await testCluster();
+  const cluster = await embeddedCluster();
   const kv = await cluster.client({ defaultDeadlineMs: 20_000 });
+  const leader = await cluster.leader();
   const count = searchSize(1_000, 300);
   const puts = Array.from({ length: count }, (_, i) => kv.put('progress', String(i + 1)));
   await puts[100];
-  await cluster.fault('kill leader');
+  await cluster.stopNode(leader);
   expect((await Promise.all(puts)).map(({ revision }) => revision)).toEqual(puts.map((_, i) => i + 1));
   expect((await kv.get('progress')).kv?.value).toBe(String(count));
 });
 
 it('ends a watch whose cluster is replaced by restore', async () => {
-  const cluster = await testCluster({ nodes: 1 });
+  const cluster = await embeddedCluster({ nodes: 1 });
+  killProcessesAtEnd(cluster);
   const [env, backup] = [{ RAFTKV_HOME: cluster.home }, join(cluster.home, 'keys.backup')];
   const kv = await localClient(cluster.home);
   const watch = kv.watch({ key: 'k' })[Symbol.asyncIterator]();

@@ -1,16 +1,18 @@
 /** Deleted, outdated and too new data folders, as an operator meets them. */
+
 import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
-import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { killProcessesAtEnd, runEmbeddedNodes } from './embedded-nodes.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const cli = ({ home }: TestCluster, ...args: string[]) =>
+const cli = ({ home }: { readonly home: string }, ...args: string[]) =>
   runCommand(args, { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
 
 /** A new cluster writes its life to each disk.json, which must not happen while a test deletes or copies a folder. */
@@ -18,7 +20,8 @@ const untilLifeIsStored = (client: RaftKvClient) =>
   Promise.all(ids(3).map((id) => until(async () => (await client.status(id)).life)));
 
 it('saves every acknowledged write, with its lease, after all data folders were deleted', async () => {
-  const cluster = await testCluster({ nodes: 3 });
+  // Without the lock in its data folder, `backup --from` finds a node only by its process.
+  const cluster = await testCluster();
   const client = await cluster.client();
   const { lease } = JSON.parse((await cli(cluster, 'lease', 'grant', '10m', '--json')).out);
   await client.put('leased', 'v', { lease });
@@ -44,7 +47,7 @@ it('saves every acknowledged write, with its lease, after all data folders were 
     ['restore', file, '1', '--cluster', 'rescued'],
   ])
     expect(await cli(cluster, ...args)).toMatchObject({ exit: 0, out: expect.stringContaining('POSSIBLY STALE') });
-  await cli(cluster, 'start', '--detach', '--cluster', 'rescued');
+  await runEmbeddedNodes(cluster.home, 'rescued');
   const rescued = await RaftKvClient.local({ home: cluster.home, cluster: 'rescued' });
   onTestFinished(() => rescued.close());
   expect((await rescued.range({ prefix: 'k', countOnly: true })).count).toBeGreaterThanOrEqual(acknowledged);
@@ -76,7 +79,8 @@ it.runIf(RUNS_FULL_SEARCHES)('survives a simulated power loss after it has refil
 });
 
 it('leaves the data of a newer release alone', async () => {
-  const cluster = await testCluster({ nodes: 1 });
+  const cluster = await embeddedCluster({ nodes: 1 });
+  killProcessesAtEnd(cluster);
   await cluster.stop();
   const data = clusterFilePaths.data(cluster.dir, 'n1');
   const mark = (text: string): void => writeFileSync(join(data, 'format.json'), text);

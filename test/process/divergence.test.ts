@@ -2,7 +2,6 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
@@ -10,20 +9,24 @@ import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-f
 import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/processes.ts';
 import { writeOtherData } from '../support/other-data.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { killProcessesAtEnd } from './embedded-nodes.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-let cluster: TestCluster;
-
-/** One command line in this home, with its exit code. */
-async function run(...words: readonly string[]): Promise<{ readonly code: number; readonly out: string }> {
+/** Runs a command on the cluster, and returns its exit code and all its output. */
+async function run(
+  cluster: { readonly home: string },
+  ...words: readonly string[]
+): Promise<{ readonly code: number; readonly out: string }> {
   const { exit, out, err } = await runCommand([...words, '--home', cluster.home], {});
   return { code: exit, out: `${out}${err}` };
 }
 
 describe('a node that comes back with other data than it had', () => {
   it('is detected and stops serving, and refill repairs it and keeps its old data, unless the others have no quorum', async () => {
-    cluster = await testCluster();
+    const cluster = await embeddedCluster();
+    killProcessesAtEnd(cluster);
     const { dir, file } = await findCluster({ home: cluster.home });
     const client = await cluster.client();
     for (const key of ['a', 'b', 'c']) await client.put(key, `right ${key}`);
@@ -34,15 +37,15 @@ describe('a node that comes back with other data than it had', () => {
     await until(async () =>
       (await client.status(odd)).appliedIndex === (await client.status(leader)).appliedIndex ? true : null,
     );
-    await stopNode(dir, odd);
+    await cluster.stopNode(odd);
     await writeOtherData(dir, file, odd, 'b', 'wrong b');
-    await spawnNodeProcess(dir, odd);
+    await cluster.startNode(odd);
 
     const found = await until(async () => (await client.status(odd).catch(() => null))?.divergence ?? null);
     expect(found).toMatchObject({ stopped: true, from: ids(3).filter((id) => id !== odd) });
     const sentence = `${odd} does not serve: its data after entry ${found.index} differ from those of ${found.from.join(', ')}, a majority.`;
     expect((await readLastLogFileLines(dir, odd, 20)).join('\n')).toContain(sentence);
-    expect((await run('status')).out).toContain(`${odd} does not serve: its data differ from the majority's.`);
+    expect((await run(cluster, 'status')).out).toContain(`${odd} does not serve: its data differ from the majority's.`);
     await expect(client.get('b', { consistency: 'stale', node: odd })).rejects.toMatchObject({
       kind: 'NO_QUORUM',
       outcome: 'definite',
@@ -51,17 +54,18 @@ describe('a node that comes back with other data than it had', () => {
     expect((await client.get('b', { node: odd })).kv?.value).toBe('right b');
     await client.put('e', 'right e');
 
-    await stopNode(dir, odd);
+    await cluster.stopNode(odd);
+    // `refill` restarts the node with signals, so it needs a process.
     await spawnNodeProcess(dir, odd);
     const again = await until(() => client.status(odd, { retry: false }).catch(() => null));
     expect(again.divergence?.stopped).toBe(true);
 
-    const looked = await run('refill', odd);
+    const looked = await run(cluster, 'refill', odd);
     expect(looked.code).toBe(1);
     expect(looked.out).toContain(`"b" = "wrong b"  revision 2; on ${leader} "right b", revision 2`);
     expect(looked.out).toContain('Nothing was changed.');
     expect((await client.status(odd)).divergence?.stopped).toBe(true);
-    const { code, out } = await run('refill', odd, '--yes', '--json');
+    const { code, out } = await run(cluster, 'refill', odd, '--yes', '--json');
     expect([code, JSON.parse(out)]).toMatchObject([
       0,
       {
@@ -77,7 +81,7 @@ describe('a node that comes back with other data than it had', () => {
     const [own, others] = [await client.status(odd), await client.status(leader)];
     expect([own.divergence, own.checkpoints.at(-1)]).toEqual([undefined, others.checkpoints.at(-1)]);
 
-    await stopNode(dir, ids(3).find((id) => id !== leader && id !== odd) ?? '');
+    await cluster.stopNode(ids(3).find((id) => id !== leader && id !== odd) ?? '');
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => driver.close());
     const words = `2 nodes other than ${odd} must be running and have all committed entries, and only ${leader} has`;
@@ -90,7 +94,7 @@ describe('a node that comes back with other data than it had', () => {
   it.runIf(RUNS_FULL_SEARCHES)(
     'is refilled in a cluster of two, but only after the sound node has become the leader',
     async () => {
-      cluster = await testCluster({ nodes: 2 });
+      const cluster = await testCluster({ nodes: 2 });
       const { dir, file } = await findCluster({ home: cluster.home });
       const client = await cluster.client();
       for (const key of ['a', 'b']) await client.put(key, `right ${key}`);
@@ -108,17 +112,17 @@ describe('a node that comes back with other data than it had', () => {
       const lead = (id: NodeId) =>
         until(async () => {
           if ((await leaderOf(client, ids(2))) === id) return true;
-          await run('transfer', id);
+          await run(cluster, 'transfer', id);
           return null;
         });
       await lead(damaged);
-      const refused = await run('refill', sound, '--yes');
+      const refused = await run(cluster, 'refill', sound, '--yes');
       expect(refused.code, refused.out).toBe(1);
       expect(refused.out).toContain(
         `the data of ${damaged} is damaged. Make ${sound} the leader (transfer ${sound}), then refill ${damaged}.`,
       );
       await lead(sound);
-      const { code, out } = await run('refill', damaged, '--yes');
+      const { code, out } = await run(cluster, 'refill', damaged, '--yes');
       expect(code, out).toBe(0);
       const values = await Promise.all(ids(2).map((node) => client.get('a', { consistency: 'stale', node })));
       expect(values.map(({ kv }) => kv?.value)).toEqual(['right a', 'right a']);

@@ -1,4 +1,5 @@
 /** Whatever a node accepts, the cluster can carry. EDGE_SEEDS=2,3 runs other seeds. */
+
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { errorKindFromRpcCode, RpcError } from '../../src/base/errors.ts';
@@ -11,7 +12,8 @@ import { RPC_METHODS, type RpcMethodName } from '../../src/store/wire/methods.ts
 import { EdgeValues } from '../support/edge-values.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
-import { testCluster } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { restartAll } from './embedded-nodes.ts';
 import { runCommand } from './run-command.ts';
 
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
@@ -63,10 +65,10 @@ async function expectState(cluster: RawCluster, kvs: ReadonlyMap<string, KeyValu
 }
 
 it.each(SEEDS)(
-  'every field at its edges is replicated, watched, backed up and restarted from (seed %i)',
+  'replicates, watches, backs up and reloads the edge values of every field (seed %i)',
   async (seed) => {
     const random = createSeededRandom(seed);
-    const nodes = await testCluster({ snapshotEntries: 50, electionMs: 3_000 });
+    const nodes = await embeddedCluster({ snapshotEntries: 50, electionMs: 3_000 });
     using cluster = await open(nodes.home);
     const watched = new Map<string, KeyValue>();
     let progress: object = {};
@@ -131,8 +133,7 @@ it.each(SEEDS)(
     const hash = await expectState(cluster, watched);
     await cluster.snapshot();
     expect(await runCommand(['backup', join(nodes.home, 'backup')], { RAFTKV_HOME: nodes.home })).toMatchObject({ exit: 0 });
-    await nodes.stop();
-    await nodes.start();
+    await restartAll(nodes);
     using restarted = await open(nodes.home);
     expect(await expectState(restarted, watched)).toBe(hash);
   },

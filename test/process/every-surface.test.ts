@@ -1,4 +1,5 @@
 /** Every store command gives the same result on every surface, on real nodes and in virtual time. */
+
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
@@ -14,7 +15,7 @@ import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
 import { findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
 import { RUNS_FULL_SEARCHES, searchSample, searchSize } from '../support/search-size.ts';
-import { testCluster } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
 
 const { signal } = new AbortController();
@@ -104,10 +105,19 @@ async function prompt(driver: ClusterDriver, line: string): ReturnType<Surface> 
   return { exit, out: [...printed, ...lines].join('\n') };
 }
 
-async function inVirtualTime(rows = TABLE): ReturnType<typeof runTable> {
+async function runInVirtualTime(rows: typeof TABLE): ReturnType<typeof runTable> {
   const world = await VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
   onTestFinished(() => world.close());
   return runTable((line) => world.run(prompt(world.driver, line)), rows);
+}
+
+const virtualResults = new Map<typeof TABLE, ReturnType<typeof runTable>>();
+
+/** Virtual time is deterministic, so each set of rows runs only once. */
+function inVirtualTime(rows = TABLE): ReturnType<typeof runTable> {
+  const results = virtualResults.get(rows) ?? runInVirtualTime(rows);
+  virtualResults.set(rows, results);
+  return results;
 }
 
 it('has a row for every store command', () => {
@@ -120,7 +130,7 @@ it('gives the results of the table in virtual time', async () => {
 });
 
 it('gives the same at the prompt, through the recorder and an open write gate', async () => {
-  const cluster = await testCluster({ nodes: searchSize(3, 1) });
+  const cluster = await embeddedCluster({ nodes: searchSize(3, 1) });
   const driver = await openLocalCluster('default', { home: cluster.home });
   onTestFinished(() => driver.close());
   const gated = withWriteGate(driver, createWriteProtection({ isOpen: true, pinned: null }));
@@ -134,7 +144,7 @@ const COMMAND_LINES = [
 ] as const;
 
 it.each(searchSample(COMMAND_LINES, 2))('gives the same through %s', async (_name, leftOut, argsOf) => {
-  const cluster = await testCluster({ nodes: 1 });
+  const cluster = await embeddedCluster({ nodes: 1 });
   const env = {
     RAFTKV_HOME: cluster.home,
     XDG_CONFIG_HOME: join(cluster.home, '.config'),
@@ -166,7 +176,7 @@ it('prints the same in a scenario: virtual or live, through the client or at one
 });
 
 it('shows the bytes that a failed cas found', async () => {
-  const cluster = await testCluster({ nodes: 1 });
+  const cluster = await embeddedCluster({ nodes: 1 });
   const world = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
   const swap = async (kv: ClusterDriver['kv']): Promise<unknown> => {
     await kv.put('image', Uint8Array.of(0xff, 0xd8));

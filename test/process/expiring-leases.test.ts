@@ -1,8 +1,7 @@
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, it } from 'vitest';
-import type { NodeId } from '../../src/base/brand.ts';
-import { freshHome, ids, testCluster, until } from './in-home.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
+import { freshHome, ids } from './in-home.ts';
 import { Machines } from './machines.ts';
 import { buildReleasedProgram, canBuildRelease } from './released-program.ts';
 
@@ -11,23 +10,27 @@ const home = freshHome();
 const TTL_MS = 2_000;
 
 it('keeps a lease through a failover, and deletes its key on all nodes when it expires', async () => {
-  const cluster = await testCluster();
-  const client = await cluster.client();
-  const { id: lease } = await client.grantLease(TTL_MS);
-  await client.put('alive', 'yes', { lease });
-  await cluster.fault('kill leader');
-  for (const end = Date.now() + 2 * TTL_MS; Date.now() < end; await sleep(TTL_MS / 4)) {
-    expect(await client.keepLeasesAlive([lease])).toEqual([TTL_MS]);
-    expect((await client.get('alive')).kv).toMatchObject({ value: 'yes', lease });
+  const world = await VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
+  onTestFinished(() => world.close());
+  const { driver } = world;
+  const { kv } = driver;
+  const { id: lease } = await world.run(kv.grantLease(TTL_MS));
+  await world.run(kv.put('alive', 'yes', { lease }));
+  await world.run(driver.act({ type: 'kill', nodes: [driver.status().leader ?? expect.fail('no leader')], forMs: null }));
+  for (const end = world.now + 2 * TTL_MS; world.now < end; await world.pass(TTL_MS / 4)) {
+    expect(await world.run(kv.keepLeasesAlive([lease]))).toEqual([TTL_MS]);
+    expect((await world.run(kv.get('alive'))).kv).toMatchObject({ value: 'yes', lease });
   }
-  const keptAliveAt = Date.now();
-  expect(await client.keepLeasesAlive([lease])).toEqual([TTL_MS]);
-  await cluster.heal();
-  const hasKey = async (node: NodeId) => (await client.get('alive', { consistency: 'stale', node })).kv !== null;
-  for (const node of ids(3)) await until(async () => ((await hasKey(node)) ? null : true));
-  expect(Date.now() - keptAliveAt).toBeGreaterThanOrEqual(TTL_MS);
-  for (const node of ids(3)) expect((await client.status(node)).leases).toBe(0);
-}, 60_000);
+  const keptAliveAt = world.now;
+  expect(await world.run(kv.keepLeasesAlive([lease]))).toEqual([TTL_MS]);
+  await world.run(driver.act({ type: 'heal', fault: null }));
+  const countKeysAndLeases = () => driver.status().nodes.map(({ status }) => [status?.keys, status?.leases]);
+  await world.pass(keptAliveAt + TTL_MS - 1 - world.now);
+  expect(countKeysAndLeases()).toEqual(ids(3).map(() => [1, 1]));
+  await world.pass(TTL_MS);
+  expect(countKeysAndLeases()).toEqual(ids(3).map(() => [0, 0]));
+  for (const node of ids(3)) expect((await world.run(kv.get('alive', { consistency: 'stale', node }))).kv).toBeNull();
+});
 
 it.runIf(canBuildRelease())(
   'grants leases once the last member of release c33900a is updated, and takes plain writes until then',
@@ -35,7 +38,7 @@ it.runIf(canBuildRelease())(
     const released = await buildReleasedProgram();
     const machines = await Machines.create(join(home.path, '.machines'), 3);
     home.atEnd(() => machines.stopAll());
-    await machines.run('raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod');
+    await machines.init();
     for (const id of ['n1', 'n2', 'n3']) machines.startReleased(id, released);
     await machines.untilVoters('n1', 'n2', 'n3');
     for (const id of ['n1', 'n2']) {

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { estimateJsonUnits } from '../../src/base/json-size.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
-import { flushQueuedWebSocketFrames } from '../../src/store/net/rpc/frame-writer.ts';
 import { RawCluster } from '../support/raw-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
-import { ids, sharedCluster, testCluster, until } from './in-home.ts';
+import { embeddedCluster, sharedEmbeddedCluster } from './embedded-cluster.ts';
+import { ids, until } from './in-home.ts';
 
 describe('a value of almost 1 MiB', () => {
   it('is stored and replicated although its JSON takes far more', async () => {
-    const cluster = await testCluster();
+    const cluster = await embeddedCluster();
     const client = await cluster.client();
     const value = '\x1b[32mok\x1b[0m test\n'.repeat(20_000) + '\x01'.repeat(590_000);
     expect(JSON.stringify(value).length).toBeGreaterThan(1_572_864);
@@ -31,7 +31,7 @@ describe('a value of almost 1 MiB', () => {
   });
 });
 
-const pair = sharedCluster({ nodes: 2, electionMs: 3_000 });
+const pair = sharedEmbeddedCluster({ nodes: 2, electionMs: 3_000 });
 
 const READS = [
   ['kv.cas', () => ({ key: 'a', expect: '', value: '' })],
@@ -46,8 +46,6 @@ it.each(searchSample(READS, 3))('large responses to %s wait for a client that is
   const follower = 1 - cluster.leader;
   const params = paramsAt((await cluster.call('view.open', {}, follower)).revision);
   const responses = Promise.all(Array.from({ length: 30 }, () => cluster.call(method, params, follower)));
-  flushQueuedWebSocketFrames();
-  // Blocks this process, so that it reads nothing.
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
+  await cluster.pauseReading(follower, 1_000);
   for (const response of await responses) expect(estimateJsonUnits(response)).toBeGreaterThan(1_000_000);
 });

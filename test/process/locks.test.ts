@@ -1,29 +1,34 @@
 /** Locks and values of any bytes as people use them: in pipes, around programs, and with owners that are killed. */
+
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { RaftKvClient } from '../../src/cli/client-library.ts';
-import { startCluster, type TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { inspectOsProcess, trySignal } from '../../src/ops/cluster/processes/process-table.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
+import { EmbeddedCluster } from './embedded-cluster.ts';
+import { runCommand } from './run-command.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
 
-let cluster: TestCluster;
+let cluster: EmbeddedCluster;
 let kv: RaftKvClient;
 beforeAll(async () => {
-  cluster = await startCluster({ nodes: 1 });
+  cluster = await EmbeddedCluster.start({ nodes: 1 });
   kv = await cluster.client();
   // Opens the connection that all tests share.
   await kv.get('jobs');
 });
 afterAll(() => cluster.close());
 
+const environment = () => ({ RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') });
+
 function launch(...args: readonly string[]): ChildProcessWithoutNullStreams {
-  const env = { ...process.env, RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') };
+  const env = { ...process.env, ...environment() };
   const child = spawn(process.execPath, [PROGRAM, ...args], { env, cwd: cluster.home });
   onTestFinished(() => void child.kill('SIGKILL'));
   return child;
@@ -38,7 +43,10 @@ async function run(args: readonly string[], input: Uint8Array | string = ''): Pr
   return { exit: Number(exit), out };
 }
 
-describe('a cluster with locks and pictures', () => {
+/** For commands that need no pipe or signal of their own. */
+const exitOf = async (...args: readonly string[]): Promise<number> => (await runCommand(args, environment())).exit;
+
+describe('the program', () => {
   it('gives back every byte of a file that was put through a pipe', async () => {
     const file = Buffer.from(Array.from({ length: 100_000 }, (_, i) => (i * 7 + (i >> 8)) & 0xff));
     expect((await run(['put', 'file', '-'], file)).exit).toBe(0);
@@ -47,16 +55,16 @@ describe('a cluster with locks and pictures', () => {
   });
 
   it('hands a lock on when its owner is killed, with a greater token', async () => {
-    const script = 'process.stdout.write(process.env.RAFTKV_LOCK_TOKEN); process.exit(7)';
+    const tokenFile = join(cluster.home, 'token');
+    const job = ['sh', '-c', 'echo $RAFTKV_LOCK_TOKEN >"$0"; exit 7', tokenFile];
     const owner = launch('lock', 'jobs', '--ttl', '2s');
     const [held = ''] = await once(owner.stdout, 'data');
     const [key, token] = String(held).trim().split('\t');
     expect(key).toMatch(/^jobs\/[0-9a-f]+$/);
-    expect((await run(['lock', 'jobs', '--deadline', '300ms', '--', process.execPath, '-e', script])).exit).toBe(4);
+    expect(await exitOf('lock', 'jobs', '--deadline', '300ms', '--', ...job)).toBe(4);
     owner.kill('SIGKILL');
-    const next = await run(['lock', 'jobs', '--', process.execPath, '-e', script]);
-    expect(next.exit).toBe(7);
-    expect(Number(next.out.toString())).toBeGreaterThan(Number(token));
+    expect(await exitOf('lock', 'jobs', '--', ...job)).toBe(7);
+    expect(Number(readFileSync(tokenFile, 'utf8'))).toBeGreaterThan(Number(token));
   });
 });
 
@@ -95,7 +103,9 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
   it('holds the lock for its background jobs', async () => {
     const { holder, worker, exited } = await startJob(`${WORKER} & exit 7`);
     expect(String(await once(holder.stderr, 'data'))).toMatch(new RegExp(`pid ${worker}  (sh|sleep)\n.*--leave-background`));
-    expect(await run(['lock', 'tree', '--try', '--', 'echo', 'ran'])).toEqual({ exit: 4, out: Buffer.alloc(0) });
+    const mark = join(cluster.home, 'ran');
+    expect(await runCommand(['lock', 'tree', '--try', '--', 'touch', mark], environment())).toMatchObject({ exit: 4, out: '' });
+    expect(existsSync(mark)).toBe(false);
     process.kill(worker);
     expect(await exited).toEqual([7, null]);
   });
@@ -104,7 +114,7 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
     const { worker, exited } = await startJob(`${WORKER} & exit 7`, '--leave-background');
     expect(await exited).toEqual([7, null]);
     expect(await isRunning(worker)).toBe(true);
-    expect((await run(['lock', 'tree', '--try', '--', 'true'])).exit).toBe(0);
+    expect(await exitOf('lock', 'tree', '--try', '--', 'true')).toBe(0);
   });
 
   it('ends its background jobs when the lock is lost, also with --leave-background', async () => {
@@ -121,7 +131,7 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
   });
 
   it('releases the lock when it cannot start', async () => {
-    expect((await run(['lock', 'tree', '--ttl', '1h', '--', './missing'])).exit).toBe(2);
+    expect(await exitOf('lock', 'tree', '--ttl', '1h', '--', join(cluster.home, 'missing'))).toBe(2);
     expect((await kv.range({ prefix: 'tree/' })).kvs).toEqual([]);
   });
 

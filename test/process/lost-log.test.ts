@@ -6,20 +6,20 @@ import { openSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { programFile } from '../../src/ops/cluster/processes/program.ts';
-import { testCluster, until } from './in-home.ts';
+import { createStoppedCluster } from './embedded-nodes.ts';
+import { freshHome, until } from './in-home.ts';
 
+const home = freshHome();
 const PROGRAM = programFile();
 
 /** Runs n1 with `output` as standard output and error, until it answers; then asks it to stop. */
 async function exitCodeOf(output: number | 'pipe', spoil: (child: ChildProcess) => void = () => {}): Promise<number | null> {
-  const cluster = await testCluster({ nodes: 1 });
-  const { dir } = cluster;
-  await cluster.stop();
+  const dir = await createStoppedCluster(home.path, 1);
   const config = clusterFilePaths.config(dir, 'n1');
   const child = spawn(process.execPath, [PROGRAM, 'node', '--config', config], { stdio: ['ignore', output, output] });
   onTestFinished(() => void child.kill('SIGKILL'));
   spoil(child);
-  const client = await cluster.client();
+  const client = await home.client();
   // It says that it leads, and that it serves, in its log.
   await until(() => client.put('city', 'Oslo', { deadlineMs: 1_000 }).catch(() => null));
   const exit = once(child, 'exit');

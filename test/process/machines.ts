@@ -1,4 +1,4 @@
-/** Several machines on this one: each has a folder of its own and a port, and runs its node as a person would. */
+/** Several machines on this one: each has a folder of its own and a port, and runs its node from a copy of the operator's files. */
 
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,10 +13,13 @@ import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { connectByFolder } from '../../src/ops/cluster/open-driver.ts';
 import { listVoters } from '../../src/ops/explain/connectivity.ts';
 import { parseFirstAccessToken } from '../../src/store/node/access-tokens.ts';
+import type { RunningNode } from '../../src/store/node/start-node.ts';
+import { startEmbeddedNode } from './embedded-nodes.ts';
 import { until } from './in-home.ts';
+import { runCommand } from './run-command.ts';
 import { createShellSite } from './shell-site.ts';
 
-/** Between attempts to connect, each of which costs a TLS handshake with every node. */
+/** Between polls, each of which may cost a TLS handshake with every node. */
 const CONNECT_PAUSE_MS = 150;
 
 export class Machines {
@@ -24,6 +27,8 @@ export class Machines {
   readonly desk: string;
   readonly #site: Site;
   readonly #ports: readonly number[];
+  readonly #embedded = new Set<string>();
+  readonly #embeddedNodes = new Map<string, Promise<RunningNode>>();
 
   private constructor(root: string, ports: readonly number[]) {
     this.#site = createShellSite(root, { NO_COLOR: '1' });
@@ -42,16 +47,43 @@ export class Machines {
     return text.replace(/host(\d):7000/g, (_, number: string) => `127.0.0.1:${this.#ports[Number(number) - 1]}`);
   }
 
-  /** Runs a command line at the operator's desk; resolves with what it prints. Rejects when it fails. */
+  /** Creates the operator's folder for n1 to n3, on host1 to host3. */
+  async init(): Promise<void> {
+    const nodes = [1, 2, 3].flatMap((number) => ['--node', this.addressed(`n${number}=host${number}:7000`)]);
+    const home = this.#site.path('home');
+    const { exit, err } = await runCommand(['init', ...nodes, '--out', join(this.desk, 'prod')], {
+      RAFTKV_HOME: home,
+      XDG_CONFIG_HOME: home,
+    });
+    if (exit !== 0) throw new Error(`init failed: ${err}`);
+  }
+
+  /**
+   * Runs a command on the operator's folder, and resolves with its output. Rejects if it fails. It is a process, since it would
+   * be slow on an event loop that is busy with embedded nodes and their load.
+   */
   async run(line: string): Promise<string> {
-    const { stdout } = await promisify(execFile)('sh', ['-c', this.addressed(line)], { cwd: this.desk, env: this.#site.env });
+    const command = `raftkv-tui ${this.addressed(line)} --cluster ./prod`;
+    const { stdout } = await promisify(execFile)('sh', ['-c', command], { cwd: this.desk, env: this.#site.env });
     return stdout;
+  }
+
+  /** These machines run their nodes inside the test's process. They can be stopped, but not killed. */
+  embed(...ids: readonly string[]): void {
+    for (const id of ids) this.#embedded.add(id);
+  }
+
+  isEmbedded(id: string): boolean {
+    return this.#embedded.has(id);
   }
 
   /** Copies the folder of a node to its machine, over what is there, and runs `line` there. */
   start(id: string, line = `raftkv-tui node --config ${id}/node.json`): void {
     if (existsSync(join(this.desk, 'prod', id))) this.#site.copy(id, [''], `desk/prod/${id}`);
-    this.#site.launch(id, ['sh', '-c', `exec ${line}`], this.#site.path('machines'));
+    const machines = this.#site.path('machines');
+    if (this.isEmbedded(id))
+      this.#embeddedNodes.set(id, startEmbeddedNode(join(machines, id, 'node.json'), join(machines, `${id}.log`)));
+    else this.#site.launch(id, ['sh', '-c', `exec ${line}`], machines);
   }
 
   /** Starts the program of release c33900a, which asks for `faults` in node.json. */
@@ -62,8 +94,12 @@ export class Machines {
     this.start(id, `'${process.execPath}' '${program}' node --config ${id}/node.json`);
   }
 
-  /** Ends a node in order, as a service manager does; resolves with its exit code. */
+  /** Ends a node in order, as a service manager does; resolves with its exit code, or null if it is embedded. */
   async stop(id: string): Promise<number | null> {
+    const node = await this.#embeddedNodes.get(id);
+    this.#embeddedNodes.delete(id);
+    await node?.drain();
+    await node?.stop();
     const child = this.#site.processOf(id);
     await this.#site.stop([id], 'SIGTERM');
     return child?.exitCode ?? null;
@@ -96,26 +132,26 @@ export class Machines {
   }
 
   /** Until exactly these nodes vote, all of them are up and one of them leads; resolves with the leader. */
-  untilVoters(...ids: readonly string[]): Promise<NodeId> {
-    return until(async () => {
-      const driver = await this.connect().catch(() => null);
-      if (driver === null) return null;
-      try {
+  async untilVoters(...ids: readonly string[]): Promise<NodeId> {
+    const driver = await until(() => this.connect().catch(() => null), CONNECT_PAUSE_MS);
+    try {
+      return await until(async () => {
         await driver.refresh(2_000);
         const { leader, nodes } = driver.status();
         const isUp = nodes.every(({ state, status }) => state === 'up' && status?.leader === leader);
         return isUp && listVoters(driver.status()).join() === ids.join() ? leader : null;
-      } finally {
-        await driver.close();
-      }
-    }, CONNECT_PAUSE_MS);
+      }, CONNECT_PAUSE_MS);
+    } finally {
+      await driver.close();
+    }
   }
 
   log(id: string): string {
     return readFileSync(this.#site.path('machines', `${id}.log`), 'utf8');
   }
 
-  stopAll(): Promise<void> {
-    return this.#site.stop(this.#site.running, 'SIGTERM');
+  async stopAll(): Promise<void> {
+    for (const node of this.#embeddedNodes.values()) await (await node).stop();
+    await this.#site.stop(this.#site.running, 'SIGTERM');
   }
 }

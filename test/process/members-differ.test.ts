@@ -1,26 +1,31 @@
 /** Real nodes whose node.json differ (docs/decisions/0008-leases.md, 0011-member-lists.md). */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
-import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import type { NodeConfig } from '../../src/store/node/config.ts';
 import { closedDoor } from '../support/closed-door.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { ids, leaderOf, testCluster, until } from './in-home.ts';
+import { type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
+import { ids, leaderOf, until } from './in-home.ts';
 
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
 
-/** All nodes end, get their changes and start again; null: as they were. */
-async function restart(dir: string, nodes: readonly NodeId[], change: (id: NodeId, config: NodeConfig) => Partial<NodeConfig>) {
-  for (const id of nodes) await killNode(dir, id);
+/** Stops the nodes, changes their node.json, and starts them again. */
+async function restart(
+  cluster: EmbeddedCluster,
+  nodes: readonly NodeId[],
+  change: (id: NodeId, config: NodeConfig) => Partial<NodeConfig>,
+) {
+  for (const id of nodes) await cluster.stopNode(id);
   for (const id of nodes) {
-    const file = clusterFilePaths.config(dir, id);
+    const file = clusterFilePaths.config(cluster.dir, id);
     const config = JSON.parse(readFileSync(file, 'utf8'));
     writeFileSync(file, JSON.stringify({ ...config, ...change(id, config) }));
   }
-  for (const id of nodes) await spawnNodeProcess(dir, id);
+  for (const id of nodes) await cluster.startNode(id);
 }
 
 const without =
@@ -29,12 +34,11 @@ const without =
 
 describe('nodes with different settings', () => {
   it.runIf(RUNS_FULL_SEARCHES)(
-    'read nothing old by lease, though the leader waits fifteen times as long as the others',
+    'serve no stale lease read, although the election timeout of the leader is 15 times longer',
     async () => {
-      const cluster = await testCluster({ leaseReads: true });
-      const { dir } = cluster;
+      const cluster = await embeddedCluster({ leaseReads: true });
       const client = await cluster.client();
-      await restart(dir, ids(3), (id) => ({ electionMs: id === n1 ? 3_000 : 200 }));
+      await restart(cluster, ids(3), (id) => ({ electionMs: id === n1 ? 3_000 : 200 }));
       const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
       onTestFinished(() => driver.close());
       await until(async () => {
@@ -56,16 +60,16 @@ describe('nodes with different settings', () => {
 });
 
 describe('nodes with different member lists', () => {
-  it.runIf(RUNS_FULL_SEARCHES)('elect nobody where two groups could have a leader each, and say what to correct', async () => {
-    const cluster = await testCluster({ nodes: 5 });
+  it.runIf(RUNS_FULL_SEARCHES)('elect no leader if two groups could each have one, and report what to correct', async () => {
+    const cluster = await embeddedCluster({ nodes: 5 });
     const { dir } = cluster;
     const client = await cluster.client();
     await client.put('k', 'v');
     const [n4, n5] = [asNodeId('n4'), asNodeId('n5')];
     const misconfigure = (id: NodeId, config: NodeConfig) => (id === n1 || id === n2 ? without(n4, n5)(id, config) : {});
     // A group may elect a leader before it hears of the other one, so one node of each group starts first.
-    for (const id of ids(5)) await killNode(dir, id);
-    await restart(dir, [n1, n3], misconfigure);
+    for (const id of ids(5)) await cluster.stopNode(id);
+    await restart(cluster, [n1, n3], misconfigure);
     const reason =
       'n3 counts n1, n2, n3, n4, n5 as voters, n1 counts n1, n2, n3: correct `members` in the node.json that is wrong, and restart that node';
     await until(async () => {
@@ -74,24 +78,23 @@ describe('nodes with different member lists', () => {
     });
     expect(readFileSync(clusterFilePaths.log(dir, n3), 'utf8')).toContain(reason);
     await until(() => readFileSync(clusterFilePaths.log(dir, n1), 'utf8').includes('n1 counts n1, n2, n3 as voters, n3 counts'));
-    await restart(dir, [n2, n4, n5], misconfigure);
+    await restart(cluster, [n2, n4, n5], misconfigure);
     await Promise.all(ids(5).map((id) => until(() => client.status(id).catch(() => null))));
     await expect(client.put('k', 'w', { deadlineMs: 3_000 })).rejects.toThrow();
     const told = await Promise.all(ids(5).map((id) => client.status(id)));
     expect(told.map(({ role }) => role)).not.toContain('leader');
     const all = JSON.parse(readFileSync(clusterFilePaths.config(dir, n3), 'utf8')).members;
-    await restart(dir, [n1, n2], () => ({ members: all }));
+    await restart(cluster, [n1, n2], () => ({ members: all }));
     await client.put('k', 'w', { deadlineMs: 20_000 });
     await leaderOf(client, ids(5));
   });
 
-  it('go on without the only one that is wrong', async () => {
-    const cluster = await testCluster();
-    const { dir } = cluster;
+  it('continue without the only node whose list is wrong', async () => {
+    const cluster = await embeddedCluster();
     const client = await cluster.client();
     const door = await closedDoor();
     onTestFinished(() => door.close());
-    await restart(dir, [n3], (_, { members }) => ({ members: [...members, { id: 'n4', url: door.url }] }));
+    await restart(cluster, [n3], (_, { members }) => ({ members: [...members, { id: 'n4', url: door.url }] }));
     await client.put('k', 'v', { deadlineMs: 20_000 });
     await leaderOf(client, [n1, n2]);
     const { role, links } = await until(async () => {

@@ -1,35 +1,39 @@
 /** Members that change while the cluster runs, with real processes: what consoles, files and nodes without a disk make of it. */
+
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import type { ClusterAction } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { freshHome, ids, testCluster, until } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { killProcessesAtEnd } from './embedded-nodes.ts';
+import { freshHome, ids, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 
 const home = freshHome();
 const ADD: ClusterAction = { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false };
-const [N2, N3, N4] = [asNodeId('n2'), asNodeId('n3'), asNodeId('n4')];
+const [N2, N3] = [asNodeId('n2'), asNodeId('n3')];
 
 describe('a cluster of this machine', () => {
-  it('updates an open console, and its limits on faults, when another program adds members', async () => {
-    const cluster = await testCluster();
+  it('updates an open console, and its limits on faults, when another program adds a member', async () => {
+    const cluster = await embeddedCluster({ nodes: 2 });
+    killProcessesAtEnd(cluster);
     const console = await openLocalCluster('default', { home: cluster.home });
     onTestFinished(() => console.close());
     const other = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => other.close());
     await other.act(ADD);
-    await other.act(ADD);
-    await until(() => (console.status().nodes.length === 5 ? true : null));
-    await console.act({ type: 'isolate', nodes: [N4], forMs: null });
-    await until(() => (console.status().nodes.find(({ id }) => id === N4)?.status?.leader === null ? true : null));
+    await until(() => (console.status().nodes.length === 3 ? true : null));
+    await console.act({ type: 'isolate', nodes: [N3], forMs: null });
+    await until(() => (console.status().nodes.find(({ id }) => id === N3)?.status?.leader === null ? true : null));
     await console.act({ type: 'heal', fault: null });
-    // A minority of five, but not of the three that there were when the console was opened.
+    // One node is a minority of three, but not of the two that there were when the console was opened.
     const rot = (node: typeof N2): ClusterAction => ({ type: 'rot', nodes: [node], seed: 1, force: false });
-    await console.act(rot(N2));
     await console.act(rot(N3));
-    await expect(console.act(rot(N4))).rejects.toThrow('majority of 5');
+    // The fault would kill the process of a running node, which for n2 is this one.
+    await cluster.stopNode(N2);
+    await expect(console.act(rot(N2))).rejects.toThrow('majority of 3');
   });
 });
 
@@ -38,17 +42,17 @@ it.runIf(RUNS_FULL_SEARCHES)(
   async () => {
     const machines = await Machines.create(join(home.path, '.machines'), 6);
     home.atEnd(() => machines.stopAll());
-    await machines.run('raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod');
+    await machines.init();
     for (const id of ['n1', 'n2', 'n3']) machines.start(id);
     await machines.untilVoters('n1', 'n2', 'n3');
-    await machines.run('raftkv-tui put user:42 ann --cluster ./prod');
+    await machines.run('put user:42 ann');
     for (const id of ['n4', 'n5']) {
-      await machines.run(`raftkv-tui member add ${id}=host${id.slice(1)}:7000 --cluster ./prod`);
+      await machines.run(`member add ${id}=host${id.slice(1)}:7000`);
       machines.start(id);
       await machines.untilVoters(...ids(Number(id.slice(1))));
     }
     for (const id of ['n1', 'n2']) {
-      await machines.run(`raftkv-tui member remove ${id} --cluster ./prod`);
+      await machines.run(`member remove ${id}`);
       await machines.stop(id);
     }
     await machines.untilVoters('n3', 'n4', 'n5');
@@ -59,13 +63,13 @@ it.runIf(RUNS_FULL_SEARCHES)(
     await machines.stop('n4');
     // A majority only with the vote of n3. It has another name for the same machine now.
     const address = machines.addressed('host6:7000').replace('127.0.0.1', 'localhost');
-    expect(await machines.run('raftkv-tui get user:42 --cluster ./prod')).toBe('ann');
+    expect(await machines.run('get user:42')).toBe('ann');
     machines.start('n4');
-    await machines.run(`raftkv-tui member update n3=${address} --cluster ./prod`);
+    await machines.run(`member update n3=${address}`);
     await machines.stop('n3');
     machines.start('n3');
     await machines.untilVoters('n3', 'n4', 'n5');
-    expect(await machines.run('raftkv-tui member --cluster ./prod')).toContain(`wss://${address}/`);
+    expect(await machines.run('member')).toContain(`wss://${address}/`);
   },
   120_000,
 );

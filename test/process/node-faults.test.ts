@@ -1,22 +1,18 @@
 import { writeFile } from 'node:fs/promises';
-import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
+import { RpcError } from '../../src/base/errors.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
-import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { findNodeProcess, pauseNode, resumeNode } from '../../src/ops/cluster/processes/processes.ts';
 import type { DiskFaultEffect } from '../../src/store/fault/plan.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
-import { ids, leaderOf, sharedCluster, testCluster, until } from './in-home.ts';
+import { ids, leaderOf, sharedCluster, until } from './in-home.ts';
 
 const healedCluster = sharedCluster({ operationLog: true });
-let cluster: TestCluster;
-beforeEach(async () => {
-  cluster = await healedCluster();
-});
 
 interface Running {
   readonly dir: string;
@@ -27,6 +23,7 @@ interface Running {
 }
 
 async function open(): Promise<Running> {
+  const cluster = await healedCluster();
   const { dir } = cluster;
   const client = await cluster.client();
   const leader = await leaderOf(client, ids(3));
@@ -40,8 +37,36 @@ const disk = (nodes: readonly NodeId[], effect: Partial<DiskFaultEffect>) =>
 
 const isDown = (dir: string, node: NodeId) => async () => ((await findNodeProcess(dir, node)).state === 'down' ? true : null);
 
-describe('a disk', () => {
-  it('that is slow makes its syncs slow, and is quick again when healed', async () => {
+describe('a single node', () => {
+  const singleProcess = sharedCluster({ nodes: 1 });
+
+  it('refuses a power loss without the operation log', async () => {
+    const cluster = await singleProcess();
+    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+    onTestFinished(() => driver.close());
+    expect(driver.actionGroups.includes('power-loss')).toBe(false);
+    await expect(driver.act({ type: 'power-loss', nodes: ids(1), seed: null, forMs: null })).rejects.toThrow(/--operation-log/);
+    expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up']);
+  });
+
+  it('leaves the outcome of a write unknown while it is paused', async () => {
+    const cluster = await singleProcess();
+    const { dir } = cluster;
+    const client = await cluster.client();
+    await client.put('a', '1');
+    await pauseNode(dir, 'n1');
+    const error = await client.put('a', '2', { deadlineMs: 700 }).catch((thrown: unknown) => thrown);
+    await resumeNode(dir, 'n1');
+    expect(error).toBeInstanceOf(RpcError);
+    expect(error).toMatchObject({ kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
+    await client.put('b', '3');
+    // The paused node had the write in its socket and applied it after all, so "definite" would have been wrong.
+    expect((await client.get('a')).kv?.value).toBe('2');
+  });
+});
+
+describe('a disk fault', () => {
+  it('slows the syncs of a node until it is undone', async () => {
     const { driver, client, follower } = await open();
     await driver.act(disk([follower], { slowMs: [150, 200] }));
     await client.put('a', '1');
@@ -54,7 +79,7 @@ describe('a disk', () => {
     expect(driver.status().faults).toEqual([]);
   });
 
-  it('that hangs under the leader costs it the leadership, and what it could not write is not acknowledged', async () => {
+  it("that hangs the leader's disk leads to another leader, which takes the write", async () => {
     const { driver, client, leader } = await open();
     await client.put('a', '1');
     await driver.act(disk([leader], { hang: true }));
@@ -67,7 +92,7 @@ describe('a disk', () => {
   });
 
   it.each(searchSample([{ fail: 'sync' }, { fail: 'write' }] as const, 2))(
-    'with $fail errors ends its node, which healing starts again',
+    'with $fail errors ends the node, and healing starts it again',
     async (effect) => {
       const { dir, driver, client, follower } = await open();
       await driver.act(disk([follower], effect));
@@ -83,8 +108,8 @@ describe('a disk', () => {
   );
 });
 
-describe('a clock', () => {
-  it('that runs twice as fast and an hour ahead harms nothing', async () => {
+describe('a clock fault', () => {
+  it('does not disturb calls when a follower runs twice as fast and an hour ahead', async () => {
     const { driver, client, follower } = await open();
     await driver.act({ type: 'clock', nodes: [follower], effect: { rate: 2, offsetMs: 3_600_000 }, forMs: null });
     for (let i = 0; i < 20; i += 1) await client.put('a', String(i));
@@ -93,8 +118,8 @@ describe('a clock', () => {
   });
 });
 
-describe('an event loop', () => {
-  it('that stalls is reported, and a long stall deposes a leader', async () => {
+describe('a stall of the event loop', () => {
+  it('is reported, and deposes a leader if it is long', async () => {
     const { driver, client, leader } = await open();
     const { term } = await client.status(leader);
     await driver.act({ type: 'stall', nodes: [leader], stallMs: 2_000 });
@@ -120,8 +145,9 @@ describe('a power loss', () => {
   });
 
   it.runIf(RUNS_FULL_SEARCHES)(
-    'after a real one, which has removed the operation log, keeps every acknowledged write too',
+    'keeps every acknowledged write after a real power loss has emptied the operation log',
     async () => {
+      const cluster = await healedCluster();
       const { dir, client } = await open();
       for (let i = 0; i < 20; i += 1) await client.put(`second ${i}`, String(i));
       await cluster.stop();
@@ -137,15 +163,6 @@ describe('a power loss', () => {
       expect((await again.client.range({ prefix: 'second ' })).kvs).toHaveLength(20);
     },
   );
-
-  it('needs the operation log', async () => {
-    const cluster = await testCluster({ nodes: 1 });
-    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
-    onTestFinished(() => driver.close());
-    expect(driver.actionGroups.includes('power-loss')).toBe(false);
-    await expect(driver.act({ type: 'power-loss', nodes: ids(1), seed: null, forMs: null })).rejects.toThrow(/--operation-log/);
-    expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up']);
-  });
 });
 
 describe('rot', () => {
@@ -183,4 +200,15 @@ it('gives a node that was paused from outside the faults that were set and heale
     await until(async () => (((await client.status(follower)).leader !== null) === leads ? true : null));
   }
   expect((await findNodeProcess(dir, follower)).pid).toBe(pid);
+});
+
+describe('a write to a paused leader', () => {
+  it('is applied once when another leader is elected', async () => {
+    const { dir, client, leader } = await open();
+    await client.put('a', '1');
+    await pauseNode(dir, leader);
+    await client.cas('b', null, '2', { deadlineMs: 20_000 }).finally(() => resumeNode(dir, leader));
+    await leaderOf(client, ids(3));
+    expect((await client.get('b')).kv).toMatchObject({ value: '2', version: 1 });
+  });
 });

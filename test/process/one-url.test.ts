@@ -1,18 +1,20 @@
 /** What is seen of a cluster by the url of a single node: all of it, whichever node leads, and with the nodes that are gone. */
+
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
-import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { clusterFilePaths, readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
-import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { stopAllNodes } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { searchSize } from '../support/search-size.ts';
-import { sharedCluster, until } from './in-home.ts';
+import { type EmbeddedCluster, sharedEmbeddedCluster } from './embedded-cluster.ts';
+import { crashNode } from './embedded-nodes.ts';
+import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const healedCluster = sharedCluster();
-let cluster: TestCluster;
+const healedCluster = sharedEmbeddedCluster();
+let cluster: EmbeddedCluster;
 beforeEach(async () => {
   cluster = await healedCluster();
 });
@@ -28,7 +30,7 @@ async function status(
   return { exit, first: lines[0] ?? '', rows: lines.filter((line) => /^n\d/.test(line)).length };
 }
 
-it('a client that was given one url writes on through many changes of the leader', async () => {
+it('a client that was given one url continues to write through changes of the leader', async () => {
   const { dir, file } = await findCluster({ home: cluster.home });
   const [first] = file.nodes;
   const client = new ClusterClient({ endpoints: [first?.url ?? ''], token: await readAccessToken(dir, 'client') });
@@ -47,10 +49,10 @@ it('a client that was given one url writes on through many changes of the leader
   await client.put('k0', '0');
   for (let change = 1; change <= CHANGES; change += 1) {
     const leader = await leaderBut(null);
-    await killNode(dir, leader);
+    await cluster.stopNode(leader);
     await client.put(`k${change}`, String(change), { deadlineMs: 10_000 });
     await leaderBut(leader);
-    await spawnNodeProcess(dir, leader);
+    await cluster.startNode(leader);
   }
   const { count } = await client.range({ prefix: 'k', countOnly: true });
   expect(count).toBe(CHANGES + 1);
@@ -64,21 +66,21 @@ describe('status', () => {
     const byUrl = ['--url', asked?.url ?? '', '--token-file', clusterFilePaths.token(dir, 'client')];
     expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('3/3 up'), rows: 3 });
     expect(await status(...byUrl)).toMatchObject({ exit: 0, first: expect.stringContaining('3/3 up'), rows: 3 });
-    await killNode(dir, others[0]?.id ?? '');
+    await crashNode(cluster, others[0]?.id ?? '');
     expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('2/3 up'), rows: 3 });
     expect(await status(...byUrl)).toMatchObject({ exit: 0, first: expect.stringContaining('2/3 up'), rows: 3 });
-    await killNode(dir, others[1]?.id ?? '');
+    await crashNode(cluster, others[1]?.id ?? '');
     expect(await status()).toMatchObject({ exit: 4, first: expect.stringContaining('1/3 up'), rows: 3 });
     expect(await status(...byUrl)).toMatchObject({ exit: 4, first: expect.stringContaining('1/3 up'), rows: 3 });
-    await killNode(dir, asked?.id ?? '');
+    await crashNode(cluster, asked?.id ?? '');
     expect(await status()).toMatchObject({ exit: 4, first: expect.stringContaining('0/3 up') });
-    await cluster.stop();
+    await stopAllNodes(dir);
     expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('0/3 up') });
   });
 });
 
-describe('by url', () => {
-  it('an admin token hands over the leadership, and a client token is told which one is needed', async () => {
+describe('a command with --url', () => {
+  it('transfers the leadership with an admin token, and names that token to a caller with a client token', async () => {
     const { dir, file } = await findCluster({ home: cluster.home });
     const leader = await cluster.leader();
     const to = file.nodes.map(({ id }) => id).find((id) => id !== leader) ?? '';

@@ -1,20 +1,25 @@
 /** The commands that update the operator's folder, on a real node of this process. */
+
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeEach, expect, it, vi } from 'vitest';
-import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { findFreePorts, reservePorts } from '../../src/ops/cluster/files/ports.ts';
 import { loadNodeConfig } from '../../src/store/node/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../src/store/node/start-node.ts';
-import { freshHome } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const home = freshHome();
-const at = (path: string): string => join(home.path, '.site', path);
+/** No test starts a process, so a plain folder is enough. */
+const root = fs.mkdtempSync(join(fs.realpathSync(tmpdir()), 'raftkv-operator-'));
+const home = join(root, 'home');
+const template = join(root, 'template');
+const at = (path: string): string => join(home, '.site', path);
 const text = (path: string): string => fs.readFileSync(at(path), 'utf8');
 const json = (path: string) => JSON.parse(text(path));
 const edit = (path: string, change: object): void => fs.writeFileSync(at(path), JSON.stringify({ ...json(path), ...change }));
-const cli = (...args: string[]) => runCommand(args, { RAFTKV_HOME: home.path, XDG_CONFIG_HOME: home.path });
+const cli = (...args: string[]) => runCommand(args, { RAFTKV_HOME: home, XDG_CONFIG_HOME: home });
 const prod = (line: string) => cli(...line.split(' '), '--yes', '--cluster', at('prod'));
 const members = async (): Promise<string[]> =>
   JSON.parse((await prod('member --json')).out).nodes.map(({ url }: { url: string }) => url);
@@ -22,20 +27,33 @@ const refusal = (words: string) => ({ exit: 1, err: expect.stringContaining(word
 const OK = { exit: 0 };
 
 let [first, second] = ['', ''];
+let ports: Awaited<ReturnType<typeof reservePorts>>;
 let node: RunningNode;
 const reload = async (): Promise<void> => node.replaceCredentials(await loadNodeConfig(at('n1/node.json')));
 
-beforeEach(async () => {
-  [first = '', second = ''] = (await findFreePorts(2)).map((port) => `127.0.0.1:${port}`);
+beforeAll(async () => {
+  ports = await reservePorts();
+  [first = '', second = ''] = [0, 1].map((offset) => `127.0.0.1:${ports.basePort + offset}`);
   // The certificates are nine years old.
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() - 9 * 365 * 86_400_000);
   await cli('init', '--node', `n1=${first}`, '--quota', '1GiB', '--out', at('prod')).finally(() => clock.mockRestore());
   fs.cpSync(at('prod/n1'), at('n1'), { recursive: true });
   edit('n1/node.json', { quotaBytes: 5_000_000, logLevel: 'error' });
+  fs.renameSync(home, template);
+});
+afterAll(async () => {
+  await ports.release();
+  fs.rmSync(root, { recursive: true, force: true });
+});
+
+beforeEach(async () => {
+  fs.rmSync(home, { recursive: true, force: true });
+  // The copy must keep the modes of the private folders.
+  execFileSync('cp', ['-Rp', template, home]);
   node = await startNodeInThisProcess(await loadNodeConfig(at('n1/node.json')), {
     onFatal: (error) => expect.fail(error.message),
   });
-  home.atEnd(() => node.stop());
+  onTestFinished(() => node.stop());
 });
 
 it('gives every folder the members and the quota in force, and keeps other edits', async () => {
@@ -128,12 +146,12 @@ it('keeps the quota of the folder while the members disagree', async () => {
   const other = await startNodeInThisProcess(await loadNodeConfig(at('n2/node.json')), {
     onFatal: (error) => expect.fail(error.message),
   });
-  home.atEnd(() => other.stop());
+  onTestFinished(() => other.stop());
   expect(await prod('sync')).toMatchObject(OK);
   expect(json('prod/n1/node.json').quotaBytes).toBe(7_000_000);
 });
 
-it('foretells no quorum for the removal of the only node, or of no member', async () => {
+it('prints no forecast of the quorum when it refuses to remove the only node or an unknown one', async () => {
   const [last, stranger] = [await prod('member remove n1'), await prod('member remove n7')];
   expect([last.exit, stranger.exit]).not.toContain(0);
   expect(last.out + last.err + stranger.out + stranger.err).not.toMatch(/tolerates|has no vote/);

@@ -1,13 +1,16 @@
 /** Torture's check of the diagnosis, under faults that stop writes for longer than its own faults do. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
 import { DiagnosisCheck } from '../../src/lab/torture/diagnosis-check.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
+import { sharedEmbeddedCluster } from './embedded-cluster.ts';
 import { sharedCluster } from './in-home.ts';
 
 const PATIENCE = { timeout: 30_000 };
-const shared = sharedCluster({ nodes: 3 });
+const processes = sharedCluster();
+const embedded = sharedEmbeddedCluster();
 
 const FAULTS = [
   'kill followers',
@@ -22,7 +25,8 @@ const FAULTS = [
 it.each(searchCases(FAULTS, ['disk followers --hang']))(
   'finds an error while puts fail under "%s", and nothing once it is healed',
   async (fault) => {
-    const cluster = await shared();
+    const needsSignals = /^(kill|pause) /.test(fault);
+    const cluster = await (needsSignals ? processes() : embedded());
     const driver = await openLocalCluster('default', { home: cluster.home, owner: 'cli' });
     const check = new DiagnosisCheck(driver);
     const stop = new AbortController();
@@ -42,7 +46,7 @@ it.each(searchCases(FAULTS, ['disk followers --hang']))(
       await driver.close();
     });
     await expect.poll(() => check.problems(), PATIENCE).toEqual([]);
-    await cluster.fault(fault);
+    await cluster.run(`fault ${fault}`);
     check.start();
     await expect.poll(() => check.outages, PATIENCE).toBeGreaterThan(0);
     expect(check.missed).toBe(0);

@@ -5,11 +5,14 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { killProcessesAtEnd } from './embedded-nodes.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -32,7 +35,7 @@ async function damageLog(dir: string, id: string): Promise<string> {
 
 // The bug: after one flipped bit a node refused to start until a person restored a backup.
 describe('a node whose log was damaged while it was down', () => {
-  it.runIf(RUNS_FULL_SEARCHES)('says that it repairs, has everything again from the others, and can lead again', async () => {
+  it.runIf(RUNS_FULL_SEARCHES)('reports the repair, gets the lost entries from the others, and can lead again', async () => {
     const cluster = await testCluster();
     const { dir } = cluster;
     const client = await cluster.client();
@@ -71,15 +74,16 @@ describe('a node whose log was damaged while it was down', () => {
 });
 
 describe('a single node whose log was damaged', () => {
-  it('refuses to start, says where, and starts with what is left once the loss is accepted', async () => {
-    const cluster = await testCluster({ nodes: 1 });
+  it('refuses to start, reports the place of the damage, and starts with the remaining entries once the loss is accepted', async () => {
+    const cluster = await embeddedCluster({ nodes: 1 });
+    killProcessesAtEnd(cluster);
     const { dir } = cluster;
     const client = await cluster.client();
     for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
     const n1 = asNodeId('n1');
-    await killNode(dir, n1);
+    await cluster.stopNode(n1);
     const file = await damageLog(dir, n1);
-    const refusal = await cluster.start().catch((error: Error) => error.message);
+    const refusal = await startCluster({ home: cluster.home }).catch((error: Error) => error.message);
     expect(refusal).toContain(file);
     expect(refusal).toMatch(/at byte \d+: .* index \d+ in term \d+/);
     expect(refusal).toContain('raftkv-tui node --config FILE --accept-data-loss');
@@ -101,7 +105,7 @@ describe('a single node whose log was damaged', () => {
     expect((await client.get(`key/${KEYS - 1}`)).kv).toBeNull();
     node.kill('SIGTERM');
     expect(await once(node, 'close')).toEqual([0, null]);
-    await cluster.start();
+    await cluster.heal();
     expect((await client.get('key/0')).kv?.value).toBe('value 0');
   });
 });

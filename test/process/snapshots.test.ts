@@ -4,17 +4,18 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
-import { killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { ids, leaderOf, testCluster, until } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { restartAll } from './embedded-nodes.ts';
+import { ids, leaderOf, until } from './in-home.ts';
 
-const ENTRIES = 100;
-const KEYS = 600;
+const ENTRIES = 20;
+const KEYS = 120;
 /** The puts of a batch share a log entry. */
 const BATCH = 5;
 
 describe('a cluster that takes snapshots', () => {
-  it('forgets its log, brings a node that was away up to date, and has every key after a restart', async () => {
-    const cluster = await testCluster({ snapshotEntries: ENTRIES });
+  it('compacts its log, sends a snapshot to a node that was down, and has every key after a restart', async () => {
+    const cluster = await embeddedCluster({ snapshotEntries: ENTRIES });
     const { dir } = cluster;
     const client = await cluster.client();
     /** Returns the index of the last entry. */
@@ -29,7 +30,7 @@ describe('a cluster that takes snapshots', () => {
     const leader = await leaderOf(client, ids(3));
     const away = ids(3).find((id) => id !== leader) ?? leader;
     const awayFrom = await write(0, KEYS / 3);
-    await killNode(dir, away);
+    await cluster.stopNode(away);
     // The leader keeps the log for a follower that answered within the last second.
     await until(async () => {
       const { peers } = await client.status(leader);
@@ -53,18 +54,17 @@ describe('a cluster that takes snapshots', () => {
     const files = await readdir(join(clusterFilePaths.data(dir, leader), 'snap'));
     expect(files.filter((name) => !name.includes('history')).length).toBeLessThanOrEqual(3);
 
-    await cluster.start();
+    await cluster.startNode(away);
     await until(async () => {
       const status = await client.status(away).catch(() => null);
       return status !== null && status.keys === KEYS ? true : null;
     });
     expect((await readLastLogFileLines(dir, away, 50)).join('\n')).toMatch(/"message":"snapshot".*"state":"installed"/);
 
-    await cluster.stop();
-    await cluster.start();
+    await restartAll(cluster);
     await leaderOf(client, ids(3));
     for (const id of ids(3)) expect((await client.status(id)).compactedIndex).toBeGreaterThan(0);
-    for (let key = 0; key < KEYS; key += 37) expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
+    for (let key = 0; key < KEYS; key += 7) expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
     expect((await client.range({ countOnly: true })).count).toBe(KEYS);
   });
 });

@@ -1,26 +1,32 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
+import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import { searchSize } from '../support/search-size.ts';
-import { ids, testCluster, until } from './in-home.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { restartAll } from './embedded-nodes.ts';
+import { ids, until } from './in-home.ts';
 
-describe('a watch on three real nodes', () => {
+describe('a watch', () => {
   it('delivers every event once while nodes are killed and restarted', async () => {
-    const cluster = await testCluster();
-    const [writer, watcher] = [await cluster.client(), await cluster.client()];
+    const world = await VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
+    onTestFinished(() => world.close());
+    const { driver } = world;
+    const waitFor = async (isDone: () => boolean) => expect(await world.until(async () => isDone(), 60_000)).toBe(true);
     const controller = new AbortController();
     const events: WatchEvent[] = [];
     const nodes: string[] = [];
     const options = { signal: controller.signal, onStart: (node: string) => void nodes.push(node) };
     const watching = (async () => {
-      for await (const event of watcher.watch({ prefix: 'w/' }, options)) events.push(event);
+      for await (const event of driver.kv.watch({ prefix: 'w/' }, options)) events.push(event);
     })();
-    await until(() => (nodes.length > 0 ? true : null));
+    await waitFor(() => nodes.length > 0);
 
     const acknowledged = new Map<number, string>();
     let stopped = false;
     const load = (async () => {
       for (let i = 0; !stopped; i += 1) {
-        const { revision } = await writer.put(`${i % 3 === 0 ? 'x' : 'w'}/${i % 7}`, String(i), { deadlineMs: 20_000 });
+        const { revision } = await driver.kv.put(`${i % 3 === 0 ? 'x' : 'w'}/${i % 7}`, String(i), { deadlineMs: 20_000 });
         acknowledged.set(revision, String(i));
       }
     })();
@@ -28,17 +34,19 @@ describe('a watch on three real nodes', () => {
     const victims = new Set([...nodes, ...ids(3)]);
     for (const node of [...victims].slice(0, searchSize(3, 1))) {
       const seen = events.length;
-      await cluster.fault(`kill ${node}`);
-      await until(() => (events.length > seen + 100 ? true : null));
-      await cluster.heal();
+      await world.run(driver.act({ type: 'kill', nodes: [asNodeId(node)], forMs: null }));
+      await waitFor(() => events.length > seen + 100);
+      await world.run(driver.act({ type: 'heal', fault: null }));
+      const { revision } = events.at(-1) ?? expect.fail('no event');
+      await waitFor(() => driver.status().nodes.every(({ status }) => (status?.revision ?? 0) >= revision));
     }
     stopped = true;
-    await load;
+    await world.run(load);
     const last = Math.max(...acknowledged.keys());
-    const { revision } = await writer.put('w/last', 'last');
-    await until(() => (events.at(-1)?.revision === revision ? true : null));
+    const { revision } = await world.run(driver.kv.put('w/last', 'last'));
+    await waitFor(() => events.at(-1)?.revision === revision);
     controller.abort();
-    await watching;
+    await world.run(watching);
 
     const expected = [...acknowledged].filter(([, value]) => Number(value) % 3 !== 0);
     expect(events.slice(0, -1).map((event) => [event.revision, event.kv?.value])).toEqual(expected.toSorted(([a], [b]) => a - b));
@@ -47,12 +55,11 @@ describe('a watch on three real nodes', () => {
   });
 
   it('replays and reads the history after a restart of all nodes', async () => {
-    const cluster = await testCluster({ nodes: searchSize(3, 1) });
+    const cluster = await embeddedCluster({ nodes: searchSize(3, 1) });
     const first = await cluster.client();
     for (let i = 0; i < 20; i += 1) await first.put('k', String(i));
     await first.delete('k');
-    await cluster.stop();
-    await cluster.start();
+    await restartAll(cluster);
     const client = await cluster.client();
     const heard: string[] = [];
     for await (const { kv } of client.watch({ key: 'k', fromRevision: 11 })) {
@@ -71,13 +78,12 @@ describe('a watch on three real nodes', () => {
     expect([more, compactedBelow]).toEqual([true, 0]);
   });
 
-  it('after a restart gets the retained history, and is refused beyond it with the oldest revision that is known', async () => {
-    const cluster = await testCluster({ nodes: 1, snapshotEntries: 50, historyChanges: 100 });
+  it('gets the retained history after a restart, and COMPACTED with the oldest revision beyond it', async () => {
+    const cluster = await embeddedCluster({ nodes: 1, snapshotEntries: 50, historyChanges: 100 });
     const first = await cluster.client();
     for (let i = 0; i < 120; i += 1) await first.put('k', String(i));
     await until(async () => ((await first.status(ids(1)[0] ?? expect.fail('no node'))).snapshotIndex > 60 ? true : null));
-    await cluster.stop();
-    await cluster.start();
+    await restartAll(cluster);
     const client = await cluster.client();
     // The read waits until the node has applied its log.
     await client.get('k');

@@ -2,9 +2,11 @@
  * A year in the life of a cluster over three machines: members are added, replaced, removed and moved, and the program is upgraded,
  * while clients continue. operate.test.ts makes the same changes without load.
  */
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { RecordedOperation } from '../../src/check/history.ts';
 import { checkLinearizability } from '../../src/check/linearizability-checker.ts';
@@ -33,8 +35,12 @@ const QUIET_MS = searchSize(3_000, 500);
 
 it('keeps every write while members are added, removed and, in a full search, moved', async () => {
   const machines = await createThreeMachines(6);
-  for (const id of ['n1', 'n2', 'n3']) machines.start(id);
+  // The leader that is removed is a process, since its exit code is checked.
+  machines.start('n1');
+  machines.embed('n2', 'n3', 'n4');
+  for (const id of ['n2', 'n3']) machines.start(id);
   await machines.untilVoters('n1', 'n2', 'n3');
+  await transferLeadership(machines, asNodeId('n1'));
   await underLoad(machines, async () => {
     await add(machines, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
     const left = await removeLeader(machines, ['n1', 'n2', 'n3', 'n4']);
@@ -63,7 +69,7 @@ it.runIf(canBuildRelease())(
       // The machine of n2 is lost, with its disk.
       await machines.kill('n2');
       await sleep(QUIET_MS);
-      await machines.run('raftkv-tui member remove n2 --cluster ./prod');
+      await machines.run('member remove n2');
       await add(machines, 'n6', 'host6:7000', ['n1', 'n3', 'n4', 'n5', 'n6']);
       const left = await removeLeader(machines, ['n1', 'n3', 'n4', 'n5', 'n6']);
       for (const [at, id] of left.slice(0, 2).entries()) await move(machines, id, `host${7 + at}:7000`, left);
@@ -80,12 +86,23 @@ it.runIf(canBuildRelease())(
 async function createThreeMachines(ports: number): Promise<Machines> {
   const machines = await Machines.create(join(home.path, '.machines'), ports);
   home.atEnd(() => machines.stopAll());
-  await machines.run('raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod');
+  await machines.init();
   return machines;
 }
 
+async function transferLeadership(machines: Machines, to: NodeId): Promise<void> {
+  const driver = await machines.connect();
+  // A transfer is given up if its target is too slow, so it is repeated.
+  await until(async () => {
+    await driver.refresh(2_000);
+    if (driver.status().leader === to) return true;
+    await driver.act({ type: 'transfer', to }).catch(() => null);
+    return false;
+  }).finally(() => driver.close());
+}
+
 async function add(machines: Machines, id: string, address: string, voters: readonly string[]): Promise<void> {
-  await machines.run(`raftkv-tui member add ${id}=${address} --cluster ./prod`);
+  await machines.run(`member add ${id}=${address}`);
   machines.start(id);
   await machines.untilVoters(...voters);
   await sleep(QUIET_MS);
@@ -95,19 +112,19 @@ async function add(machines: Machines, id: string, address: string, voters: read
 async function removeLeader(machines: Machines, voters: readonly string[]): Promise<readonly string[]> {
   const leader = await machines.untilVoters(...voters);
   const left = voters.filter((id) => id !== leader);
-  await machines.run(`raftkv-tui member remove ${leader} --cluster ./prod`);
+  await machines.run(`member remove ${leader}`);
   await machines.untilVoters(...left);
-  expect(await machines.stop(leader)).toBe(0);
+  expect(await machines.stop(leader)).toBe(machines.isEmbedded(leader) ? null : 0);
   await sleep(QUIET_MS);
   return left;
 }
 
 async function move(machines: Machines, id: string, address: string, voters: readonly string[]): Promise<void> {
-  await machines.run(`raftkv-tui member update ${id}=${address} --cluster ./prod`);
+  await machines.run(`member update ${id}=${address}`);
   await machines.stop(id);
   machines.start(id);
   await machines.untilVoters(...voters);
-  expect(await machines.run('raftkv-tui member --cluster ./prod')).toContain(machines.addressed(`wss://${address}/`));
+  expect(await machines.run('member')).toContain(machines.addressed(`wss://${address}/`));
   await sleep(QUIET_MS);
 }
 

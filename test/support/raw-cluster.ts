@@ -1,8 +1,11 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { WebSocket } from 'ws';
+import { realClock } from '../../src/base/clock.ts';
 import { poll } from '../../src/base/wait.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
-import { connectRpcSocket } from '../../src/store/net/connect.ts';
+import { connectRpcSocket, type DialHost, dialWebSocket } from '../../src/store/net/connect.ts';
 import type { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
 import { isSnapshotFileName } from '../../src/store/storage/snapshots/snapshot-format.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';
@@ -19,6 +22,7 @@ export class RawCluster implements Disposable {
   readonly #dir: string;
   readonly #nodes: Nodes;
   readonly #sockets: RpcSocket[] = [];
+  readonly #webSockets: WebSocket[] = [];
 
   private constructor(dir: string, nodes: Nodes) {
     this.#dir = dir;
@@ -35,13 +39,26 @@ export class RawCluster implements Disposable {
   async connect(node: number, onEvents: (notice: RpcMethodParams<'kv.event'>) => void = () => {}): Promise<RpcSocket> {
     const handlers = new Map([['kv.event', (params: unknown) => onEvents(parseNotificationParams('kv.event', params))]]);
     const token = await readAccessToken(this.#dir, 'admin');
-    const socket = await connectRpcSocket({ url: this.#nodes[node]?.url ?? '', token }, { handlers, log: () => {} });
+    const dial: DialHost['dial'] = (options, take) =>
+      dialWebSocket(options, (webSocket) => {
+        this.#webSockets.push(webSocket);
+        return take(webSocket);
+      });
+    const url = this.#nodes[node]?.url ?? '';
+    const socket = await connectRpcSocket({ url, token }, { handlers, log: () => {} }, { clock: realClock, dial });
     this.#sockets.push(socket);
     return socket;
   }
 
   async call<M extends RpcMethodName>(method: M, params: object, node: number = this.leader): Promise<RpcMethodResult<M>> {
     return parseRpcResult(method, await this.#sockets[node]?.request(method, params, TIMEOUT_MS));
+  }
+
+  /** Reads nothing from the node for `ms`, like a client that is busy. */
+  async pauseReading(node: number, ms: number): Promise<void> {
+    this.#webSockets[node]?.pause();
+    await sleep(ms);
+    this.#webSockets[node]?.resume();
   }
 
   /** Waits until all nodes have applied the leader's whole log. */
