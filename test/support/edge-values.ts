@@ -14,6 +14,18 @@ const SIZES = [LIMITS.valueBytes, LIMITS.rangeBoundBytes, LIMITS.keyBytes, NODE_
 const ATTEMPTS = 500;
 
 const accepts = (schema: Schema, value: unknown): boolean => z.safeParse(schema, value).success;
+/** Remembers the result for each schema, since zod is slow to reject a value and to check a large one. */
+function perSchema<T>(compute: (schema: Schema) => T): (schema: Schema) => T {
+  const results = new WeakMap<Schema, T>();
+  return (schema) => {
+    if (!results.has(schema)) results.set(schema, compute(schema));
+    return results.get(schema) as T;
+  };
+}
+const isOptional = perSchema((schema) => accepts(schema, undefined));
+const acceptsKey = perSchema((schema) => accepts(schema, 'key0'));
+const candidates = perSchema(listCandidates);
+const legalCandidates = perSchema((schema) => [...new Set(candidates(schema))].filter((value) => accepts(schema, value)));
 const isWrapper = (schema: Schema) =>
   schema instanceof z.ZodOptional || schema instanceof z.ZodDefault || schema instanceof z.ZodNullable;
 
@@ -44,7 +56,7 @@ export class EdgeValues {
       const full = [() => this.#pick(small), () => this.#ordinary(schema.element)].map((make) => Array.from({ length }, make));
       return [[], ...items.map((item) => [item]), ...full].filter((list) => accepts(schema, list));
     }
-    return [...new Set(candidates(schema))].filter((value) => accepts(schema, value));
+    return [...legalCandidates(schema)];
   }
 
   #objects(schema: z.ZodObject): unknown[] {
@@ -60,7 +72,7 @@ export class EdgeValues {
   #complete(schema: z.ZodObject, given: object): object[] {
     const isLarge = Object.values(given).some((value) => typeof value === 'string' && value.length > 4_096);
     for (let attempt = 0; attempt < (isLarge ? ATTEMPTS / 10 : ATTEMPTS); attempt += 1) {
-      const fields = Object.entries(schema.shape).filter(([, field]) => !accepts(field, undefined) || this.#random.next() < 0.5);
+      const fields = Object.entries(schema.shape).filter(([, field]) => !isOptional(field) || this.#random.next() < 0.5);
       const value = { ...Object.fromEntries(fields.map(([name, field]) => [name, this.#ordinary(field, name)])), ...given };
       if (accepts(schema, value)) return [value];
     }
@@ -75,7 +87,7 @@ export class EdgeValues {
     const usual = this.#usual[name];
     if (usual !== undefined) return usual();
     if (schema instanceof z.ZodNumber) return schema.minValue;
-    return accepts(schema, 'key0') ? `key${this.#random.integer(0, 4)}` : this.#pick(candidates(schema));
+    return acceptsKey(schema) ? `key${this.#random.integer(0, 4)}` : this.#pick(candidates(schema));
   }
 
   #pick<T>(items: readonly T[]): T {
@@ -83,7 +95,7 @@ export class EdgeValues {
   }
 }
 
-function candidates(schema: Schema): readonly unknown[] {
+function listCandidates(schema: Schema): readonly unknown[] {
   if (schema instanceof z.ZodBoolean) return [false, true];
   if (schema instanceof z.ZodEnum) return schema.options;
   if (schema instanceof z.ZodLiteral) return [...schema.values];
