@@ -74,7 +74,7 @@ export default defineConfig({
         test: {
           ...NATIVE_MODULES,
           name: 'process',
-          setupFiles: [NO_LEAKS],
+          setupFiles: [NO_LEAKS, './test/support/process-setup.ts'],
           include: ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
           exclude: TIMED_TESTS,
           testTimeout: 90_000,
@@ -102,7 +102,7 @@ export default defineConfig({
           ...NATIVE_MODULES,
           name: 'timed',
           isolate: false,
-          setupFiles: [NO_LEAKS],
+          setupFiles: [NO_LEAKS, './test/support/process-setup.ts'],
           include: TIMED_TESTS,
           testTimeout: 90_000,
           hookTimeout: 60_000,
