@@ -19,7 +19,7 @@ import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 import { createShellSite } from './shell-site.ts';
 
-/** Between polls, each of which may cost a TLS handshake with every node. */
+/** Between attempts to connect, each of which costs a TLS handshake with every node. */
 const CONNECT_PAUSE_MS = 150;
 
 export class Machines {
@@ -132,18 +132,19 @@ export class Machines {
   }
 
   /** Until exactly these nodes vote, all of them are up and one of them leads; resolves with the leader. */
-  async untilVoters(...ids: readonly string[]): Promise<NodeId> {
-    const driver = await until(() => this.connect().catch(() => null), CONNECT_PAUSE_MS);
-    try {
-      return await until(async () => {
+  untilVoters(...ids: readonly string[]): Promise<NodeId> {
+    return until(async () => {
+      const driver = await this.connect().catch(() => null);
+      if (driver === null) return null;
+      try {
         await driver.refresh(2_000);
         const { leader, nodes } = driver.status();
         const isUp = nodes.every(({ state, status }) => state === 'up' && status?.leader === leader);
         return isUp && listVoters(driver.status()).join() === ids.join() ? leader : null;
-      }, CONNECT_PAUSE_MS);
-    } finally {
-      await driver.close();
-    }
+      } finally {
+        await driver.close();
+      }
+    }, CONNECT_PAUSE_MS);
   }
 
   log(id: string): string {
