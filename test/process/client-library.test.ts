@@ -7,7 +7,6 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { searchSize } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
-import { killProcessesAtEnd } from './embedded-nodes.ts';
 import { runCommand } from './run-command.ts';
 
 async function localClient(home: string): Promise<RaftKvClient> {
@@ -64,7 +63,6 @@ it('applies unawaited puts to one key in their order, also across a failover', a
 
 it('ends a watch whose cluster is replaced by restore', async () => {
   const cluster = await embeddedCluster({ nodes: 1 });
-  killProcessesAtEnd(cluster);
   const [env, backup] = [{ RAFTKV_HOME: cluster.home }, join(cluster.home, 'keys.backup')];
   const kv = await localClient(cluster.home);
   const watch = kv.watch({ key: 'k' })[Symbol.asyncIterator]();

@@ -11,8 +11,9 @@ import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
 import { clientOf } from './backups.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { moveToProcess } from './embedded-nodes.ts';
 import { freshHome } from './in-home.ts';
-import { mixedCluster, moveToProcess } from './mixed-cluster.ts';
 
 const home = freshHome();
 const copy = freshHome();
@@ -38,7 +39,7 @@ async function city(where: string): Promise<string | undefined> {
 
 describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s cluster', (state) => {
   it('neither writes to the original nor stops, breaks or joins it', async () => {
-    const original = await mixedCluster();
+    const original = await embeddedCluster();
     // The copy gets the pid file of n1, and must not signal that process.
     await moveToProcess(original, 'n1');
     await (await original.client()).put('city', 'Oslo');
@@ -103,7 +104,7 @@ it('a home that was moved, restored or linked starts as before, and is found whi
 });
 
 it('a cluster that was copied under another name, or has lost its files, gets new ones over its data', async () => {
-  const cluster = await mixedCluster({ nodes: 1 });
+  const cluster = await embeddedCluster({ nodes: 1 });
   const { dir } = cluster;
   await put(cluster.home, 'Oslo');
   await cluster.stop();

@@ -8,7 +8,7 @@ import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
-import { killProcessesAtEnd, runEmbeddedNodes } from './embedded-nodes.ts';
+import { runEmbeddedNodes } from './embedded-nodes.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -80,7 +80,6 @@ it.runIf(RUNS_FULL_SEARCHES)('survives a simulated power loss after it has refil
 
 it('leaves the data of a newer release alone', async () => {
   const cluster = await embeddedCluster({ nodes: 1 });
-  killProcessesAtEnd(cluster);
   await cluster.stop();
   const data = clusterFilePaths.data(cluster.dir, 'n1');
   const mark = (text: string): void => writeFileSync(join(data, 'format.json'), text);

@@ -10,7 +10,6 @@ import { spawnNodeProcess, stopNode } from '../../src/ops/cluster/processes/proc
 import { writeOtherData } from '../support/other-data.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
-import { killProcessesAtEnd } from './embedded-nodes.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -26,7 +25,6 @@ async function run(
 describe('a node that comes back with other data than it had', () => {
   it('is detected and stops serving, and refill repairs it and keeps its old data, unless the others have no quorum', async () => {
     const cluster = await embeddedCluster();
-    killProcessesAtEnd(cluster);
     const { dir, file } = await findCluster({ home: cluster.home });
     const client = await cluster.client();
     for (const key of ['a', 'b', 'c']) await client.put(key, `right ${key}`);

@@ -4,15 +4,13 @@
  *
  * Clients, commands and other programs use it like any local cluster. But signals and their faults (kill, pause, restart, rot,
  * power-loss, a failing disk, `stop`) would hit the test itself, and a node that blocks the event loop blocks all others. Tests of
- * those need `testCluster`.
+ * those need `testCluster`, or `moveToProcess` for one node.
  */
 import { appendFileSync } from 'node:fs';
-import { mkdtemp, realpath, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { afterAll, onTestFinished } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
+import { createTestHome, type TestHome } from '../../src/cli/testing/test-home.ts';
 import type { CommandOutput, TestClientOptions } from '../../src/cli/testing/testing-library.ts';
 import { findNodeBehind, highestNodeCommitIndex } from '../../src/lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
@@ -40,18 +38,31 @@ export type EmbeddedClusterOptions = Omit<StartClusterOptions, 'count' | 'engine
 
 const REFRESH_MS = 2_000;
 
+/** Starts a node inside this process. The caller stops it. A fatal error of the node fails the test run. */
+export async function startEmbeddedNode(
+  configFile: string,
+  logFile: string,
+  confirmed: NodeStartConfirmations = {},
+): Promise<RunningNode> {
+  const log = new Writable({ write: (line, _encoding, done) => done(void appendFileSync(logFile, line, { mode: 0o600 })) });
+  const host = { ...createRealHost(), createLogger: (node: string) => createNodeLogger(node, log) };
+  return startNode(host, await loadNodeConfig(configFile), { ...confirmed, onFatal: (error) => void Promise.reject(error) });
+}
+
 export class EmbeddedCluster {
   /** `RAFTKV_HOME` for commands. The cluster's name is `default`. */
   readonly home: string;
   readonly dir: string;
   readonly token: string;
   readonly ids: readonly string[];
+  readonly #removeHome: () => Promise<void>;
   readonly #running = new Map<string, RunningNode>();
   readonly #clients: RaftKvClient[] = [];
   #driver: Promise<ClusterDriver> | null = null;
 
-  private constructor(home: string, dir: string, token: string, ids: readonly string[]) {
-    this.home = home;
+  private constructor(home: TestHome, dir: string, token: string, ids: readonly string[]) {
+    this.home = home.path;
+    this.#removeHome = home.remove;
     this.dir = dir;
     this.token = token;
     this.ids = ids;
@@ -59,8 +70,8 @@ export class EmbeddedCluster {
 
   /** Resolves when all nodes serve. The caller closes the cluster. */
   static async start({ nodes = 3, ...options }: EmbeddedClusterOptions = {}): Promise<EmbeddedCluster> {
-    const home = await mkdtemp(join(await realpath(tmpdir()), 'raftkv-embedded-'));
-    const { dir, file: withoutPorts } = await createClusterFolder({ ...options, home, count: nodes });
+    const home = await createTestHome();
+    const { dir, file: withoutPorts } = await createClusterFolder({ ...options, home: home.path, count: nodes });
     const file = await completeEtcdApi(dir, withoutPorts, true);
     if (file !== withoutPorts) await writeClusterConfig(dir, file);
     const ids = file.nodes.map(({ id }) => id);
@@ -91,14 +102,9 @@ export class EmbeddedCluster {
     return until(async () => (await this.#refreshedDriver()).status().leader);
   }
 
-  /** Starts a node from its folder. A fatal error of the node fails the test run. */
   async startNode(id: string, confirmed: NodeStartConfirmations = {}): Promise<void> {
-    const logFile = new Writable({
-      write: (line, _encoding, done) => done(void appendFileSync(clusterFilePaths.log(this.dir, id), line, { mode: 0o600 })),
-    });
-    const host = { ...createRealHost(), createLogger: (node: string) => createNodeLogger(node, logFile) };
-    const loaded = await loadNodeConfig(clusterFilePaths.config(this.dir, id));
-    this.#running.set(id, await startNode(host, loaded, { ...confirmed, onFatal: (error) => void Promise.reject(error) }));
+    const [configFile, logFile] = [clusterFilePaths.config(this.dir, id), clusterFilePaths.log(this.dir, id)];
+    this.#running.set(id, await startEmbeddedNode(configFile, logFile, confirmed));
   }
 
   /** Closes the node's connections and files without handing over the leadership. To its peers, that looks like a crash. */
@@ -126,11 +132,12 @@ export class EmbeddedCluster {
     await until(async () => findNodeBehind((await this.#refreshedDriver()).status(), index) === null);
   }
 
+  /** Also stops the node processes of every cluster in the home. */
   async close(): Promise<void> {
     for (const client of this.#clients) client.close();
     await (await this.#driver)?.close();
     await this.stop();
-    await rm(this.home, { recursive: true, force: true });
+    await this.#removeHome();
   }
 
   async #refreshedDriver(): Promise<ClusterDriver> {

@@ -1,27 +1,14 @@
 /** Single nodes inside the test's process, and clusters in which only some nodes are processes. See embedded-cluster.ts. */
-import { appendFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { Writable } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { clusterFilePaths, listNodeFolders, writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
+import { clusterFilePaths, writeNodeConfigs } from '../../src/ops/cluster/files/directory.ts';
 import type { NodeProcessRecord } from '../../src/ops/cluster/files/file-schemas.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { createLocalClusterClient } from '../../src/ops/cluster/local-client.ts';
-import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
-import { loadNodeConfig } from '../../src/store/node/load-config.ts';
-import { createNodeLogger } from '../../src/store/node/node-log.ts';
-import { createRealHost } from '../../src/store/node/real-host.ts';
-import { type RunningNode, startNode } from '../../src/store/node/start-node.ts';
-import type { EmbeddedCluster } from './embedded-cluster.ts';
-
-/** The caller stops the node. A fatal error of the node fails the test run. */
-export async function startEmbeddedNode(configFile: string, logFile: string): Promise<RunningNode> {
-  const log = new Writable({ write: (line, _encoding, done) => done(void appendFileSync(logFile, line, { mode: 0o600 })) });
-  const host = { ...createRealHost(), createLogger: (node: string) => createNodeLogger(node, log) };
-  return startNode(host, await loadNodeConfig(configFile), { onFatal: (error) => void Promise.reject(error) });
-}
+import { spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
+import { type EmbeddedCluster, startEmbeddedNode } from './embedded-cluster.ts';
 
 /** Runs a node of the local cluster in `dir` until the test ends. */
 export async function runEmbeddedNode(dir: string, id: string): Promise<void> {
@@ -68,12 +55,13 @@ export async function crashNode(cluster: EmbeddedCluster, id: string): Promise<v
   await writeFile(clusterFilePaths.process(cluster.dir, id), JSON.stringify(record), { mode: 0o600 });
 }
 
-/** Kills the node processes that the test or a command has started beside the embedded nodes. */
-export function killProcessesAtEnd({ dir }: EmbeddedCluster): void {
-  onTestFinished(async () => {
-    for (const id of (await listNodeFolders(dir)) ?? []) {
-      const { pid } = await findNodeProcess(dir, id);
-      if (pid !== null && pid !== process.pid) await killNode(dir, id);
-    }
-  });
+/** Restarts an embedded node as a process, and waits until it has caught up. */
+export async function moveToProcess(
+  cluster: EmbeddedCluster,
+  id: string,
+  spawn: (dir: string, id: string) => Promise<unknown> = spawnNodeProcess,
+): Promise<void> {
+  await cluster.stopNode(id);
+  await spawn(cluster.dir, id);
+  await cluster.settle();
 }

@@ -9,7 +9,6 @@ import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/proce
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
-import { mixedCluster } from './mixed-cluster.ts';
 
 function occupy(port: number): Promise<Server> {
   return new Promise((resolve, reject) => {
@@ -144,7 +143,7 @@ describe('a new local cluster', () => {
 // Embedded nodes write the data that these starts find.
 describe('a local cluster that has run before', () => {
   it('serves with a majority, and reports why the other nodes do not run', async () => {
-    const cluster = await mixedCluster();
+    const cluster = await embeddedCluster();
     const { home } = cluster;
     const { dir, file } = await findCluster({ home });
     const client = await cluster.client();
@@ -165,7 +164,7 @@ describe('a local cluster that has run before', () => {
   });
 
   it('names a node whose data is damaged or foreign, and serves without it', async () => {
-    const [cluster, other] = [await mixedCluster(), await embeddedCluster({ nodes: 1 })];
+    const [cluster, other] = [await embeddedCluster(), await embeddedCluster({ nodes: 1 })];
     const { home, dir } = cluster;
     await Promise.all([cluster.stop(), other.stop()]);
     await cluster.startNode('n2');
@@ -180,7 +179,7 @@ describe('a local cluster that has run before', () => {
   });
 
   it('starts, stops and is removed after a power failure has emptied what was not synced', async () => {
-    const cluster = await mixedCluster({ nodes: 1 });
+    const cluster = await embeddedCluster({ nodes: 1 });
     const { home, dir } = cluster;
     await cluster.stop();
     for (const path of [clusterFilePaths.process(dir, 'n1'), clusterFilePaths.faults(dir), clusterFilePaths.plan(dir)]) {
@@ -193,7 +192,7 @@ describe('a local cluster that has run before', () => {
   });
 
   it('moves away from a port that another program has taken, unless running nodes rely on it', async () => {
-    const cluster = await mixedCluster();
+    const cluster = await embeddedCluster();
     const { home } = cluster;
     const { file } = await findCluster({ home });
     const port = file.nodes[1]?.port ?? 0;

@@ -3,11 +3,11 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
-import { mixedCluster } from './mixed-cluster.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
 
 it('says that a member runs only once it answers, and gives the reason if it cannot start', async () => {
-  const cluster = await mixedCluster({ nodes: 1 });
+  const cluster = await embeddedCluster({ nodes: 1 });
   const env = { RAFTKV_HOME: cluster.home };
   const member = (line: string) => runCommand(['member', ...line.split(' ')], env);
   for (const change of ['add n2 --learner', 'update n2']) {

@@ -7,7 +7,6 @@ import type { ClusterAction } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
-import { killProcessesAtEnd } from './embedded-nodes.ts';
 import { freshHome, ids, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 
@@ -18,7 +17,6 @@ const [N2, N3] = [asNodeId('n2'), asNodeId('n3')];
 describe('a cluster of this machine', () => {
   it('updates an open console, and its limits on faults, when another program adds a member', async () => {
     const cluster = await embeddedCluster({ nodes: 2 });
-    killProcessesAtEnd(cluster);
     const console = await openLocalCluster('default', { home: cluster.home });
     onTestFinished(() => console.close());
     const other = await openLocalCluster('default', { home: cluster.home, watch: false });

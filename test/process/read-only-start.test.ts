@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import { cli } from '../cli/fake-io.ts';
-import { mixedCluster, moveToProcess } from './mixed-cluster.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { moveToProcess } from './embedded-nodes.ts';
 
 it('resumes a stopped read-only cluster, but ends no fault and moves no port', async () => {
-  const cluster = await mixedCluster({ nodes: 2 });
+  const cluster = await embeddedCluster({ nodes: 2 });
   const env = { RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home };
   const start = (...flags: string[]) => cli(['start', '--detach', ...flags], { env });
   const refusal = { exit: 1, err: expect.stringContaining('default is read-only') };

@@ -7,9 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { searchSize } from '../support/search-size.ts';
 import { clientOf, contentOf, jsonOf } from './backups.ts';
-import type { EmbeddedCluster } from './embedded-cluster.ts';
+import { type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
 import { until } from './in-home.ts';
-import { mixedCluster } from './mixed-cluster.ts';
 import { runCommand } from './run-command.ts';
 
 let cluster: EmbeddedCluster;
@@ -33,7 +32,7 @@ async function typeIn(cwd: string, command: string): Promise<string> {
 
 describe('a cluster that has lost two of three disks', () => {
   it('is recovered with all the data of the third disk', async () => {
-    cluster = await mixedCluster({ nodes: searchSize(3, 1) });
+    cluster = await embeddedCluster({ nodes: searchSize(3, 1) });
     const original = await cluster.client();
     await Promise.all(Array.from({ length: 50 }, (_, i) => original.put(`k${i}`, `${i}`)));
     const backup = join(cluster.home, 'monday.backup');

@@ -12,7 +12,6 @@ import { killNode } from '../../src/ops/cluster/processes/processes.ts';
 import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
-import { killProcessesAtEnd } from './embedded-nodes.ts';
 import { ids, leaderOf, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
@@ -76,7 +75,6 @@ describe('a node whose log was damaged while it was down', () => {
 describe('a single node whose log was damaged', () => {
   it('refuses to start, reports the place of the damage, and starts with the remaining entries once the loss is accepted', async () => {
     const cluster = await embeddedCluster({ nodes: 1 });
-    killProcessesAtEnd(cluster);
     const { dir } = cluster;
     const client = await cluster.client();
     for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);

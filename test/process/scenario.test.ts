@@ -10,14 +10,15 @@ import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
-import { mixedCluster, moveToProcess } from './mixed-cluster.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { moveToProcess } from './embedded-nodes.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../scenarios');
 const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'failing-sync', 'power-loss', 'snapshot-install'];
 
 /** Only n3 is a process, for a scenario that signals no other node. */
 async function startMixed({ nodes, snapshotEntries }: ScenarioClusterSpec, signal: AbortSignal): Promise<LiveEnvironment> {
-  const cluster = await mixedCluster({ nodes, ...(snapshotEntries !== null && { snapshotEntries }) });
+  const cluster = await embeddedCluster({ nodes, ...(snapshotEntries !== null && { snapshotEntries }) });
   await moveToProcess(cluster, 'n3');
   const driver = await openLocalCluster('default', { home: cluster.home });
   return new LiveEnvironment({ driver, token: cluster.token, signal, close: () => driver.close() });

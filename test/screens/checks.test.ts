@@ -1,6 +1,7 @@
 /** The view of the checks on a real cluster: green while all is well, red when one node's store differs. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { mixedCluster, moveToProcess } from '../process/mixed-cluster.ts';
+import { embeddedCluster } from '../process/embedded-cluster.ts';
+import { moveToProcess } from '../process/embedded-nodes.ts';
 import { runCommand } from '../process/run-command.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { startRotten } from '../support/rotten-node.ts';
@@ -9,7 +10,7 @@ const line = (text: string, part: string): string => text.split('\n').find((each
 
 describe('the view of the checks', () => {
   it('shows which invariant a damaged store violates, and restores the terminal on SIGHUP', async () => {
-    const cluster = await mixedCluster();
+    const cluster = await embeddedCluster();
     const client = await cluster.client();
     await client.put('first', '1');
     await moveToProcess(cluster, 'n3', startRotten);
