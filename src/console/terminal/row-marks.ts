@@ -2,7 +2,7 @@
  * Ink writes only the changed end of a row, but measures the old and the new row to find it. For a row with a frame that takes
  * longer than everything else, and gains nothing if little more than the frame is unchanged. Such a row therefore gets a mark
  * at its start, or loses it, so that Ink writes it whole. The mark is a text style that is removed from Ink's output.
- * Without the marks, a key that opens another view takes about 1.5 times the processor time.
+ * Without the marks, a key that opens another view takes longer (bench/README.md has the figure).
  */
 const MARK = '\x1b[8m';
 const MARK_OR_ITS_END = /\x1b\[2?8m/g;
