@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { type EmbeddedCluster, sharedEmbeddedCluster } from './embedded-cluster.ts';
-import { ids, leaderOf } from './in-home.ts';
+import { ids, leaderOf, until } from './in-home.ts';
 
 const healedCluster = sharedEmbeddedCluster();
 let cluster: EmbeddedCluster;
@@ -27,6 +27,12 @@ describe('a client of real nodes', () => {
       }
     };
     const work = Promise.all(Array.from({ length: 8 }, worker));
+    // A failover of embedded nodes is so quick that hardly any write might fit between two of them.
+    const waitForWrites = (): Promise<unknown> => {
+      const goal = results.length + 50;
+      return Promise.race([work, until(() => results.length >= goal)]);
+    };
+    await waitForWrites();
     for (let round = 0; round < 2; round += 1) {
       const leader = await leaderOf(client, ids(3));
       await cluster.stopNode(leader);
@@ -36,6 +42,7 @@ describe('a client of real nodes', () => {
       );
       await cluster.startNode(leader);
       await leaderOf(client, ids(3));
+      await waitForWrites();
     }
     isFailing = false;
     await work;
