@@ -13,7 +13,7 @@ import { searchCases } from '../support/search-size.ts';
 import { clientOf } from './backups.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { moveToProcess } from './embedded-nodes.ts';
-import { freshHome } from './in-home.ts';
+import { freshHome, ids, until } from './in-home.ts';
 
 const home = freshHome();
 const copy = freshHome();
@@ -21,6 +21,12 @@ const copy = freshHome();
 /** What `cp -a` makes of the home, beside it. */
 function copyHome(original: string): void {
   execFileSync('cp', ['-a', `${original}/.`, copy.path]);
+}
+
+/** New nodes replace files until they have stored the life of their cluster, and `cp` fails if a file disappears. */
+async function waitForLife(where: string, count: number): Promise<void> {
+  const client = await clientOf(where, 'default');
+  for (const id of ids(count)) await until(async () => (await client.status(id)).life);
 }
 
 async function states(path: string): Promise<readonly string[]> {
@@ -43,6 +49,7 @@ describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s 
     // The copy gets the pid file of n1, and must not signal that process.
     await moveToProcess(original, 'n1');
     await (await original.client()).put('city', 'Oslo');
+    await waitForLife(original.home, 3);
     if (state === 'stopped') await original.stop().then(() => stopCluster({ home: original.home }));
     copyHome(original.home);
     if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
@@ -68,6 +75,7 @@ describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s 
   it('becomes a cluster of its own that runs beside the original', async () => {
     await startCluster({ home: home.path, count: 1 });
     await put(home.path, 'Oslo');
+    await waitForLife(home.path, 1);
     if (state === 'stopped') await stopCluster({ home: home.path });
     copyHome(home.path);
     await startCluster({ home: home.path, count: 1 });

@@ -5,7 +5,7 @@ import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { createClusterFolder, removeCluster, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
-import { findNodeProcess, killNode } from '../../src/ops/cluster/processes/processes.ts';
+import { findNodeProcess, killNode, stopNode } from '../../src/ops/cluster/processes/processes.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
@@ -172,6 +172,10 @@ describe('a local cluster that has run before', () => {
     for (const copy of ['meta-a', 'meta-b']) await writeFile(`${data}/${copy}`, '');
     const damaged = await startCluster({ home, count: 3 });
     expect(damaged.problems).toEqual([{ node: 'n1', reason: expect.stringMatching(/exited .*both copies of the term/) }]);
+    // Beside a majority that already serves, the start would wait only a second for n1.
+    await stopNode(dir, 'n3');
+    await cluster.stopNode('n2');
+    await cluster.startNode('n2');
     await rm(data, { recursive: true });
     await cp(clusterFilePaths.data(other.dir, 'n1'), data, { recursive: true });
     const foreign = await startCluster({ home, count: 3 });

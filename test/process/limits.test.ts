@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { pause } from '../../src/base/wait.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { freshHome } from './in-home.ts';
@@ -27,6 +28,8 @@ it.skipIf(process.platform !== 'linux')(
     // Overwriting fills the log, not the store.
     for (let i = 0; i < 60; i += 1) await client.put('same', value);
     while (refusal === null && written < 100) {
+      // The leader measures every 100 ms, and a fast machine could make all the remaining writes in that time.
+      if (written * value.length > 0.85 * FILE_KIB * 1_024) await pause(100);
       await client.put(`k${written}`, value, { deadlineMs: 1_000 }).then(
         () => (written += 1),
         (error: unknown) => {

@@ -27,7 +27,11 @@ describe('a start', () => {
   const home = freshHome();
 
   it.each(SIGNALS)('stops the nodes that it has launched when it gets %s', async (signal) => {
+    // The nodes never serve, so the start cannot succeed before the signal arrives.
+    const hook = join(home.path, 'no-files.cjs');
+    await writeFile(hook, `if (process.argv.includes('--config')) {${NO_FILES}}`);
     const start = spawn(process.execPath, [PROGRAM, 'start', '2', '--detach', '--home', home.path], {
+      env: { ...process.env, NODE_OPTIONS: `--require "${hook}"` },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     home.atEnd(() => void start.kill('SIGKILL'));

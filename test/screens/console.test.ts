@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { pause } from '../../src/base/wait.ts';
+import type { KvClient } from '../../src/client/kv-client.ts';
 import { listClusters } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { type EmbeddedCluster, sharedEmbeddedCluster } from '../process/embedded-cluster.ts';
 import { freshHome, until } from '../process/in-home.ts';
@@ -27,7 +28,8 @@ const leaderOn = (text: string): string | null => /● (n\d) leads/.exec(text)?.
 const running = async (home: string): Promise<number> =>
   ((await listClusters(home))[0]?.nodes ?? []).filter(({ state }) => state === 'up').length;
 
-async function runLesson(screen: PtyScreen): Promise<void> {
+async function runLesson(screen: PtyScreen, client: KvClient): Promise<void> {
+  const countKeys = async () => (await client.range({ prefix: 'lesson:', countOnly: true })).count;
   await screen.press(':lesson cap\r', has('the lesson needs 5 voting nodes'));
   await screen.press(':lesson skip-list\r', has('may inject faults'));
   // A question ignores keys in its first 200 ms.
@@ -35,8 +37,9 @@ async function runLesson(screen: PtyScreen): Promise<void> {
   await screen.press('y', has('LESSON The skip list', 'express lanes'));
   await screen.press('\r', has('We write twelve keys'));
   await screen.press('\r', has('Done. Press Enter'));
+  expect(await countKeys()).toBe(12);
   await screen.press('Q', (text) => !text.includes('LESSON'));
-  await screen.press(':keys\r', (text) => !text.includes('lesson:yak'));
+  await until(async () => (await countKeys()) === 0);
 }
 
 // A console is costly to start, so each one is used for something before it is ended.
@@ -105,7 +108,7 @@ describe('the console on a cluster of its own', () => {
     expect(await running(home.path)).toBe(1);
     const second = open(['attach', '--write']);
     await second.until(has('1/1 up', '● n1 leads'));
-    await runLesson(second);
+    await runLesson(second, await home.client());
     second.keys('q');
     expect(await second.exited).toBe(0);
     expect(await running(home.path)).toBe(1);

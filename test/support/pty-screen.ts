@@ -11,7 +11,7 @@ export class PtyScreen {
   readonly #pty: IPty;
   readonly #terminal: xterm.Terminal;
   readonly #watchers = new Set<() => void>();
-  /** Resolves with the exit code. */
+  /** Resolves with the exit code, once the last output is on the screen. */
   readonly exited: Promise<number>;
   #done = false;
   #written = '';
@@ -44,7 +44,7 @@ export class PtyScreen {
     this.exited = new Promise((done) => {
       this.#pty.onExit(({ exitCode }) => {
         this.#done = true;
-        done(exitCode);
+        void this.flushed().then(() => done(exitCode));
       });
     });
   }
