@@ -5,14 +5,14 @@
  * already.
  */
 import { randomBytes } from 'node:crypto';
-import { constants, type Stats } from 'node:fs';
-import { type FileHandle, lstat, mkdir, open, readdir, rename, stat, unlink } from 'node:fs/promises';
+import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats } from 'node:fs';
+import { lstat, mkdir, open, readdir, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 
-const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDONLY, O_WRONLY } = constants;
+const { O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 const GROUP_OR_OTHERS = 0o077;
 const WRITABLE_BY_OTHERS = 0o022;
 /** These files mark the folder of a cluster or node. The advice on access rights then covers the whole folder. */
@@ -53,27 +53,31 @@ export async function assertPrivateDir(path: string): Promise<void> {
   }
 }
 
-/** Null if the file does not exist. Throws if other users can access it, since it may contain tokens. */
+/**
+ * Null if the file does not exist. Throws if other users can access it, since it may contain tokens. These small files are
+ * polled, so it reads them without the thread pool, whose round trips cost more than the reading.
+ */
 export async function readPrivateFile(path: string, maxBytes: number): Promise<string | null> {
-  let file: FileHandle;
+  let file: number;
   try {
-    file = await open(path, O_RDONLY | O_NOFOLLOW);
+    // Without O_NONBLOCK, opening a named pipe would wait for a writer.
+    file = openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     if (systemErrorCodeOf(error) === 'ELOOP') throw new ClusterError(`${path} is a symbolic link, which is not followed.`);
     throw error;
   }
   try {
-    const found = await file.stat();
+    const found = fstatSync(file);
     if (!found.isFile()) throw new ClusterError(`${path} is not a plain file.`);
     refuseForeignOwner(path, found.uid);
     if ((found.mode & GROUP_OR_OTHERS) !== 0) {
       throw await openToOthers(path, dirname(path), '600');
     }
     if (found.size > maxBytes) throw new ClusterError(`${path} has ${found.size} bytes, over the limit of ${maxBytes}.`);
-    return editedText(await file.readFile());
+    return editedText(readFileSync(file));
   } finally {
-    await file.close();
+    closeSync(file);
   }
 }
 

@@ -208,6 +208,8 @@ describe('private files', () => {
     await expect(readPrivateFile(join(home, 'big'), 100)).rejects.toThrow(/over the limit/);
     await mkdir(join(home, 'folder'), { mode: 0o700 });
     await expect(readPrivateFile(join(home, 'folder'), 100)).rejects.toThrow(/not a plain file/);
+    execFileSync('mkfifo', ['-m', '600', join(home, 'pipe')]);
+    await expect(readPrivateFile(join(home, 'pipe'), 100)).rejects.toThrow(/not a plain file/);
     expect(await readPrivateFile(join(home, 'absent'), 100)).toBeNull();
   });
 });
