@@ -11,16 +11,14 @@ import { runShellLine } from '../../src/ops/shell/run-line.ts';
 import type { WatchResponse } from '../../src/store/etcd-proto/generated/messages.ts';
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/store/etcd-proto/services.ts';
-import { etcdEndpointsOf } from '../support/etcd-access.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
-import { embeddedCluster } from './embedded-cluster.ts';
 import { testCluster, until } from './in-home.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
-const LEADER_FAULTS = searchCases<Fault>(['kill', 'pause'], ['kill']);
-const OUTAGES = searchCases<Fault>(['kill', 'stop'], ['kill']);
+const LEADER_FAULTS = searchCases(['kill', 'pause'], ['kill']);
+const OUTAGES = searchCases(['kill', 'stop'], ['kill']);
 const SNAPSHOT_ENTRIES = 5;
 const WRITES_PER_STEP = 3 * SNAPSHOT_ENTRIES;
 /** Longer than the test may take. */
@@ -28,13 +26,11 @@ const LONG_TTL = 600;
 const ATTEMPT_MS = 2_000;
 const bytes = (text: string): Buffer => Buffer.from(text);
 
-/** `stop` shuts the whole cluster down. */
-type Fault = 'kill' | 'pause' | 'stop';
-
 interface Subject {
+  readonly dir: string;
   readonly endpoints: readonly string[];
-  /** Resolves with a function that ends the fault. */
-  inject(fault: Fault, nodes: readonly string[]): Promise<() => Promise<unknown>>;
+  /** Runs a line of `raftkv-tui sh`. */
+  run(line: string): Promise<unknown>;
 }
 
 class Etcdctl {
@@ -81,7 +77,7 @@ class Script {
   }
 
   async run() {
-    const { endpoints, inject } = this.#subject;
+    const { dir, endpoints, run } = this.#subject;
     const first = await this.#create('first');
     const watches = endpoints.map((endpoint) => Promise.all([this.#watch(endpoint, 'app/'), this.#watch(endpoint, 'quiet/')]));
     await this.#grant(1, LONG_TTL);
@@ -95,13 +91,13 @@ class Script {
 
     for (const fault of LEADER_FAULTS) {
       const leader = await this.#leader();
-      const heal = await inject(fault, NODES.slice(leader, leader + 1));
+      await run(`fault ${fault} ${NODES[leader]}`);
       await this.#write(endpoints.toSpliced(leader, 1));
-      await heal();
+      await run('fault heal');
     }
     for (const outage of OUTAGES) {
-      const heal = await inject(outage, NODES);
-      await heal();
+      await (outage === 'kill' ? run(`fault kill ${NODES.join()}`) : stopAllNodes(dir));
+      await run(outage === 'kill' ? 'fault heal' : `fault restart ${NODES.join()}`);
       await this.#write();
     }
 
@@ -207,14 +203,6 @@ class Script {
   }
 }
 
-/** `run` runs a line of `raftkv-tui sh`. */
-function injectIntoProcesses(dir: string, run: (line: string) => Promise<unknown>): Subject['inject'] {
-  return async (fault, nodes) => {
-    await (fault === 'stop' ? stopAllNodes(dir) : run(`fault ${fault} ${nodes.join()}`));
-    return () => run(fault === 'stop' ? `fault restart ${nodes.join()}` : 'fault heal');
-  };
-}
-
 async function startReal(): Promise<Subject> {
   const { close, driver, urls } = await startEtcdUnderTest({ snapshotEntries: SNAPSHOT_ENTRIES });
   onTestFinished(close);
@@ -223,27 +211,14 @@ async function startReal(): Promise<Subject> {
     const { exit, lines } = await runShellLine(line, { driver, marked: [], cursor: null, signal: new AbortController().signal });
     expect(exit, lines.join('\n')).toBe(0);
   };
-  return { endpoints: urls.map((url) => new URL(url).host), inject: injectIntoProcesses(driver.status().dir ?? '', run) };
+  return { dir: driver.status().dir ?? '', endpoints: urls.map((url) => new URL(url).host), run };
 }
 
-async function startProcesses(): Promise<Subject> {
+async function startOurs(): Promise<Subject> {
   const cluster = await testCluster({ etcdApi: 'no-login', snapshotEntries: SNAPSHOT_ENTRIES });
-  return { endpoints: await etcdEndpointsOf(cluster), inject: injectIntoProcesses(cluster.dir, (line) => cluster.run(line)) };
+  const endpoints = ((await cluster.etcdEnv())['ETCDCTL_ENDPOINTS'] ?? '').split(',');
+  return { dir: cluster.dir, endpoints, run: (line) => cluster.run(line) };
 }
-
-/** An embedded node can only be killed: it closes its connections and files, without a handover or a last snapshot. */
-async function startEmbedded(): Promise<Subject> {
-  const cluster = await embeddedCluster({ etcdApi: { noLogin: true }, snapshotEntries: SNAPSHOT_ENTRIES });
-  return {
-    endpoints: await etcdEndpointsOf(cluster),
-    inject: async (_kill, nodes) => {
-      await Promise.all(nodes.map((node) => cluster.stopNode(node)));
-      return () => Promise.all(nodes.map((node) => cluster.startNode(node)));
-    },
-  };
-}
-
-const startOurs = [...LEADER_FAULTS, ...OUTAGES].every((fault) => fault === 'kill') ? startEmbedded : startProcesses;
 
 it.skipIf(!isEtcdInstalled)(
   `keeps watches, leases and locks through failures as etcd does${skippedWithoutEtcd}`,

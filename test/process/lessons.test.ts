@@ -10,7 +10,6 @@ import { listClusters, stopCluster } from '../../src/ops/cluster/launch/lifecycl
 import { choosing, learn } from '../support/learner.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { embeddedCluster } from './embedded-cluster.ts';
 import { type CommandRun, runCommand } from './run-command.ts';
 
 let home = '';
@@ -26,8 +25,8 @@ afterEach(async () => {
   rmSync(home, { recursive: true, force: true });
 });
 
-function runLearn(line: string, clustersHome = home): Promise<CommandRun> {
-  const env = { RAFTKV_HOME: clustersHome, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home, LC_ALL: 'C.UTF-8' };
+function runLearn(line: string): Promise<CommandRun> {
+  const env = { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home, LC_ALL: 'C.UTF-8' };
   return runCommand(['learn', ...line.split(' ')], env);
 }
 
@@ -51,8 +50,7 @@ describe('a lesson on real nodes', () => {
   );
 
   it('prints one JSON document with --answers, and is then listed as done', async () => {
-    const cluster = await embeddedCluster({ nodes: 5 });
-    const { exit, out, err } = await runLearn('stale-read --cluster default --json --answers c,a,300 --lang zh', cluster.home);
+    const { exit, out, err } = await runLearn('stale-read --json --answers c,a,300 --lang zh');
     expect(exit, err).toBe(0);
     const told = JSON.parse(out);
     expect(told).toMatchObject({ lesson: 'stale-read', language: 'zh', done: true });

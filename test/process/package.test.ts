@@ -1,4 +1,4 @@
-/** The packed project, unpacked into an empty project, does there what the README says. install.test.ts lets npm install it. */
+/** The packed project, installed in an empty folder without a network, does there what the README says. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { isEtcdInstalled } from '../support/etcd-under-test.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { packInto, unpackInto } from './packed-tarball.ts';
+import { packInto } from './packed-tarball.ts';
 import { runCommand } from './run-command.ts';
 
 needsBuild();
@@ -37,8 +37,13 @@ const raftkv = (...args: readonly string[]): Promise<string> => node(installed('
 
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'raftkv-package-')));
-  packed = await unpackInto(folder, await packInto(folder));
+  const tarball = await packInto(folder);
+  packed = (await run('tar', ['-tf', tarball])).stdout.match(/(?<=^package\/).+/gm) ?? [];
   await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
+  // With an empty cache and no network, this fails if the package needs any other.
+  await run('npm', ['install', '--offline', '--no-audit', '--no-fund', '--cache', join(folder, 'cache'), tarball], {
+    cwd: folder,
+  });
   await raftkv('start', '1', '--detach');
 });
 afterAll(async () => {

@@ -29,10 +29,9 @@ export async function packInto(folder: string): Promise<string> {
   return join(folder, stdout.trim());
 }
 
-/** Puts the package where npm would, for a fraction of npm's time. Resolves with the paths of its files. */
-export async function unpackInto(project: string, tarball: string): Promise<readonly string[]> {
+/** Puts the package where npm would, for a fraction of npm's time. */
+export async function unpackInto(project: string, tarball: string): Promise<void> {
   const installed = join(project, 'node_modules/raftkv-tui');
   await mkdir(installed, { recursive: true });
   await run('tar', ['-xf', tarball, '--strip-components=1', '-C', installed]);
-  return (await run('tar', ['-tf', tarball])).stdout.match(/(?<=^package\/).+/gm) ?? [];
 }
