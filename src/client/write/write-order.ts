@@ -3,9 +3,9 @@
  *
  * A write enters with its footprint, and gets the earlier writes that conflict with it as its blockers. It need not wait for their
  * responses. Once they are all in flight, it is sent with their sequence numbers in `after`, and the leader refuses it unless they
- * precede it in the log. A write leaves through `finish` if it is in the log, or through `drop` if it never will be. One with an
- * unknown outcome stays through `suspend`, since it may still be on its way, until it is retried or a later write has it cancelled.
- * `SessionWrite` makes these calls, and explains how a write is cancelled.
+ * precede it in the log. A write leaves through `finish` if it is in the log, or through `drop` if it cannot be applied later.
+ * One that may still be on its way stays through `suspend`, until it is retried or a later write has it cancelled.
+ * exactly-once-writer.ts calls `enter`. `SessionWrite` makes the other calls, and explains how a write is cancelled.
  */
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -22,7 +22,8 @@ const NONE: readonly number[] = [];
 export interface Place {
   readonly footprint: Footprint;
   /**
-   * `dropped` and `cancelled` writes are not in the log. A dropped one stays only to lead later writes to its blockers, and a
+   * A `cancelled` write is not in the log. A `dropped` write cannot be applied later, but may have been applied already.
+   * A dropped one stays only to lead later writes to its blockers, and a
    * cancelled one to learn whether a later write supersedes it. A `superseded` write is never sent again, since it would take
    * effect after that later write.
    */

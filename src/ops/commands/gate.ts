@@ -1,6 +1,8 @@
 /**
- * The gate that every command passes, from the command line, the shell, the console, a scenario or a lesson. From the command's
- * effect it decides whether the command is refused as read-only, needs `--force`, or must be confirmed.
+ * The gate that every command passes, from the command line, the shell, the console, a scenario or a lesson.
+ * `prepareCommand` decides from the command's effect and action whether it is refused as read-only, needs `--force`, or must be
+ * confirmed. A console key with an action calls only `runAction`, which checks `--force`. Its read-only check and confirmation
+ * are in console/actions/commands.ts.
  */
 
 import { assert } from '../../base/assert.ts';

@@ -71,7 +71,7 @@ export class EmptyDisk {
     this.#reportReason();
   }
 
-  /** Whether the node must not take part in Raft yet: it answers only hellos, adopts no term and writes nothing. */
+  /** Whether the node must not take part in Raft yet. It answers only hellos, and stores a term only to begin a repair. */
   get isHeldBack(): boolean {
     return !this.#isConfirmed || this.#isRepairUnwritten;
   }

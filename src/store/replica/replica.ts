@@ -1,9 +1,9 @@
 /**
  * A running member of the cluster. It connects the Raft core, the store and the ports (disk, network and clock) in one loop.
  *
- * The node calls `receive`, `propose`, `read` and the like. These only queue their input and request a turn. `#turn` passes all
+ * The node calls `receive`, `propose`, `read` and the like. These queue their input and request a turn. `#turn` passes all
  * queued input to the core, executes the core's output with `#execute`, applies the committed entries and answers the callers.
- * Everything that arrives between two turns is therefore one batch.
+ * Everything that arrives between two turns is therefore one batch. Only state hashes and refused calls are handled at once.
  */
 
 import { assert } from '../../base/assert.ts';
