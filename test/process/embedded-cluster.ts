@@ -8,7 +8,7 @@
  */
 import { appendFileSync } from 'node:fs';
 import { Writable } from 'node:stream';
-import { afterAll, onTestFinished } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { createTestHome, type TestHome } from '../../src/cli/testing/test-home.ts';
 import type { CommandOutput, TestClientOptions } from '../../src/cli/testing/testing-library.ts';
@@ -29,7 +29,7 @@ import { createNodeLogger } from '../../src/store/node/node-log.ts';
 import type { NodeStartConfirmations } from '../../src/store/node/node-parts.ts';
 import { createRealHost } from '../../src/store/node/real-host.ts';
 import { type RunningNode, startNode } from '../../src/store/node/start-node.ts';
-import { until } from './in-home.ts';
+import { shareBetweenTests, until } from './in-home.ts';
 
 export type EmbeddedClusterOptions = Omit<StartClusterOptions, 'count' | 'engine' | 'home' | 'name'> & {
   /** Default 3. */
@@ -155,13 +155,5 @@ export async function embeddedCluster(options: EmbeddedClusterOptions = {}): Pro
   return cluster;
 }
 
-/** One cluster for all tests of a suite. Each test gets it healed, with the data that the test before has left. */
-export function sharedEmbeddedCluster(options: EmbeddedClusterOptions = {}): () => Promise<EmbeddedCluster> {
-  let cluster: EmbeddedCluster | undefined;
-  afterAll(() => cluster?.close());
-  return async () => {
-    await cluster?.heal();
-    cluster ??= await EmbeddedCluster.start(options);
-    return cluster;
-  };
-}
+export const sharedEmbeddedCluster = (options: EmbeddedClusterOptions = {}) =>
+  shareBetweenTests(() => EmbeddedCluster.start(options));

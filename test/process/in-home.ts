@@ -16,19 +16,20 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
   return cluster;
 }
 
-/**
- * One cluster for all tests of a suite, which saves the start of its processes. Each test gets it healed, with the data that the
- * test before has left.
- */
-export function sharedCluster(options: TestClusterOptions = {}): () => Promise<TestCluster> {
-  let cluster: TestCluster | undefined;
+/** One cluster for all tests of a suite. Each test gets it healed, with the data that the test before has left. */
+export function shareBetweenTests<T extends { heal(): Promise<unknown>; close(): Promise<void> }>(
+  start: () => Promise<T>,
+): () => Promise<T> {
+  let cluster: T | undefined;
   afterAll(() => cluster?.close());
   return async () => {
     await cluster?.heal();
-    cluster ??= await startCluster(options);
+    cluster ??= await start();
     return cluster;
   };
 }
+
+export const sharedCluster = (options: TestClusterOptions = {}) => shareBetweenTests(() => startCluster(options));
 
 export class Home {
   #folder: TestHome | null = null;
@@ -74,7 +75,7 @@ export function freshHome(): Home {
 type NotYet = null | undefined | false;
 
 /** Asks again every `pauseMs` while the answer is null, undefined or false. The test's own time limit ends it. */
-export async function until<T>(ask: () => Promise<T | NotYet> | T | NotYet, pauseMs = 20): Promise<T> {
+export async function until<T>(ask: () => Promise<T | NotYet> | T | NotYet, pauseMs = 50): Promise<T> {
   for (;;) {
     const answer = await ask();
     if (answer !== null && answer !== undefined && answer !== false) return answer;

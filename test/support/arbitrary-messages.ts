@@ -62,7 +62,8 @@ const appends = fc
 const configurations = fc
   .record({
     names: fc.uniqueArray(fc.constantFrom('n1', 'n2', 'n3', 'n4', 'n5').map(asNodeId), { minLength: 2 }),
-    url: fc.webUrl(),
+    // fc.webUrl builds the large map that code-points.ts avoids.
+    url: fc.tuple(fc.domain(), fc.string()).map(([host, path]) => `wss://${host}/${encodeURI(path)}`),
   })
   .map(({ names: [learner = FROM, ...voters], url }) => ({
     ...{ voters, outgoing: voters.slice(1), learners: [learner], joining: [learner] },

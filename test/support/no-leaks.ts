@@ -18,13 +18,14 @@ const KINDS = new Map([
 /** Sockets and processes that were told to end need a moment. */
 const GRACE_MS = Number(process.env['LEAK_GRACE_MS'] ?? 10_000);
 
-const open = new Map<number, Error>();
+const open = new Map<number, Pick<Error, 'message' | 'stack'>>();
 let hasSpawned = false;
 const hook = createHook({
   trackPromises: false,
   init(id, type) {
     const kind = KINDS.get(type);
-    if (kind !== undefined) open.set(id, new Error(kind));
+    // Taking a stack is slow, and that of a socket hardly ever reaches beyond Node and ws.
+    if (kind !== undefined) open.set(id, kind === 'socket' ? { message: kind } : new Error(kind));
     hasSpawned ||= kind === 'process';
   },
   destroy: (id) => void open.delete(id),
@@ -46,7 +47,7 @@ function markedProcesses(): string[] {
   });
 }
 
-function describe({ message: kind, stack = '' }: Error): string[] {
+function describe({ message: kind, stack = '' }: Pick<Error, 'message' | 'stack'>): string[] {
   const frames = stack.split('\n').slice(2);
   const caller = frames.find((frame) => !/node:|node_modules|<anonymous>\)/.test(frame));
   // Vitest and this check have timers of their own, and that of `AbortSignal.timeout` cannot be cancelled.

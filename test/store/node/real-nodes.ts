@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, vi } from 'vitest';
+import type { NodeConnection } from '../../../src/client/connection.ts';
 import { dialNode } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
 import { loadNodeConfig } from '../../../src/store/node/load-config.ts';
@@ -13,6 +14,7 @@ export const CLUSTER = 'a'.repeat(32);
 export const THREE = ['n1', 'n2', 'n3'];
 export const running = new Map<string, RunningNode>();
 export const ports = new Map<string, number>();
+const connections = new WeakMap<RunningNode, NodeConnection>();
 let spare: number[] = [];
 export let root = '';
 
@@ -58,10 +60,19 @@ export async function stop(...ids: readonly string[]): Promise<void> {
   for (const id of ids) running.delete(id);
 }
 
-export async function call(id: string, method: string, params: object = {}): Promise<unknown> {
-  const to = { url: `ws://127.0.0.1:${running.get(id)?.port}/`, token: tokenOf('admin'), ca: null, timeoutMs: 5_000 };
+/** Polls reuse their connection, since a handshake costs several times as much as a call. A node closes it when it stops. */
+async function connect(id: string): Promise<NodeConnection> {
+  const node = running.get(id) ?? expect.fail(`${id} is not running`);
+  const known = connections.get(node);
+  if (known?.open) return known;
+  const to = { url: `ws://127.0.0.1:${node.port}/`, token: tokenOf('admin'), ca: null, timeoutMs: 5_000 };
   const connection = await dialNode({ ...to, onNotification: () => {}, onClose: () => {} });
-  return connection.request(method, params, 5_000).finally(() => connection.close());
+  connections.set(node, connection);
+  return connection;
+}
+
+export async function call(id: string, method: string, params: object = {}): Promise<unknown> {
+  return (await connect(id)).request(method, params, 5_000);
 }
 
 export const status = (id: string) => call(id, 'node.status') as Promise<MemberStatus>;
