@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import { dirname } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { RUNS_FULL_SEARCHES, searchCases } from './test/support/search-size.ts';
@@ -15,6 +16,8 @@ const PORTABLE_TESTS = [
   'test/{cli/client-library,ops/cluster/recovery/recover-cluster}.test.ts',
   'test/process/{readme,slow-start}.test.ts',
 ];
+/** The folders in which many tests of the source wait for real sockets and timers. */
+const REAL_TIME_TESTS = ['test/{store/net,store/node,ops,cli}/**/*.test.{ts,tsx}'];
 const NO_LEAKS = './test/support/no-leaks.ts';
 /** Node loads the source itself. Vite's module runner turns each use of an import into a getter call, which costs a quarter more. */
 const NATIVE_MODULES = {
@@ -24,25 +27,43 @@ const NATIVE_MODULES = {
     new URL(file, import.meta.url).href,
   ]),
 };
+const SOURCE_TESTS = {
+  ...NATIVE_MODULES,
+  setupFiles: [NO_LEAKS, './test/support/unit-setup.ts'],
+  // Bounds for what hangs, not for what is slow on a loaded machine.
+  testTimeout: 60_000,
+  expect: { poll: { timeout: 20_000 } },
+  // Files share a worker's modules: each worker imports and compiles the source once.
+  isolate: false,
+};
 
 // `npm test` builds first and sets TEST_BUNDLES. Any other run may find an old build, so its processes start from the source.
 if (process.env['TEST_BUNDLES'] !== '1') process.env['RAFTKV_FROM_SOURCE'] = '1';
 
 /** These take minutes in a full search, or else much longer than their size suggests. */
 const SLOW_FILES = RUNS_FULL_SEARCHES
-  ? /\/(model|kept-seeds|crash-points|simulation|sim\/leases|walks|storms|install|operate|toolchain|guides-in-order|help-examples|expiring-leases)\.test\.ts$/
-  : /\/(long-turn|kept-seeds|simulation|sim\/leases|shrink|install|limits|expiring-leases|manual|readme|tour)\.test\.ts$/;
+  ? /\/(model|disk-guard|kept-seeds|crash-points|simulation|sim\/leases|walks|storms|install|operate|toolchain|guides-in-order|help-examples|expiring-leases)\.test\.ts$/
+  : /\/(disk-guard|long-turn|install|limits|expiring-leases|manual|readme|tour)\.test\.ts$/;
 
 const IS_SHUFFLED = process.argv.some((word) => word.startsWith('--sequence.shuffle'));
 
-/** A fresh clone has no record of durations, and a slow file that starts last leaves the other workers idle. */
-class SlowFirst extends BaseSequencer {
+function rankInProject(file: string): number {
+  if (SLOW_FILES.test(file)) return 0;
+  return file.includes('/test/lab/') ? 1 : 2;
+}
+
+/**
+ * Slow files run first, since one that starts last leaves the other workers idle, and a fresh clone has no record of durations.
+ * The other unit tests run folder by folder, beginning with the simulations. Those are much slower if a full garbage collection
+ * comes between them, as it does during unrelated tests.
+ */
+class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
     const projects = [...new Set(sorted.map(({ project }) => project))];
-    const rank = ({ project, moduleId }: TestSpecification): number =>
-      2 * projects.indexOf(project) + (SLOW_FILES.test(moduleId) ? 0 : 1);
-    return sorted.toSorted((a, b) => rank(a) - rank(b));
+    const rank = ({ project, moduleId }: TestSpecification): number => 3 * projects.indexOf(project) + rankInProject(moduleId);
+    const folder = ({ project, moduleId }: TestSpecification): string => (project.name === 'unit' ? dirname(moduleId) : '');
+    return sorted.toSorted((a, b) => rank(a) - rank(b) || folder(a).localeCompare(folder(b)));
   }
 }
 
@@ -50,24 +71,25 @@ class SlowFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     reporters: ['default', './test/support/plain-line-reporter.ts'],
-    sequence: IS_SHUFFLED ? {} : { sequencer: SlowFirst },
+    sequence: IS_SHUFFLED ? {} : { sequencer: FileOrder },
     projects: [
       {
         test: {
-          ...NATIVE_MODULES,
+          ...SOURCE_TESTS,
           name: 'unit',
-          // More workers than processors, since some tests wait for timers.
-          maxWorkers: availableParallelism() + 1,
-          setupFiles: [NO_LEAKS, './test/support/unit-setup.ts'],
-          // Bounds for what hangs, not for what is slow on a loaded machine.
-          testTimeout: 60_000,
-          expect: { poll: { timeout: 20_000 } },
-          // Files share a worker's modules: each worker imports and compiles the source once.
-          isolate: false,
-          include: [
-            'test/{base,store,client,check,ops,lab,console,cli,docs,museum,model,walks}/**/*.test.{ts,tsx}',
-            'test/*.test.ts',
-          ],
+          include: ['test/{base,store,client,check,lab,console,docs,museum,model,walks}/**/*.test.{ts,tsx}', 'test/*.test.ts'],
+          exclude: REAL_TIME_TESTS,
+          // These hardly wait, so another worker would only compile the same code once more.
+          maxWorkers: availableParallelism(),
+        },
+      },
+      {
+        test: {
+          ...SOURCE_TESTS,
+          name: 'real-time',
+          include: REAL_TIME_TESTS,
+          maxWorkers: availableParallelism() + 3,
+          sequence: { groupOrder: 1 },
         },
       },
       {
@@ -82,7 +104,7 @@ export default defineConfig({
           isolate: false,
           // These mostly wait for elections and processes, but a cluster beside many others would be too slow.
           maxWorkers: 3,
-          sequence: { groupOrder: 1 },
+          sequence: { groupOrder: 2 },
         },
       },
       {
@@ -94,7 +116,7 @@ export default defineConfig({
           hookTimeout: 60_000,
           expect: { poll: { timeout: 20_000 } },
           maxWorkers: 3,
-          sequence: { groupOrder: 1 },
+          sequence: { groupOrder: 2 },
         },
       },
       {
@@ -107,7 +129,7 @@ export default defineConfig({
           testTimeout: 90_000,
           hookTimeout: 60_000,
           maxWorkers: 1,
-          sequence: { groupOrder: 2 },
+          sequence: { groupOrder: 3 },
         },
       },
     ],
