@@ -2,6 +2,7 @@
  * Random keys at any time on a real terminal and a real cluster. `npm run monkey` plays for a minute with each of some
  * seeds; MONKEY_SEED and MONKEY_SECONDS say which and for how long.
  */
+import { tmpdir } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
 import { testCluster } from '../process/in-home.ts';
@@ -60,11 +61,18 @@ async function play(home: string, random: RandomSource, end: number, told: strin
     await Promise.race([screen.exited, new Promise((resolve) => setTimeout(resolve, 200))]);
   }
   expect(await screen.exited, `${told}: ${screen.text}`).toBe(0);
-  await screen.flushed();
   expect({ alternate: screen.alternate, paste: screen.bracketedPaste }, told).toEqual({ alternate: false, paste: false });
 }
 
 describe('a monkey at a real terminal', () => {
+  it('may resize a terminal whose program has just ended', async () => {
+    const screen = new PtyScreen([], tmpdir(), 80, 24, ['true']);
+    await screen.exited;
+    screen.resize(40, 10);
+    await screen.flushed();
+    expect(screen.lines()).toHaveLength(10);
+  });
+
   it.each(SEEDS)(
     `breaks nothing with seed %i in ${SECONDS} s, and gets its terminal back`,
     async (seed) => {

@@ -99,7 +99,12 @@ export class PtyScreen {
   resize(columns: number, rows: number): void {
     // What the program has drawn for the old size comes first.
     this.#terminal.write('', () => this.#terminal.resize(columns, rows));
-    this.#pty.resize(columns, rows);
+    try {
+      this.#pty.resize(columns, rows);
+    } catch (error) {
+      // The terminal closes before the program's exit is reported, and another file may take its descriptor.
+      if (!/EBADF|ENOTTY/.test(String(error))) throw error;
+    }
   }
 
   /** Resolves as soon as the screen is as wanted; rejects with the screen when it is not within `patienceMs`. */
