@@ -12,7 +12,7 @@ import { onTestFinished } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { createTestHome, type TestHome } from '../../src/cli/testing/test-home.ts';
 import type { CommandOutput, TestClientOptions } from '../../src/cli/testing/testing-library.ts';
-import { findNodeBehind, highestNodeCommitIndex } from '../../src/lab/torture/convergence.ts';
+import { findNodeBehind, findUnheardNode, highestNodeCommitIndex } from '../../src/lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import {
   clusterFilePaths,
@@ -123,6 +123,8 @@ export class EmbeddedCluster {
   async heal(): Promise<void> {
     for (const id of this.ids) if (!this.#running.has(id)) await this.startNode(id);
     await this.run('fault heal');
+    const healedAt = performance.now();
+    await until(async () => findUnheardNode((await this.#refreshedDriver()).status(), performance.now() - healedAt) === null);
     await this.settle();
   }
 

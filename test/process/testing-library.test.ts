@@ -39,6 +39,18 @@ it('breaks, heals and removes one cluster beside another', async () => {
   expect((await (await other.client()).get('k')).kv).toBeNull();
 });
 
+// After a short fault, all nodes still name the leader, although it may be about to step down.
+it('is healed only once the leader has heard from its followers again', async () => {
+  const cluster = await testCluster({ nodes: 2, heartbeatMs: 500, electionMs: 5_000 });
+  const [kv, leader] = [await cluster.client(), asNodeId(await cluster.leader())];
+  const silenceMs = async () => (await kv.status(leader)).peers?.[0]?.heardAgoMs ?? expect.fail('The leader has no follower.');
+  await cluster.fault(`isolate ${leader}`);
+  await until(async () => (await silenceMs()) > 550);
+  const healedAt = performance.now();
+  await cluster.heal();
+  expect(await silenceMs()).toBeLessThan(performance.now() - healedAt);
+});
+
 it('stops and starts under an open client, with its data', async () => {
   const cluster = await testCluster({ nodes: 1 });
   const kv = await cluster.client();

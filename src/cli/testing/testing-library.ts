@@ -5,7 +5,7 @@ import { checkCalls, oneOf, optional, type Signature, text } from '../../client/
 import { withoutArguments } from '../../client/signatures.ts';
 import { invalidInput, refuseUnknown } from '../../client/strict-input.ts';
 import type { ExploreFaultKind, ExploreOptions, ExploreResult, SpawnOptions, WorldOf } from '../../lab/explore/api.ts';
-import { findNodeBehind, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
+import { findNodeBehind, findUnheardNode, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readActiveFaults } from '../../ops/cluster/faults/ledger.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
@@ -263,10 +263,11 @@ class RunningCluster implements TestCluster {
 
   async heal(): Promise<void> {
     await this.fault('heal');
+    const healedAt = performance.now();
     await this.#driver.refresh(REFRESH_MS);
     // A node whose disk failed has exited by itself.
     for (const { id, state } of this.#driver.status().nodes) if (state === 'down') await this.fault(`restart ${id}`);
-    await untilCaughtUp(this.#driver, this.#engine);
+    await untilCaughtUp(this.#driver, this.#engine, healedAt);
   }
 
   async leader(): Promise<string> {
@@ -319,7 +320,7 @@ checkCalls(RunningCluster.prototype, {
   close: withoutArguments('await close()'),
 });
 
-function untilCaughtUp(driver: ClusterDriver, engine: LocalClusterEngine | null): Promise<void> {
+function untilCaughtUp(driver: ClusterDriver, engine: LocalClusterEngine | null, healedAt: number | null = null): Promise<void> {
   let index = 0;
   return until(driver, async () => {
     index ||= highestNodeCommitIndex(driver.status());
@@ -327,7 +328,8 @@ function untilCaughtUp(driver: ClusterDriver, engine: LocalClusterEngine | null)
     // A member of etcd that has installed a snapshot reports its old applied index until it applies another entry.
     if (engine !== null && obstacle !== null && findNodeBehind(driver.status(), 0) === null)
       await driver.kv.transaction(EMPTY_WRITE, { deadlineMs: READ_MS }).catch(() => null);
-    return obstacle;
+    if (obstacle !== null || healedAt === null) return obstacle;
+    return findUnheardNode(driver.status(), performance.now() - healedAt);
   });
 }
 

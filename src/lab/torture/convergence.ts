@@ -20,6 +20,17 @@ export function findNodeBehind({ nodes, leader }: ClusterStatus, index: number):
   return null;
 }
 
+/**
+ * The first node from which the leader has not heard in the last `withinMs`. After a short fault, all nodes still name the leader,
+ * but their election timers keep running until the next heartbeat.
+ */
+export function findUnheardNode({ nodes, leader }: ClusterStatus, withinMs: number): string | null {
+  const peers = nodes.find(({ id }) => id === leader)?.status?.peers ?? [];
+  const members = peers.filter((peer) => nodes.some(({ id }) => id === peer.id));
+  const unheard = members.find(({ heardAgoMs }) => heardAgoMs !== null && heardAgoMs > withinMs);
+  return unheard === undefined ? null : `${leader} has not heard from ${unheard.id}`;
+}
+
 function findOpenMemberChange({ nodes, leader }: ClusterStatus): string | null {
   const members = nodes.find(({ id }) => id === leader)?.status?.configuration;
   if (members !== undefined && members.outgoing.length > 0) return 'a change of the members is not complete';
