@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { expect, vi } from 'vitest';
 import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
+import { removeLiveFolder } from '../support/live-folder.ts';
 import { IDS, type Site } from './blind-site.ts';
 
 /** The leader, and the two followers. */
@@ -230,7 +231,7 @@ export const DRIFT: readonly Trouble[] = [
 
 export const DISKS: readonly Trouble[] = [
   trouble('a deleted data folder', 'halted', /Data files of n\d were removed/, 1, (site, { one }) => {
-    rmSync(site.path(one, 'data'), { recursive: true, maxRetries: 3 });
+    removeLiveFolder(site.path(one, 'data'));
     return [one];
   }),
   trouble('the old machine of a moved node', 'copy', /n\d has two copies/, 1, async (site, { one }) => {
@@ -288,7 +289,7 @@ export const ON_THIS_MACHINE: readonly Trouble[] = [
     return [];
   }),
   trouble('snapshots that always fail', 'snapshot', /Snapshots of n\d fail/, 0, async (site, { one }) => {
-    rmSync(site.path(one, 'data/snap'), { recursive: true });
+    removeLiveFolder(site.path(one, 'data/snap'));
     writeFileSync(site.path(one, 'data/snap'), '');
     await putMany(site, 50, 'x');
     return [one];

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
@@ -18,12 +18,15 @@ import { freshHome, ids, until } from './in-home.ts';
 const home = freshHome();
 const copy = freshHome();
 
-/** What `cp -a` makes of the home, beside it. */
-function copyHome(original: string): void {
-  execFileSync('cp', ['-a', `${original}/.`, copy.path]);
+/** Copies a home as users do, with its sockets. `cp` fails if a running node replaces a file meanwhile, and then runs again. */
+async function copyHome(original: string): Promise<void> {
+  await vi.waitFor(async () => {
+    await rm(join(copy.path, 'default'), { recursive: true, force: true });
+    execFileSync('cp', ['-a', `${original}/.`, copy.path]);
+  }, 20_000);
 }
 
-/** New nodes replace files until they have stored the life of their cluster, and `cp` fails if a file disappears. */
+/** An earlier copy would lack the life of the cluster. */
 async function waitForLife(where: string, count: number): Promise<void> {
   const client = await clientOf(where, 'default');
   for (const id of ids(count)) await until(async () => (await client.status(id)).life);
@@ -51,7 +54,7 @@ describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s 
     await (await original.client()).put('city', 'Oslo');
     await waitForLife(original.home, 3);
     if (state === 'stopped') await original.stop().then(() => stopCluster({ home: original.home }));
-    copyHome(original.home);
+    await copyHome(original.home);
     if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
     await original.settle();
     await expect(put(copy.path, 'Rome')).rejects.toThrow();
@@ -77,7 +80,7 @@ describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s 
     await put(home.path, 'Oslo');
     await waitForLife(home.path, 1);
     if (state === 'stopped') await stopCluster({ home: home.path });
-    copyHome(home.path);
+    await copyHome(home.path);
     await startCluster({ home: home.path, count: 1 });
     const { file } = await assignNewClusterIdentity({ home: copy.path });
     const original = await findCluster({ home: home.path });

@@ -1,11 +1,12 @@
 /** Deleted, outdated and too new data folders, as an operator meets them. */
 
-import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { copyLiveFolder, removeLiveFolder } from '../support/live-folder.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { runEmbeddedNodes } from './embedded-nodes.ts';
@@ -15,7 +16,7 @@ import { runCommand } from './run-command.ts';
 const cli = ({ home }: { readonly home: string }, ...args: string[]) =>
   runCommand(args, { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
 
-/** A new cluster writes its life to each disk.json, which must not happen while a test deletes or copies a folder. */
+/** The disks of a new cluster are complete once each node has written the life to its disk.json. */
 const untilLifeIsStored = (client: RaftKvClient) =>
   Promise.all(ids(3).map((id) => until(async () => (await client.status(id)).life)));
 
@@ -26,7 +27,7 @@ it('saves every acknowledged write, with its lease, after all data folders were 
   const { lease } = JSON.parse((await cli(cluster, 'lease', 'grant', '10m', '--json')).out);
   await client.put('leased', 'v', { lease });
   await untilLifeIsStored(client);
-  for (const id of ids(3)) rmSync(clusterFilePaths.data(cluster.dir, id), { recursive: true, maxRetries: 3 });
+  for (const id of ids(3)) removeLiveFolder(clusterFilePaths.data(cluster.dir, id));
   let acknowledged = 0;
   while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null)) acknowledged += 1;
   // The nodes halt one after the other, and the last two may elect another leader meanwhile.
@@ -60,7 +61,7 @@ it.runIf(RUNS_FULL_SEARCHES)('survives a simulated power loss after it has refil
   const [data, saved] = [clusterFilePaths.data(cluster.dir, 'n3'), join(cluster.home, 'saved')];
   const isFilled = async () => ((await client.status(asNodeId('n3')).catch(() => null))?.keys === 1 ? true : null);
   await untilLifeIsStored(client);
-  cpSync(data, saved, { recursive: true, filter: (path) => !path.includes('.node.lock') });
+  copyLiveFolder(data, saved);
   await cli(cluster, 'transfer', 'n1');
   await client.put('k', 'v');
   await until(async () => {

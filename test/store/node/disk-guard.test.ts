@@ -1,6 +1,5 @@
 /** Real nodes in this process, through the cases of docs/decisions/0017-one-disk.md. */
 import {
-  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -15,6 +14,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { nodeFsDisk } from '../../../src/store/storage/node-disk.ts';
+import { copyLiveFolder, removeLiveFolder } from '../../support/live-folder.ts';
 import {
   call,
   configure,
@@ -39,9 +39,7 @@ import {
 setUpRealNodes();
 
 const data = (folder: string): string => join(root, folder, 'data');
-const copy = (from: string, to: string): void =>
-  cpSync(from, to, { recursive: true, filter: (path) => !path.includes('.node.lock') });
-const save = (id: string): void => copy(data(id), join(root, `${id}-saved`));
+const save = (id: string): void => copyLiveFolder(data(id), join(root, `${id}-saved`));
 const copyOf = async (id: string, peer: string) => (await status(id)).links.find((link) => link.peer === peer)?.refusedCopy;
 
 function revert(id: string): void {
@@ -72,7 +70,7 @@ describe('a copy of a member', () => {
     await lead('n1');
     await stop('n3');
     const oldUrl = urlOf('n3');
-    copy(join(root, 'n3'), join(root, 'old'));
+    copyLiveFolder(join(root, 'n3'), join(root, 'old'));
     ports.delete('n3');
     configure('n3', THREE);
     await call('n1', 'cluster.updateMember', { id: 'n3', url: urlOf('n3') });
@@ -102,7 +100,7 @@ describe('a copy of a member', () => {
     await create(THREE);
     await knows('n1', 'n3');
     await knows('n2', 'n3');
-    copy(join(root, 'n3'), join(root, 'clone'));
+    copyLiveFolder(join(root, 'n3'), join(root, 'clone'));
     const config = JSON.parse(readFileSync(join(root, 'n3', 'node.json'), 'utf8'));
     urlOf('clone');
     writeFileSync(
@@ -216,7 +214,7 @@ describe('a folder of a rehearsal', () => {
     await start(...THREE);
     await put('n3', 'rehearsed');
     await stop(...THREE);
-    copy(data('n3'), join(root, 'rehearsal'));
+    copyLiveFolder(data('n3'), join(root, 'rehearsal'));
     for (const id of THREE) revert(id);
     await start(...THREE);
     await put('n3', 'precious');
@@ -282,7 +280,7 @@ describe('lost files', () => {
     await create(THREE);
     await lead('n1');
     await put('n1', 'kept');
-    rmSync(data('n1'), { recursive: true });
+    removeLiveFolder(data('n1'));
     await reaches('n1', { role: 'follower', leader: null, halted: { cause: 'files-removed' } });
     await expect(call('n1', 'kv.put', { key: 'k', value: '', forward: false })).rejects.toThrow(/backup FILE --from n1/);
     await put('n2', 'without n1');

@@ -91,7 +91,7 @@ export async function create(ids: readonly string[]): Promise<void> {
   for (const id of ids) configure(id, ids);
   await start(...ids);
   await settled();
-  // Until then the nodes replace files, and a test could not safely copy or delete their folders.
+  // An earlier copy of a disk would lack the life of the cluster.
   for (const id of ids) await reaches(id, { life: expect.any(String) });
 }
 
