@@ -21,7 +21,9 @@ const TIMEOUT_MS = 500;
  */
 export async function findNodeDataLockHolder(data: string): Promise<NodeDataLockHolder | null> {
   const deadline = performance.now() + TIMEOUT_MS;
-  do {
+  for (;;) {
+    // The last check begins after the deadline, since this process may have stalled since the one before.
+    const isLastCheck = performance.now() >= deadline;
     try {
       await assertDirectoryUnlocked(data, 'node');
       return null;
@@ -32,7 +34,7 @@ export async function findNodeDataLockHolder(data: string): Promise<NodeDataLock
       if (error.pid !== null && (await hasProcessFileOpen(error.pid, join(data, HARD_STATE_FILE_NAMES[0]))))
         return { pid: error.pid };
     }
+    if (isLastCheck) return { pid: null };
     await sleep(RETRY_MS);
-  } while (performance.now() < deadline);
-  return { pid: null };
+  }
 }

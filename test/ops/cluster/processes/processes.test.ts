@@ -174,10 +174,12 @@ describe('the process of a node without a record', () => {
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'down', pid: null });
   });
 
-  it('is never another command that asks at the same time', async () => {
+  // The bug: the time ran out during a stall of the asking process, which then reported the node as up without another check.
+  it('is never another command that asks at the same time, even after a stall', async () => {
     const lock = await acquireDirectoryLock(data(), 'node');
     const asked = findNodeProcess(dir, 'n1');
-    setTimeout(() => void lock.release(), 50);
+    const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+    setTimeout(() => void lock.release().then(stall), 50);
     expect(await asked).toMatchObject({ state: 'down', pid: null });
     const answers = await Promise.all(Array.from({ length: 20 }, () => findNodeProcess(dir, 'n1')));
     expect(answers.every(({ state }) => state === 'down')).toBe(true);
