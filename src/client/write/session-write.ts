@@ -15,7 +15,10 @@ import type { WriteWindow } from './write-window.ts';
 
 /** Pipelined writes leave this many sequence numbers to the writes of other keys. */
 const RESERVED_NUMBERS = LIMITS.sessionReplies / 8;
-/** After a node has refused `after`, writes wait for their blockers' responses for this long. The leader may be newer by then. */
+/**
+ * Releases up to 0.4.0 refuse `after`. Writes then wait for their blockers' responses instead, and try `after` again after this
+ * long, since the leader may have been upgraded.
+ */
 const NO_PIPELINE_MS = 10_000;
 const CANCEL_PAUSE_MS = 100;
 
@@ -32,6 +35,7 @@ export interface WriteContext {
   readonly failures: () => readonly string[];
   /** When a write that others had to follow has last succeeded. */
   advancedAt: number;
+  /** The time from which writes may use `after` again. */
   pipelinesFrom: number;
 }
 
@@ -56,9 +60,10 @@ type Resolution = { readonly result: unknown } | { readonly error: unknown };
  * One write, from its call until its outcome is known. `run` sends it, and is called again for each `retry()`.
  *
  * A write with an unknown outcome keeps its sequence number, so the store keeps its reply and a retry is not applied twice. It is
- * cancelled when a later write needs its keys or its number. For that, the client sends a command without effect under the same
- * number, and the store applies whichever of the two arrives first. If that was the write, the client fetches its result for a
- * later retry. Otherwise, a retry sends the write under a new number, unless a later write has superseded it.
+ * cancelled when a later write conflicts with it, or when the session has no room for another write. For that, the client sends a
+ * command without effect under the same number, and the store applies whichever of the two arrives first. If that was the write,
+ * the client fetches its result for a later retry. Otherwise, a retry sends the write under a new number, unless a later write has
+ * superseded it.
  */
 export class SessionWrite {
   readonly request: WriteRequest;
@@ -107,7 +112,8 @@ export class SessionWrite {
     const { caller, runtime } = this.#context;
     if (this.#work !== null || !this.isInDoubt || caller.isClosed) return;
     const deadline = new ClientDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
-    // A cancellation first has the earlier writes cancelled, and there may be hundreds of them. The promise bounds the stack.
+    // A cancellation first has the earlier writes cancelled, and there may be hundreds of them. Each starts in a microtask, so
+    // that the stack does not overflow.
     const cancelling = Promise.resolve().then(() => this.#cancel({ deadline, hasOwnDeadline: true }));
     this.#alone(cancelling).catch(() => runtime.clock.inBackground(CANCEL_PAUSE_MS, () => this.#offerCancel()));
   }
@@ -178,6 +184,7 @@ export class SessionWrite {
     // The store returns the write's own reply if it has one. A node turns that into an error unless the write is a delete. Up to
     // release 0.2.0, the error is INTERNAL.
     const endsOnInternal = this.request.method !== 'kv.delete';
+    // A delete that found no key has the same reply as the cancellation. It changed nothing, so it counts as cancelled.
     const hasTakenNumber = await this.#call('kv.delete', params, time, { endsOnInternal }).then(
       (response) => !parseRpcResult('kv.delete', response).deleted,
       (error: unknown) => (isUnanswered(error) ? Promise.reject(error) : false),
@@ -267,6 +274,7 @@ export class SessionWrite {
         return after;
       },
       wait: async () => {
+        // The write leaves the write window, since a blocker may need the space.
         options.onFull?.();
         if (change !== null) await this.#wait(change, time);
       },

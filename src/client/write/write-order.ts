@@ -3,7 +3,7 @@
  *
  * A write enters with its footprint, and gets the earlier writes that conflict with it as its blockers. It need not wait for their
  * responses. Once they are all in flight, it is sent with their sequence numbers in `after`, and the leader refuses it unless they
- * precede it in the log. A write leaves through `finish` if it is in the log, or through `drop` if it cannot be applied later.
+ * precede it in the log. A write leaves through `finish` if it has succeeded, or through `drop` if it cannot be applied later.
  * One that may still be on its way stays through `suspend`, until it is retried or a later write has it cancelled.
  * exactly-once-writer.ts calls `enter`. `SessionWrite` makes the other calls, and explains how a write is cancelled.
  */
@@ -105,7 +105,7 @@ export class WriteOrder {
     for (const dependent of place.dependents) wakeIfFewBlockers(dependent);
   }
 
-  /** The write is in the log, and therefore its blockers are too. */
+  /** The write has succeeded, so none of its blockers can be applied after it. */
   finish(place: Place): void {
     place.state = 'finished';
     this.#remove(place);

@@ -118,8 +118,9 @@ export function fixedResult(result: CommandResult): PreparedCommand {
 }
 
 /**
- * Refuses a member change that would stop writes. A leader of this store makes the same check, and it decides for a remote
- * cluster: a node that is unreachable from here may run.
+ * Refuses a member change that would stop writes, unless it is forced. The check runs if the driver asks for it (`confirmsChanges`),
+ * or if the cluster has a leader and the driver controls its processes. Otherwise the leader alone decides, since a node that is
+ * unreachable from here may still be running.
  */
 function assertForced(driver: ClusterDriver, action: ClusterAction): void {
   if (!isMembershipChangeAction(action) || action.force) return;
@@ -154,7 +155,7 @@ export async function runAction(
   };
 }
 
-/** The result of a link fault is its command, which `--json` keeps. People get the past tense. */
+/** Describes the result for the screen. `--json` keeps the driver's `text`, which for a link fault is only its command. */
 function describeDone(action: ClusterAction, { label, text, unreached }: ClusterActionResult): string {
   const remark = unreached === undefined ? '' : ` (${unreached})`;
   if (action.type === 'isolate') return `isolated ${action.nodes.join(',')}${remark}`;

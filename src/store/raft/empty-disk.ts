@@ -3,9 +3,11 @@
  * acknowledgements of its former disk, so the node asks them first. docs/decisions/0005-repair.md has the rules and their proof.
  *
  * A node with an empty disk starts out held back (`isHeldBack`). `RaftCore` passes each hello to `onHello`. Once all members have
- * answered, the node either finds that the cluster is new and takes part at once, or begins a repair. It stays held back until
- * `onPersisted` reports that this decision is on disk. During the repair, it copies the leader's log, and votes only for a
- * candidate whose log `isCovered`. log-repair.ts decides when the repair ends.
+ * answered, the node takes part at once if the cluster is new. It begins a repair if no member has entries, or if the voters with
+ * whole disks meet every majority. Otherwise it keeps waiting.
+ *
+ * A repairing node stays held back until `onPersisted` reports that this decision is on disk. It then copies the leader's log, and
+ * votes only for a candidate whose log `isCovered`. log-repair.ts decides when the repair ends.
  */
 import { asLogIndex, asTerm, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
 import { coveredBy, listLeaving, meetsEveryMajority, newestConfiguration, sortByLog } from './answers.ts';
@@ -181,6 +183,7 @@ export class EmptyDisk {
   }
 
   onPersisted(): void {
+    // A node that is held back stores a term only to begin a repair, so a stored term shows that the decision is on disk.
     if (this.#state.durability.hardState.term > this.#state.origin.term) this.#isRepairUnwritten = false;
   }
 
@@ -204,6 +207,7 @@ export class EmptyDisk {
   /** The answers of leaders that were elected no earlier than any leader of the former disk. */
   get #recentLeaderAnswers(): readonly MemberHello[] {
     const { repairFrom } = this.#state;
+    // The former disk can have taken part in the terms up to `repairFrom - 1`.
     return repairFrom === null ? [] : [...this.#leaderAnswers.values()].filter(({ term }) => term >= repairFrom - 1);
   }
 
@@ -213,7 +217,8 @@ export class EmptyDisk {
     const newest = newestConfiguration(answers);
     // The newest configuration has no address of a leaving member, but an older one has.
     const addresses = Object.assign({}, ...sortByLog(answers).map(({ members }) => members?.configuration.addresses));
-    // The only voter names no members while a change is uncommitted, and this node's files may not name that voter.
+    // A sole voter omits its configuration from hellos while a change is uncommitted. This node may not know that voter, so it
+    // also asks unknown senders that have entries.
     const unlistedAnswers = answers.filter(
       ({ from, lastIndex }) => lastIndex > origin.index && !membership.members.includes(from),
     );

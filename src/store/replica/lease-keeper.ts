@@ -4,8 +4,8 @@
  * (docs/decisions/0014-transactions-and-leases.md).
  *
  * The replica calls `setLeadership` when its role changes, and `applied` for each entry. Counting begins with the first applied
- * entry of the leader's own term, when it knows all leases. `keepAlive` extends leases. The replica calls `turn` at `deadline`,
- * which proposes to revoke the leases that have expired.
+ * entry of the leader's own term, when it knows all leases. `keepAlive` extends leases. The replica calls `turn` in each of its
+ * turns, and schedules one for `deadline`. `turn` proposes to revoke the leases that have expired.
  */
 import { asMillis, type Millis, type Term } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';

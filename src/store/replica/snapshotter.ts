@@ -130,11 +130,15 @@ export class Snapshotter {
     this.#cancelWrite?.();
   }
 
+  /** Makes a snapshot due as soon as the log has grown at all. Only the simulator asks for that. */
   request(): void {
     this.#isRequested = true;
   }
 
-  /** Takes a snapshot and keeps no entry before it, so that a follower which needs one of them gets the snapshot instead. */
+  /**
+   * Takes a snapshot and keeps no entry before it. A follower of an older release then gets the snapshot instead of a batch that
+   * it cannot read (batch-gate.ts).
+   */
   replaceLog(): void {
     this.#dropsAll = true;
     this.#needsRewrite ||= this.#cancelWrite === null;

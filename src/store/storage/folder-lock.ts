@@ -12,7 +12,10 @@
  * - The highest number is never removed. A slow process that claims a lower number, free again after its removal,
  *   therefore sees the higher one and tries again.
  *
- * A new name needs no free disk block, so a directory on a full disk can be locked.
+ * A new name usually needs no free disk block, so a directory on a full disk can be locked.
+ *
+ * lock.ts uses this lock on Linux, always together with an abstract socket. In a directory that cannot contain a socket,
+ * only the abstract one remains, which covers one network namespace.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -86,6 +89,7 @@ async function takeNumber(names: LockNames, draft: string): Promise<number | Dir
     const state = newest === 0 ? 'dead' : await queryDirectoryLockHolder(names.path(newest));
     if (typeof state === 'object') return state;
     const mine = newest + 1;
+    // In any other state, the socket was closed or removed meanwhile, so the names are read again.
     if (state !== 'dead' || !names.claim(draft, mine)) continue;
     const highest = names.highest();
     names.removeBelow(highest);

@@ -2,7 +2,8 @@
  * Keeps a node that is busy with clients in touch with its peers. During a long turn of the event loop (../long-turn.ts), a
  * leader repeats its last append request without the entries, and a follower its last append reply. Otherwise the followers would
  * elect another leader, or the leader would step down. Raft tolerates late duplicates, so they affect only the timeouts: they
- * acknowledge no new entry, confirm no new read and extend no lease. A node that hangs serves no client and repeats nothing.
+ * acknowledge no new entry, confirm no new read and extend no leader lease. A node that hangs serves no client and repeats
+ * nothing.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { AppendReply, AppendRequest, RaftMessage, RaftStatus } from '../../raft/messages.ts';
@@ -13,7 +14,7 @@ export interface HeartbeatRepeaterOptions {
   readonly clock: Pick<ReplicaClock, 'now'>;
   readonly heartbeatMs: number;
   readonly electionMs: number;
-  /** Null if the node has left the cluster. */
+  /** Null while the node is halted or suspended. */
   readonly status: () => Pick<RaftStatus, 'role' | 'term' | 'leader'> | null;
 }
 
@@ -54,7 +55,7 @@ export class HeartbeatRepeater implements RaftTransport {
     this.#inner.flush?.();
   }
 
-  /** `busyMs` is how long the current turn has lasted. */
+  /** `busyMs` is how long the current turn of the event loop has lasted. */
   readonly repeatIfLate = (busyMs: number): void => {
     const { clock, electionMs, heartbeatMs } = this.#options;
     if (busyMs < heartbeatMs) return;

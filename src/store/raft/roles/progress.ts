@@ -4,6 +4,8 @@
  *
  * The leader asks `maySendEntries`, and reports each append request with `sent`. It passes the peer's replies to `onAccepted` and
  * `onRejected`. After `becomeSnapshot`, it takes pieces from `nextPiece` and passes the replies to `onPieceAnswered`.
+ *
+ * The "bytes" of entries are UTF-16 units of their data. Those of snapshots are real bytes.
  */
 import {
   asLogIndex,
@@ -73,7 +75,7 @@ export class Progress {
   }
 
   /**
-   * Size of the log entries that the peer has acknowledged since replication began, in UTF-16 units of data. As it grows, a
+   * Size of the log entries that the peer has acknowledged since it last entered the replicate state. As it grows, a
    * follower that catches up may have more data in flight.
    */
   get acknowledgedBytes(): number {
